@@ -36,7 +36,7 @@ function spread(times: number[]): string {
 }
 
 async function measure(count: number, seconds: number, host: string | undefined): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-bench-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-bench-" });
   const quiet = { debug: () => {}, info: () => {}, warn: () => {} };
   const dropIns = new DropIns({
     log: () => quiet,
@@ -51,7 +51,7 @@ async function measure(count: number, seconds: number, host: string | undefined)
     const loadedMs = performance.now();
     const plugins: MonitorPlugin[] = [];
     for (let index = 0; index < count; index++) {
-      const file = join(folder, `type${index}.js`);
+      const file = join(directory, `type${index}.js`);
       await Deno.writeTextFile(file, PLUGIN);
       plugins.push(await dropIns.load(`type${index}`, "monitor", file, DEFAULT_SETTINGS) as MonitorPlugin);
     }
@@ -62,7 +62,7 @@ async function measure(count: number, seconds: number, host: string | undefined)
     listener.close();
     await accepting;
     await dropIns.close();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

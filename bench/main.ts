@@ -99,13 +99,13 @@ async function outside(): Promise<number> {
   await ensureTools(parts.includes("peers") || parts.includes("subsecond") ? PEER_TOOLS : undefined);
   await using stack = new AsyncDisposableStack();
   const built = stack.adopt(await buildExecutable(), (built) => built.remove());
-  const folder = stack.adopt(
+  const directory = stack.adopt(
     await Deno.makeTempDir({ prefix: "baton-bench-" }),
     (path) => Deno.remove(path, { recursive: true }),
   );
   const prefix = stack.adopt(`bench${Deno.pid}x`, removeNamespaces);
   const network = await Network.make(prefix, HOSTS);
-  const order: Inside = { network: network.plan(), folder, executable: await Deno.realPath(built.path) };
+  const order: Inside = { network: network.plan(), folder: directory, executable: await Deno.realPath(built.path) };
   const again = [
     Deno.execPath(),
     "run",
@@ -115,15 +115,15 @@ async function outside(): Promise<number> {
     `--inside=${JSON.stringify(order)}`,
   ];
   const args = ["netns", "exec", network.namespace(AWS.name), ...again];
-  const child = new Deno.Command("ip", { args, env: { TMPDIR: folder } }).spawn();
+  const child = new Deno.Command("ip", { args, env: { TMPDIR: directory } }).spawn();
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     Deno.addSignalListener(signal, () => signalTo(child.pid, "SIGKILL"));
   }
   return (await child.status).success ? 0 : 1;
 }
 
-async function inside({ network, folder, executable }: Inside): Promise<number> {
-  await using ground = await Ground.open(Network.of(network), folder);
+async function inside({ network, folder: directory, executable }: Inside): Promise<number> {
+  await using ground = await Ground.open(Network.of(network), directory);
   const write = (name: string, text: string) =>
     options.out === undefined ? Promise.resolve() : Deno.writeTextFile(join(options.out, name), text);
   let status = 0;

@@ -39,15 +39,18 @@ async function build(options: BuildOptions): Promise<void> {
   const out = resolve(options.out);
   await Deno.mkdir(out, { recursive: true });
   // Outside the repository, so that the compiler finds none of our configuration files in the parent directories.
-  const folder = await Deno.makeTempDir({ prefix: "baton-build-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-build-" });
   try {
-    const bundled = await bundle(ROOT, folder, env);
+    const bundled = await bundle(ROOT, directory, env);
     const kb = (bytes: number) => `${Math.round(bytes / 1_000)} kB`;
     console.log(`bundle: ${kb(bundled.totalBytes)}, of which ${kb(bundled.eagerBytes)} are loaded at every start`);
-    await Deno.writeTextFile(join(folder, BUILD_NOTE), JSON.stringify({ runtime: plan.note }));
+    await Deno.writeTextFile(join(directory, BUILD_NOTE), JSON.stringify({ runtime: plan.note }));
     for (const target of plan.targets) {
       const output = join(out, fileName(target));
-      await compile(folder, [...bundled.files, BUILD_NOTE], target, output, { ...plan, telemetry: options.telemetry });
+      await compile(directory, [...bundled.files, BUILD_NOTE], target, output, {
+        ...plan,
+        telemetry: options.telemetry,
+      });
       const size = ((await Deno.stat(output)).size / 1e6).toFixed(1);
       const said = target === hostTarget() ? await firstWords(output) : "built for another platform, so it was not run";
       console.log(`${output}: ${size} MB; ${said}`);
@@ -60,7 +63,7 @@ async function build(options: BuildOptions): Promise<void> {
       await packRelease({ root: ROOT, out, targets: plan.targets, version: VERSION, deno, packages: bundled.packages }),
     );
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

@@ -38,31 +38,31 @@ const SDK = /^\/\/ .*\/@aws-sdk\/client-.*\/schemas_0\.js$/m;
 /** Matches a static import or re-export in the output of the bundler. */
 const STATIC = /(?:^|[;\n])\s*(?:import|export)\b[^;"'()]*?["'](\.\/[^"']+\.js)["']/g;
 
-/** Bundles `main.ts` of the repository at `root` into `folder` with the running Deno. */
-export async function bundle(root: string, folder: string, env: Record<string, string>): Promise<Bundle> {
+/** Bundles `main.ts` of the repository at `root` into `directory` with the running Deno. */
+export async function bundle(root: string, directory: string, env: Record<string, string>): Promise<Bundle> {
   const args = [
     "bundle",
     "--quiet",
     "--code-splitting",
     "--outdir",
-    folder,
+    directory,
     "main.ts",
     ...THREADS.map((name) => `${name}.ts`),
   ];
   const bundled = await run(Deno.execPath(), args, { cwd: root, env, timeoutMs: BUNDLE_MS });
   if (bundled.status !== 0) throw new BuildError(`main.ts can't be bundled:\n${lastWords(bundled)}`);
   const texts = new Map<string, string>();
-  for (const name of await scriptsIn(folder)) {
-    texts.set(name, withPackedWasm(await Deno.readTextFile(join(folder, name))));
+  for (const name of await scriptsIn(directory)) {
+    texts.set(name, withPackedWasm(await Deno.readTextFile(join(directory, name))));
   }
   for (const name of [ENTRY, ...THREADS.map((thread) => `${thread}.js`)]) {
-    if (!texts.has(name)) throw new BuildError(`the bundler did not write ${name} into ${folder}`);
+    if (!texts.has(name)) throw new BuildError(`the bundler did not write ${name} into ${directory}`);
   }
   const eager = eagerFiles(texts);
   const packages = [...new Set([...texts.values()].join("\n").match(PACKAGE))].map((path) => resolve(root, path))
     .sort();
   for (const [name, text] of texts) texts.set(name, compact(SDK.test(text) ? withoutUnusedData(text) : text));
-  for (const [name, text] of texts) await Deno.writeTextFile(join(folder, name), text);
+  for (const [name, text] of texts) await Deno.writeTextFile(join(directory, name), text);
   const bytes = (names: Iterable<string>) => [...names].reduce((sum, name) => sum + texts.get(name)!.length, 0);
   return {
     files: [ENTRY, ...[...texts.keys()].filter((name) => name !== ENTRY).sort()],
@@ -85,10 +85,10 @@ ${packed}`;
 }
 
 /** Returns the paths of the scripts in a directory and its subdirectories, with slashes. */
-async function scriptsIn(folder: string, within = ""): Promise<string[]> {
+async function scriptsIn(directory: string, within = ""): Promise<string[]> {
   const names: string[] = [];
-  for await (const { name, isDirectory } of Deno.readDir(join(folder, within))) {
-    if (isDirectory) names.push(...await scriptsIn(folder, `${within}${name}/`));
+  for await (const { name, isDirectory } of Deno.readDir(join(directory, within))) {
+    if (isDirectory) names.push(...await scriptsIn(directory, `${within}${name}/`));
     else if (name.endsWith(".js")) names.push(within + name);
   }
   return names;

@@ -20,9 +20,9 @@ const EXPORTED = { OTEL_DENO_CONSOLE: "replace", OTEL_DENO_TRACING: "false", OTE
 
 const COMPILE_MS = 10 * 60_000;
 
-/** Compiles the bundled `files` in `folder` into `output`. Includes nothing else. */
+/** Compiles the bundled `files` in `directory` into `output`. Includes nothing else. */
 export async function compile(
-  folder: string,
+  directory: string,
   files: readonly string[],
   target: Target,
   output: string,
@@ -30,7 +30,7 @@ export async function compile(
 ): Promise<void> {
   const runtime = await runtimeFor?.(target);
   const [entry = "", ...others] = files;
-  if (telemetry) await Deno.writeTextFile(join(folder, "telemetry.env"), "BATON_BUILT_WITH_TELEMETRY=1\n");
+  if (telemetry) await Deno.writeTextFile(join(directory, "telemetry.env"), "BATON_BUILT_WITH_TELEMETRY=1\n");
   const args = [
     "compile",
     "--quiet",
@@ -48,7 +48,7 @@ export async function compile(
     entry,
   ];
   const compiled = await run(deno, args, {
-    cwd: folder,
+    cwd: directory,
     // Set even if telemetry is off, because the variable may be set in the builder's environment.
     env: {
       ...env,

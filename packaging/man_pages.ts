@@ -7,14 +7,14 @@
 import { join } from "node:path";
 import type { Task } from "../core/cli/command.ts";
 
-/** Writes the pages into `folder`. Returns their names. */
-export async function writeManPages(folder: string, tasks: readonly Task[], version: string): Promise<string[]> {
-  await Deno.mkdir(folder, { recursive: true });
+/** Writes the pages into `directory`. Returns their names. */
+export async function writeManPages(directory: string, tasks: readonly Task[], version: string): Promise<string[]> {
+  await Deno.mkdir(directory, { recursive: true });
   const pages = new Map([["baton.1", overviewPage(tasks, version)]]);
   for (const { name, summary, load } of tasks.flatMap(({ commands }) => commands)) {
     pages.set(`baton-${name}.1`, commandPage(name, summary, (await load()).help, version));
   }
-  for (const [name, text] of pages) await Deno.writeTextFile(join(folder, name), text);
+  for (const [name, text] of pages) await Deno.writeTextFile(join(directory, name), text);
   return [...pages.keys()];
 }
 

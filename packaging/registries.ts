@@ -31,7 +31,7 @@ export interface PinnedFile {
 const STEP_MS = 15 * 60_000;
 
 /** Returns the directory for downloads, which is outside the repository. */
-export function cacheFolder(env: (name: string) => string | undefined): string {
+export function cacheDirectory(env: (name: string) => string | undefined): string {
   const base = env("XDG_CACHE_HOME") || (env("HOME") ? join(env("HOME")!, ".cache") : undefined);
   if (base === undefined) {
     throw new BuildError("neither XDG_CACHE_HOME nor HOME is set, so there is no cache directory");
@@ -41,28 +41,28 @@ export function cacheFolder(env: (name: string) => string | undefined): string {
 
 /** Returns the path of the file in the cache. If it has to be downloaded first, `report` reports that. */
 export async function cached({ name, sha256, from, make }: PinnedFile, say: (line: string) => void): Promise<string> {
-  const cache = cacheFolder((variable) => Deno.env.get(variable));
+  const cache = cacheDirectory((variable) => Deno.env.get(variable));
   const path = join(cache, name);
   // Checked at every use, because a file in the cache may have been truncated or replaced.
   if (await sha256Of(path).catch(() => undefined) === sha256) return path;
   say(`downloading ${from.spec} from ${from.wheel === undefined ? "npm" : `PyPI, for ${from.wheel}`}`);
   await Deno.mkdir(cache, { recursive: true });
-  const folder = await Deno.makeTempDir({ dir: cache, prefix: "download-" });
+  const directory = await Deno.makeTempDir({ dir: cache, prefix: "download-" });
   try {
-    const file = await download(from, folder);
+    const file = await download(from, directory);
     if (make) await Deno.writeFile(file, make(await Deno.readFile(file)));
     await expectHash(file, sha256, `${name} from ${from.spec}`);
     await Deno.chmod(file, 0o755);
     await Deno.rename(file, path);
     return path;
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
-async function download({ spec, wheel, sha256, path }: PinnedFile["from"], folder: string): Promise<string> {
+async function download({ spec, wheel, sha256, path }: PinnedFile["from"], directory: string): Promise<string> {
   const step = async (program: string, ...args: string[]) => {
-    const ran = await run(program, args, { cwd: folder, timeoutMs: STEP_MS });
+    const ran = await run(program, args, { cwd: directory, timeoutMs: STEP_MS });
     if (ran.status !== 0) throw new BuildError(`"${program} ${args.join(" ")}" failed:\n${lastWords(ran)}`);
   };
   // Without the cache of the client, which would keep the whole package for nothing.
@@ -71,12 +71,13 @@ async function download({ spec, wheel, sha256, path }: PinnedFile["from"], folde
     const only = ["--no-deps", "--no-cache-dir", "--only-binary=:all:", `--platform=${wheel}`];
     await step("python3", "-m", "pip", "download", ...only, spec);
   }
-  const archive = (await Array.fromAsync(Deno.readDir(folder))).find(({ name }) => /\.(?:tgz|whl)$/.test(name))?.name;
-  if (archive === undefined) throw new BuildError(`the download of ${spec} produced no package in ${folder}`);
-  await expectHash(join(folder, archive), sha256, spec);
+  const archive = (await Array.fromAsync(Deno.readDir(directory))).find(({ name }) => /\.(?:tgz|whl)$/.test(name))
+    ?.name;
+  if (archive === undefined) throw new BuildError(`the download of ${spec} produced no package in ${directory}`);
+  await expectHash(join(directory, archive), sha256, spec);
   if (wheel === undefined) await step("tar", "-xzf", archive, path);
   else await step("python3", "-m", "zipfile", "--extract", archive, ".");
-  return join(folder, path);
+  return join(directory, path);
 }
 
 async function expectHash(path: string, expected: string, what: string): Promise<void> {

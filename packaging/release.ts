@@ -46,13 +46,16 @@ export async function packRelease(release: Release): Promise<string> {
   try {
     for (const target of targets) {
       const name = `baton-${version}-${target.name}`;
-      const [folder, executable] = [join(scratch, name), join(out, fileName(target))];
-      await cp(executable, join(folder, `baton${target.extension}`));
-      for (const file of ["LICENSE", "README.md"]) await cp(join(root, file), join(folder, file));
-      await Deno.writeTextFile(join(folder, "THIRD-PARTY-LICENSES.md"), licencesText(components));
-      await Deno.writeTextFile(join(folder, "sbom.cdx.json"), billOf(version, await sha256Of(executable), components));
+      const [directory, executable] = [join(scratch, name), join(out, fileName(target))];
+      await cp(executable, join(directory, `baton${target.extension}`));
+      for (const file of ["LICENSE", "README.md"]) await cp(join(root, file), join(directory, file));
+      await Deno.writeTextFile(join(directory, "THIRD-PARTY-LICENSES.md"), licencesText(components));
+      await Deno.writeTextFile(
+        join(directory, "sbom.cdx.json"),
+        billOf(version, await sha256Of(executable), components),
+      );
       const zips = target.extension === ".exe";
-      if (!zips) await cp(join(out, "man"), join(folder, "man"), { recursive: true });
+      if (!zips) await cp(join(out, "man"), join(directory, "man"), { recursive: true });
       const archive = `${name}.${zips ? "zip" : "tar.gz"}`;
       // The agent refuses files of another account, and `tar` as root would restore that of the builder.
       const how = zips ? ["-m", "zipfile", "--create"] : ["--owner=0", "--group=0", "-czf"];
@@ -61,7 +64,7 @@ export async function packRelease(release: Release): Promise<string> {
       for (const packer of zips ? [packMsi] : [packDeb, packRpm]) {
         files.push(
           await packer({
-            folder,
+            directory,
             version,
             target: target.name,
             scratch: await Deno.makeTempDir({ dir: scratch }),
@@ -91,15 +94,15 @@ export function licencesText(components: readonly Component[]): string {
 }
 
 /** Reads the npm package in `directory`. */
-export async function componentIn(folder: string): Promise<Component> {
-  const { name, version, license } = JSON.parse(await Deno.readTextFile(join(folder, "package.json")));
+export async function componentIn(directory: string): Promise<Component> {
+  const { name, version, license } = JSON.parse(await Deno.readTextFile(join(directory, "package.json")));
   if (typeof license !== "string") {
     throw new BuildError(`the package ${name} declares no licence, so it can't be released`);
   }
-  const files = [...Deno.readDirSync(folder)].filter((file) =>
+  const files = [...Deno.readDirSync(directory)].filter((file) =>
     file.isFile && /^(?:licen[cs]e|notice)/i.test(file.name)
   );
-  const text = files.map((file) => Deno.readTextFileSync(join(folder, file.name)).trim()).join("\n\n") ||
+  const text = files.map((file) => Deno.readTextFileSync(join(directory, file.name)).trim()).join("\n\n") ||
     `The package does not include its licence text; see https://spdx.org/licenses/${license}`;
   return { name, version, license, purl: `pkg:npm/${name.replace("@", "%40")}@${version}`, text };
 }

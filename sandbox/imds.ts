@@ -103,11 +103,11 @@ function lookUp(settings: ImdsSettings, path: string): string | undefined {
   const values = metadata(settings, region, instance);
   const exact = values.get(path);
   if (exact !== undefined) return exact();
-  const folder = path.endsWith("/") ? path : `${path}/`;
+  const directory = path.endsWith("/") ? path : `${path}/`;
   const children = new Set<string>();
   for (const key of values.keys()) {
-    if (!key.startsWith(folder)) continue;
-    const rest = key.slice(folder.length);
+    if (!key.startsWith(directory)) continue;
+    const rest = key.slice(directory.length);
     const slash = rest.indexOf("/");
     children.add(slash < 0 ? rest : rest.slice(0, slash + 1));
   }
@@ -136,20 +136,20 @@ function metadata(settings: ImdsSettings, region: Region, instance: Instance): M
     values.set(`${data}/local-ipv4`, () => primary.privateIps[0] ?? "");
   }
   for (const eni of enis) {
-    const folder = `${data}/network/interfaces/macs/${eni.mac}`;
+    const directory = `${data}/network/interfaces/macs/${eni.mac}`;
     const subnet = region.subnets.find((one) => one.id === eni.subnetId);
     const vpc = region.vpcs.find((one) => one.id === eni.vpcId);
-    values.set(`${folder}/device-number`, () => String(eni.attachment!.deviceIndex));
-    values.set(`${folder}/interface-id`, () => eni.id);
-    if (eni.ipv6Addresses?.length) values.set(`${folder}/ipv6s`, () => eni.ipv6Addresses!.join("\n"));
-    values.set(`${folder}/local-ipv4s`, () => eni.privateIps.join("\n"));
-    values.set(`${folder}/mac`, () => eni.mac);
-    values.set(`${folder}/owner-id`, () => region.accountId);
-    values.set(`${folder}/subnet-id`, () => eni.subnetId);
-    values.set(`${folder}/subnet-ipv4-cidr-block`, () => subnet?.cidrBlock ?? "");
-    values.set(`${folder}/vpc-id`, () => eni.vpcId);
-    values.set(`${folder}/vpc-ipv4-cidr-block`, () => vpc?.cidrBlocks[0] ?? "");
-    values.set(`${folder}/vpc-ipv4-cidr-blocks`, () => vpc?.cidrBlocks.join("\n") ?? "");
+    values.set(`${directory}/device-number`, () => String(eni.attachment!.deviceIndex));
+    values.set(`${directory}/interface-id`, () => eni.id);
+    if (eni.ipv6Addresses?.length) values.set(`${directory}/ipv6s`, () => eni.ipv6Addresses!.join("\n"));
+    values.set(`${directory}/local-ipv4s`, () => eni.privateIps.join("\n"));
+    values.set(`${directory}/mac`, () => eni.mac);
+    values.set(`${directory}/owner-id`, () => region.accountId);
+    values.set(`${directory}/subnet-id`, () => eni.subnetId);
+    values.set(`${directory}/subnet-ipv4-cidr-block`, () => subnet?.cidrBlock ?? "");
+    values.set(`${directory}/vpc-id`, () => eni.vpcId);
+    values.set(`${directory}/vpc-ipv4-cidr-block`, () => vpc?.cidrBlocks[0] ?? "");
+    values.set(`${directory}/vpc-ipv4-cidr-blocks`, () => vpc?.cidrBlocks.join("\n") ?? "");
   }
   return values;
 }

@@ -35,13 +35,13 @@ type Sample = Record<keyof typeof WATCHED, number>;
 /** Runs for two hours, and samples each agent every minute. */
 export async function soak({ executable, report, minutes = 120 }: Bench): Promise<void> {
   await using stack = new AsyncDisposableStack();
-  const folder = await Deno.makeTempDir({ prefix: "baton-soak-" });
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const directory = await Deno.makeTempDir({ prefix: "baton-soak-" });
+  stack.defer(() => Deno.remove(directory, { recursive: true }));
   const clusters = new Map([
     ["moves", await startTrio(stack, executable, "fast")],
     [`moves, Deno ${Deno.version.deno}`, await startTrio(stack, await onThisDeno(stack), "fast")],
   ]);
-  const json = join(folder, "lab.json");
+  const json = join(directory, "lab.json");
   // Each of two networks gets half of them, and no fault takes less than two seconds.
   const args = [
     "run",
@@ -52,7 +52,7 @@ export async function soak({ executable, report, minutes = 120 }: Bench): Promis
     `--executable=${executable}`,
     `--json=${json}`,
   ];
-  const lab = new Deno.Command(Deno.execPath(), { args, env: { TMPDIR: folder }, stdin: "null", stdout: "null" })
+  const lab = new Deno.Command(Deno.execPath(), { args, env: { TMPDIR: directory }, stdin: "null", stdout: "null" })
     .spawn();
   let labRuns = true;
   const labEnded = lab.status.then(() => labRuns = false);
@@ -66,7 +66,7 @@ export async function soak({ executable, report, minutes = 120 }: Bench): Promis
       await Promise.all([...moved, sleep(60_000 / MOVES_A_MINUTE)]);
       if (move % MOVES_A_MINUTE !== 0) continue;
       for (const [name, agents] of clusters) samples.get(name)!.push(largest(agents));
-      if (labRuns) samples.get(FAULTS)!.push(largest(agentsIn(folder)));
+      if (labRuns) samples.get(FAULTS)!.push(largest(agentsIn(directory)));
     }
   } finally {
     if (labRuns) lab.kill();
@@ -131,27 +131,27 @@ async function missedHeartbeats(agents: readonly LocalAgent[]): Promise<number> 
   return missed;
 }
 
-/** Returns the running agents whose files are below `folder`. */
-function agentsIn(folder: string): { pid: number; folder: string }[] {
+/** Returns the running agents whose files are below `directory`. */
+function agentsIn(directory: string): { pid: number; directory: string }[] {
   return [...Deno.readDirSync("/proc")].filter(({ name }) => /^\d+$/.test(name)).flatMap(({ name }) => {
     const [, command, , file = ""] = unlessGone(() => Deno.readTextFileSync(`/proc/${name}/cmdline`))?.split("\0") ??
       [];
-    return command === "run" && file.startsWith(folder) ? [{ pid: Number(name), folder: dirname(file) }] : [];
+    return command === "run" && file.startsWith(directory) ? [{ pid: Number(name), directory: dirname(file) }] : [];
   });
 }
 
-function largest(agents: readonly { pid: number; folder: string }[]): Sample {
-  const all = agents.flatMap(({ pid, folder }) =>
+function largest(agents: readonly { pid: number; directory: string }[]): Sample {
+  const all = agents.flatMap(({ pid, directory }) =>
     unlessGone(
-      () => [{ ...usageOf([pid]), journalMb: sizeMb(folder, "journal"), historyMb: sizeMb(folder, "history") }],
+      () => [{ ...usageOf([pid]), journalMb: sizeMb(directory, "journal"), historyMb: sizeMb(directory, "history") }],
     ) ?? []
   );
   const most = (key: string) => Math.max(0, ...all.map((sample) => sample[key as keyof Sample]));
   return Object.fromEntries(Object.keys(WATCHED).map((key) => [key, most(key)])) as Sample;
 }
 
-function sizeMb(folder: string, beginning: string): number {
-  const state = join(folder, "state");
+function sizeMb(directory: string, beginning: string): number {
+  const state = join(directory, "state");
   return [...Deno.readDirSync(state)].filter(({ name }) => name.startsWith(beginning))
     .reduce((sum, { name }) => sum + Deno.statSync(join(state, name)).size / 2 ** 20, 0);
 }

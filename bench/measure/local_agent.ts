@@ -32,7 +32,7 @@ export class LocalAgent implements AsyncDisposable {
 
   private constructor(
     private readonly child: Deno.ChildProcess,
-    readonly folder: string,
+    readonly directory: string,
     private readonly port: number,
     private readonly executable: string,
   ) {
@@ -41,15 +41,15 @@ export class LocalAgent implements AsyncDisposable {
 
   /** Starts it. `yaml` is `cluster.yaml` without the name of the cluster, the key and the state. */
   static async start(executable: string, server: string, yaml: string, env = {}): Promise<LocalAgent> {
-    const [folder, port] = [await Deno.makeTempDir({ prefix: "baton-bench-" }), freePort()];
-    await Deno.writeTextFile(join(folder, "baton.key"), KEY, { mode: 0o600 });
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), `cluster: bench\nkey: baton.key\nstate: state\n${yaml}`);
+    const [directory, port] = [await Deno.makeTempDir({ prefix: "baton-bench-" }), freePort()];
+    await Deno.writeTextFile(join(directory, "baton.key"), KEY, { mode: 0o600 });
+    await Deno.writeTextFile(join(directory, "cluster.yaml"), `cluster: bench\nkey: baton.key\nstate: state\n${yaml}`);
     const words = ["run", "-c", "cluster.yaml", "--server", server, "--no-power", "--status", `127.0.0.1:${port}`];
     // It is a session leader, as under a service manager.
     const args = ["-c", 'exec setsid "$@" 2>agent.log', "sh", executable, ...words];
     return new LocalAgent(
-      new Deno.Command("sh", { args, cwd: folder, env, stdin: "null" }).spawn(),
-      folder,
+      new Deno.Command("sh", { args, cwd: directory, env, stdin: "null" }).spawn(),
+      directory,
       port,
       executable,
     );
@@ -69,7 +69,7 @@ export class LocalAgent implements AsyncDisposable {
     const silence = await this.status().then(() => undefined, (error: Error) => `no answer: ${error.message}`);
     if (silence === undefined) return undefined;
     const why = this.#status ? `ended with ${this.#status.signal ?? `status ${this.#status.code}`}` : silence;
-    const log = await Deno.readTextFile(join(this.folder, "agent.log"));
+    const log = await Deno.readTextFile(join(this.directory, "agent.log"));
     return [why, ...log.trimEnd().split("\n").slice(-3).map((line) => line.slice(0, 200))].join("\n    ");
   }
 
@@ -79,7 +79,7 @@ export class LocalAgent implements AsyncDisposable {
       this.executable,
       ...args,
       "-c",
-      join(this.folder, "cluster.yaml"),
+      join(this.directory, "cluster.yaml"),
       "--url",
       `http://127.0.0.1:${this.port}`,
     ]);
@@ -87,7 +87,7 @@ export class LocalAgent implements AsyncDisposable {
 
   /** Returns its journal. Unlike the status, this costs the agent nothing. */
   journal(): Line[] {
-    return journalIn(join(this.folder, "state"));
+    return journalIn(join(this.directory, "state"));
   }
 
   /** Waits until the journal has `count` lines of a kind, and returns the last one. Throws if that takes too long. */
@@ -95,7 +95,7 @@ export class LocalAgent implements AsyncDisposable {
     const lines = () => this.journal().filter((line) => line.kind === kind);
     await until(WAIT_MS, () => this.#status !== undefined || lines().length >= count, 250);
     if (lines().length >= count) return lines()[count - 1]!;
-    const log = await Deno.readTextFile(join(this.folder, "agent.log"));
+    const log = await Deno.readTextFile(join(this.directory, "agent.log"));
     throw new Error(`the agent has logged ${lines().length} of ${count} lines "${kind}":\n${log.slice(-2_000)}`);
   }
 
@@ -104,7 +104,7 @@ export class LocalAgent implements AsyncDisposable {
     const timer = setTimeout(() => signalTo(this.pid, "SIGKILL"), 20_000);
     await this.#ended;
     clearTimeout(timer);
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 }
 

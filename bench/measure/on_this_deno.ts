@@ -20,12 +20,12 @@ const PRELOAD = `Deno.addSignalListener("${SNAPSHOT_SIGNAL}", async () => {
 
 /** Returns the path of a program that substitutes for the executable. It is removed with `stack`. */
 export async function onThisDeno(stack: AsyncDisposableStack): Promise<string> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-bundle-" });
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
-  await bundle(fileURLToPath(new URL("../..", import.meta.url)), folder, {});
-  const [preload, program] = [join(folder, "preload.js"), join(folder, "baton")];
+  const directory = await Deno.makeTempDir({ prefix: "baton-bundle-" });
+  stack.defer(() => Deno.remove(directory, { recursive: true }));
+  await bundle(fileURLToPath(new URL("../..", import.meta.url)), directory, {});
+  const [preload, program] = [join(directory, "preload.js"), join(directory, "baton")];
   await Deno.writeTextFile(preload, PRELOAD);
-  await Deno.symlink(Deno.execPath(), join(folder, "deno"));
+  await Deno.symlink(Deno.execPath(), join(directory, "deno"));
   const flags = PACKAGE_FLAGS.join(" ");
   const script = `#!/bin/sh\nexec "\${0%/*}/deno" ${flags} --preload "\${0%/*}/preload.js" "\${0%/*}/main.js" "$@"\n`;
   await Deno.writeTextFile(program, script, { mode: 0o700 });

@@ -30,11 +30,11 @@ export class Agents {
   /** Starts the agent of a server. Returns its process id. */
   async start(server: string): Promise<number> {
     const { network, sandbox } = this.ground;
-    const folder = this.ground.folderOf(server);
+    const directory = this.ground.directoryOf(server);
     const servers = this.servers.map((name) => `${name}: { interconnect: ${network.host(name).ip} }`);
     const head = `cluster: bench\nkey: baton.key\nstate: state\nservers: { ${servers.join(", ")} }\n`;
-    await Deno.writeTextFile(join(folder, "baton.key"), KEY, { mode: 0o600 });
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), head + this.rest);
+    await Deno.writeTextFile(join(directory, "baton.key"), KEY, { mode: 0o600 });
+    await Deno.writeTextFile(join(directory, "cluster.yaml"), head + this.rest);
     const env = sandbox.servers.includes(server) ? sandbox.env(server) : {};
     return this.ground.daemon(
       server,
@@ -61,7 +61,7 @@ export class Agents {
 
   /** Runs a `baton` command on a server. */
   async type(server: string, ...args: string[]): Promise<void> {
-    const file = join(this.ground.folderOf(server), "cluster.yaml");
+    const file = join(this.ground.directoryOf(server), "cluster.yaml");
     const enter = ["ip", "netns", "exec", this.ground.network.namespace(server)];
     await run([...enter, this.executable, ...args, "-c", file], undefined, COMMAND_MS);
   }

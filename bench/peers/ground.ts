@@ -34,13 +34,13 @@ export const HOSTS: readonly Host[] = [
 
 /** The network with its mock EC2. This process runs in the namespace of that EC2. */
 export class Ground implements AsyncDisposable {
-  private constructor(readonly network: Network, readonly sandbox: Sandbox, private readonly folder: string) {}
+  private constructor(readonly network: Network, readonly sandbox: Sandbox, private readonly directory: string) {}
 
-  /** Starts EC2. All files go into `folder`. */
-  static async open(network: Network, folder: string): Promise<Ground> {
+  /** Starts EC2. All files go into `directory`. */
+  static async open(network: Network, directory: string): Promise<Ground> {
     const sandbox = await startSandbox(TOPOLOGY, { host: AWS.ip });
     sandbox.faults.add({ kind: "latency", ms: EC2_LATENCY_MS });
-    return new Ground(network, sandbox, folder);
+    return new Ground(network, sandbox, directory);
   }
 
   /** Gives a further virtual address a route in each table, unless it has one. */
@@ -53,21 +53,21 @@ export class Ground implements AsyncDisposable {
   }
 
   /** Returns the directory of a server. */
-  folderOf(server: string): string {
-    return join(this.folder, server);
+  directoryOf(server: string): string {
+    return join(this.directory, server);
   }
 
   /** Kills everything that runs on a server, and removes its files. */
   async wipe(server: string): Promise<void> {
     await this.network.powerOff(server);
     await this.network.powerOn(server);
-    await Deno.remove(this.folderOf(server), { recursive: true }).catch(() => {});
-    await Deno.mkdir(this.folderOf(server));
+    await Deno.remove(this.directoryOf(server), { recursive: true }).catch(() => {});
+    await Deno.mkdir(this.directoryOf(server));
   }
 
   /** Starts the service. It runs on all servers, so only the address has to move. */
   async serve(server: string): Promise<void> {
-    await this.network.run(server, appCommand("start", this.folderOf(server), server));
+    await this.network.run(server, appCommand("start", this.directoryOf(server), server));
   }
 
   /** Starts a daemon on a server, with its output in the file `log` there. Returns its process id. */
@@ -75,14 +75,14 @@ export class Ground implements AsyncDisposable {
     const inServer = ["ip", "netns", "exec", this.network.namespace(server), ...command];
     // It is a session leader, as under a service manager.
     const args = ["-c", 'exec setsid "$@" >>log 2>&1', "sh", ...inServer];
-    const child = new Deno.Command("sh", { args, env, cwd: this.folderOf(server), stdin: "null" }).spawn();
+    const child = new Deno.Command("sh", { args, env, cwd: this.directoryOf(server), stdin: "null" }).spawn();
     child.unref();
     return child.pid;
   }
 
   /** Returns the end of a server's daemon log. */
   async log(server: string): Promise<string> {
-    return (await Deno.readTextFile(join(this.folderOf(server), "log"))).slice(-1_500);
+    return (await Deno.readTextFile(join(this.directoryOf(server), "log"))).slice(-1_500);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -24,7 +24,7 @@ export class Keepalived implements Contender {
   }
 
   async start(server: string): Promise<number> {
-    const file = (name: string) => join(this.ground.folderOf(server), name);
+    const file = (name: string) => join(this.ground.directoryOf(server), name);
     await Deno.writeTextFile(
       file("keepalived.conf"),
       `global_defs {

@@ -41,7 +41,7 @@ export class Pacemaker implements Contender {
 
   async start(server: string): Promise<number> {
     const { network, sandbox } = this.ground;
-    const file = (name: string) => join(this.ground.folderOf(server), name);
+    const file = (name: string) => join(this.ground.directoryOf(server), name);
     await Deno.writeTextFile(file("corosync.conf"), this.#corosync());
     await Deno.writeTextFile(file("aws"), "[default]\n");
     // The resource agent knows the metadata service only at its real address.

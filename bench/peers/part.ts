@@ -34,7 +34,7 @@ const IDLE_MS = 60_000;
 export async function peers(bench: Bench): Promise<void> {
   const { ground, executable, before, report, runs } = bench;
   const detectionMs = 3_000;
-  const awsCli = join((await pythonEnv()).folder, "bin", "aws");
+  const awsCli = join((await pythonEnv()).directory, "bin", "aws");
   await using stack = new AsyncDisposableStack();
   const all = await begin(stack, bench, [
     batonOnSegment(ground, executable, detectionMs),

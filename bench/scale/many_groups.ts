@@ -40,7 +40,7 @@ export async function manyGroups(
   const agents = new Agents(ground, executable, SERVERS.baton, `timing: fast\ngroups:\n${groups.join("")}`);
   const lines = (kind: string) =>
     agents.servers.flatMap((server) =>
-      journalIn(join(ground.folderOf(server), "state")).map((line) => ({ ...line, server }))
+      journalIn(join(ground.directoryOf(server), "state")).map((line) => ({ ...line, server }))
     )
       .filter((line) => line.kind === kind).sort((a, b) => a.atMs - b.atMs);
   const online = async (total: number) => {

@@ -33,11 +33,11 @@ export async function overload({ executable, report }: Bench): Promise<void> {
 
 /** Returns a program that runs `executable` on the last core. Unlike a cgroup's quota, no child can leave that limit. */
 async function onOneCore(stack: AsyncDisposableStack, executable: string): Promise<string> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-core-" });
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const directory = await Deno.makeTempDir({ prefix: "baton-core-" });
+  stack.defer(() => Deno.remove(directory, { recursive: true }));
   const [, core] = /^Cpus_allowed_list:.*?(\d+)$/m.exec(await Deno.readTextFile("/proc/self/status"))!;
-  await Deno.symlink(executable, join(folder, "baton"));
-  const program = join(folder, "pinned");
+  await Deno.symlink(executable, join(directory, "baton"));
+  const program = join(directory, "pinned");
   const script = `#!/bin/sh\nexec taskset -c ${core} "$(readlink "\${0%/*}/baton")" "$@"\n`;
   await Deno.writeTextFile(program, script, { mode: 0o700 });
   return program;

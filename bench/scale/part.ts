@@ -51,8 +51,8 @@ export async function scale({ executable, report }: Bench): Promise<void> {
 export async function heap({ ground, report }: Bench): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const program = await onThisDeno(stack);
-  const snapshot = async (who: string, { pid, folder }: LocalAgent) => {
-    const path = join(folder, "agent.heapsnapshot");
+  const snapshot = async (who: string, { pid, directory }: LocalAgent) => {
+    const path = join(directory, "agent.heapsnapshot");
     signalTo(pid, SNAPSHOT_SIGNAL);
     await until(WATCH_MS, () => Deno.stat(path).then(Boolean, () => false), 250);
     for (const [what, bytes] of bytesByOwner(JSON.parse(await Deno.readTextFile(path)))) {

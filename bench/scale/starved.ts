@@ -39,7 +39,7 @@ async function measure({ ground, report }: Bench, executable: string, who: strin
   stack.defer(async () => {
     for (const server of servers) await ground.network.powerOff(server);
   });
-  const journal = (server: string): Line[] => journalIn(join(ground.folderOf(server), "state"));
+  const journal = (server: string): Line[] => journalIn(join(ground.directoryOf(server), "state"));
   const stage = async (what: string, on: readonly string[], begin: () => Promise<unknown>) => {
     const startedMs = Date.now();
     await begin();

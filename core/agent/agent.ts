@@ -279,7 +279,7 @@ export class Agent {
     const standbyFaults = new StandbyFaults({
       ...shared,
       isOffline: (group) => shared.group(group)?.phase === "offline",
-      stateProblem: () => this.core.state.folder.problem,
+      stateProblem: () => this.core.state.directory.problem,
     });
     this.#readiness.add(standbyFaults);
     const watchers: Watcher[] = [
@@ -415,7 +415,7 @@ export class Agent {
       dropIns: this.parts.dropIns?.states() ?? [],
       file: null,
       noPower: this.parts.noPower ? { withheld: this.journal.withheld() } : null,
-      stateFolder: this.core.state.folder.problem,
+      stateFolder: this.core.state.directory.problem,
       ...this.#driver.times,
       ...Object.assign({}, ...this.#extensions.map((one) => one.view?.())),
       reasons: this.journal.recent(50),
@@ -469,7 +469,7 @@ export class Agent {
     for (const watcher of this.#watchers) if (watcher.run) this.#background.spawn(watcher.run(signal));
     this.#background.spawn(resolver.keepFresh(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
-    this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
+    this.#background.spawn(this.core.state.directory.watch(this.journal.record, signal));
     const counted = (count: number) => void this.#driver.handle({ type: "power-actions", count });
     this.#background.spawn(this.core.powerLog.watch(counted, signal));
     this.#background.spawn(this.core.powerReasons.report(this.journal.record, signal));

@@ -32,9 +32,9 @@ export function lacksIds({ eni, vpc }: Options): boolean {
 export async function readInterfaces(imds: Imds, signal: AbortSignal): Promise<OwnInterface[]> {
   const lines = async (path: string) =>
     (await imds.optional?.(`network/interfaces/macs/${path}`, { signal }))?.split("\n") ?? [];
-  const found = await Promise.all((await lines("")).map(async (folder) => {
+  const found = await Promise.all((await lines("")).map(async (directory) => {
     const values = ["interface-id", "vpc-id", "device-number", "local-ipv4s", "ipv6s"].map((name) =>
-      lines(`${folder}${name}`)
+      lines(`${directory}${name}`)
     );
     const [[id] = [], [vpcId] = [], [device] = [], ...ips] = await Promise.all(values);
     const privateIps = ips.flat().flatMap((ip) => canonicalIp(ip) ?? []);

@@ -82,7 +82,7 @@ export const FAULT_CODES = {
   /** This machine can't be matched to exactly one server in the configuration. */
   identity: 307,
   /** The directory for state and journal can't be used. */
-  stateFolder: 308,
+  stateDirectory: 308,
   /** The agent can't listen on an address or port. */
   port: 309,
   /** The watchdog is missing, or does not support what is asked of it. */

@@ -27,7 +27,7 @@ export function interpreterProblem(
 ): InterpreterProblem | undefined {
   const path = program.includes("/")
     ? program
-    : searched.split(delimiter).map((folder) => join(folder, program)).find(isThere) ?? program;
+    : searched.split(delimiter).map((directory) => join(directory, program)).find(isThere) ?? program;
   const line = firstLine(path);
   if (line === undefined) return undefined;
   const [interpreter = "", option] = line.slice(2).trim().split(/\s+/);

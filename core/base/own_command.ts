@@ -66,8 +66,8 @@ export function useMainModule(url: string): void {
 }
 
 /** Makes {@linkcode ownScript} return the copies in `directory`. */
-export function useScriptsIn(folder: string): void {
-  keptScripts = folder;
+export function useScriptsIn(directory: string): void {
+  keptScripts = directory;
 }
 
 /** Returns the URL of an entry point of this program. `name` is its source path without the extension. */

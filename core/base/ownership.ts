@@ -62,7 +62,7 @@ export async function exposed(path: string, self: Account = SELF): Promise<Expos
   const seen = new Set<string>();
   for (let links = 0; waiting.length > 0;) {
     const file = waiting.pop()!;
-    for (const one of [...foldersTo(file), file]) {
+    for (const one of [...directoriesTo(file), file]) {
       if (seen.has(one)) continue;
       seen.add(one);
       let info: Deno.FileInfo;
@@ -128,11 +128,11 @@ export function exposedAs(
 }
 
 /** Returns the directories that contain `path`, from the top down. */
-function foldersTo(path: string): string[] {
-  const folders: string[] = [];
+function directoriesTo(path: string): string[] {
+  const directories: string[] = [];
   for (let at = dirname(path);; at = dirname(at)) {
-    folders.unshift(at);
-    if (at === dirname(at)) return folders;
+    directories.unshift(at);
+    if (at === dirname(at)) return directories;
   }
 }
 

@@ -10,7 +10,7 @@ import { whenFree } from "./held_files.ts";
 import { readerIn } from "./windows_rights.ts";
 
 /** Creates a directory and its parents. An existing directory keeps its permissions. */
-export async function makePrivateFolder(path: string): Promise<void> {
+export async function makePrivateDirectory(path: string): Promise<void> {
   const restricts = Deno.build.os === "windows" && await rightsOf(resolve(path)) === undefined;
   await Deno.mkdir(path, { recursive: true, mode: 0o700 });
   if (restricts) await restrict(resolve(path));

@@ -46,8 +46,8 @@ export async function sameRights(path: string, like: string): Promise<void> {
 }
 
 /** Makes the renames in a directory durable. Windows can't sync a directory, but journals renames. */
-export async function syncFolder(path: string): Promise<void> {
+export async function syncDirectory(path: string): Promise<void> {
   if (Deno.build.os === "windows") return;
-  using folder = await Deno.open(path);
-  await folder.sync();
+  using directory = await Deno.open(path);
+  await directory.sync();
 }

@@ -115,12 +115,12 @@ function lineOf(text: string, warning: string): number | undefined {
  */
 export async function neighbourOf({ path, groups, monitors, https }: ClusterConfig): Promise<string | undefined> {
   const written = [...valuesByKey(await readConfigText(path), path).values()].join("\n");
-  const [folder, dropIns] = [join(dirname(path), sep), join(dirname(path), "plugins", sep)];
+  const [directory, dropIns] = [join(dirname(path), sep), join(dirname(path), "plugins", sep)];
   const options = [...groups.flatMap(({ resources }) => resources), ...monitors].flatMap((
     one,
   ) => [...one.options.values()]);
   return [...options, https ?? {}].flatMap(Object.values).flat().find((value) =>
-    typeof value === "string" && value.startsWith(folder) && !value.startsWith(dropIns) &&
+    typeof value === "string" && value.startsWith(directory) && !value.startsWith(dropIns) &&
     !written.includes(value) && written.includes(basename(value))
   );
 }

@@ -42,7 +42,7 @@ const KINDS: readonly (readonly [Kind, FaultCode, 1 | 2])[] = [
   [IdentityError, FAULT_CODES.identity, 2],
   [KeyError, FAULT_CODES.key, 2],
   [PluginError, FAULT_CODES.fileType, 2],
-  [StateError, FAULT_CODES.stateFolder, 1],
+  [StateError, FAULT_CODES.stateDirectory, 1],
   [InterconnectError, FAULT_CODES.port, 1],
   [StatusError, FAULT_CODES.port, 1],
   [WatchdogError, FAULT_CODES.watchdog, 1],

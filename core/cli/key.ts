@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { syncFolder } from "../base/synced_files.ts";
+import { syncDirectory } from "../base/synced_files.ts";
 import { MAX_KEYS, newKey, readKeys } from "../agent/keys/key.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { AgentClient } from "./agent_client.ts";
@@ -129,7 +129,7 @@ async function write(path: string, keys: readonly string[]): Promise<void> {
     await writePrivate(next, keys.map((text) => `${text}\n`).join(""));
     await keepOwner(path, next);
     await rename(next, path);
-    await syncFolder(dirname(path));
+    await syncDirectory(dirname(path));
   } catch (error) {
     await Deno.remove(next).catch(() => {});
     throw new WorkError(`cannot write ${path}: ${(error as Error).message}`, FAULT_CODES.output);

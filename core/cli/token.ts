@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { syncFolder } from "../base/synced_files.ts";
+import { syncDirectory } from "../base/synced_files.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import {
   hashesPath,
@@ -104,13 +104,13 @@ async function save(stateDir: string, right: TokenRight, text: string | undefine
     await writePrivate(next, JSON.stringify({ ...hashes, [right]: text === undefined ? undefined : hashOf(text) }));
     if (Deno.build.os !== "windows") await Deno.chown(next, owner.uid, owner.gid);
     await rename(next, path);
-    await syncFolder(dirname(path));
+    await syncDirectory(dirname(path));
   } catch (error) {
     await Deno.remove(next).catch(() => {});
     throw new WorkError(
       `cannot write to the state directory ${stateDir} (${(error as Error).message}); check that the agent has run ` +
         "on this server before, and run the command as root or as the agent's user",
-      FAULT_CODES.stateFolder,
+      FAULT_CODES.stateDirectory,
     );
   }
 }

@@ -80,7 +80,7 @@ export class PluginTypes {
       const { values, written } = readSection(value, PLUGINS_SHAPE.of, context);
       const allowAt = written.get("allow");
       const allow = allowAt === undefined ? {} : readAllow(allowAt, context);
-      this.#written.set(key, { allow, memoryMb: values.memory, ...this.#folders() });
+      this.#written.set(key, { allow, memoryMb: values.memory, ...this.#directories() });
       this.#unused.add(key);
     }
   }
@@ -93,7 +93,7 @@ export class PluginTypes {
   /** Returns the settings of a type. */
   settings(type: string): PluginSettings {
     this.#unused.delete(type);
-    return this.#written.get(type) ?? { allow: {}, memoryMb: DEFAULT_MEMORY_MB, ...this.#folders() };
+    return this.#written.get(type) ?? { allow: {}, memoryMb: DEFAULT_MEMORY_MB, ...this.#directories() };
   }
 
   /** Returns a warning for each listed type that nothing uses. */
@@ -101,7 +101,7 @@ export class PluginTypes {
     return [...this.#unused].map((type) => `plugins.${type}: nothing in the configuration uses the type ${type}`);
   }
 
-  #folders(): { stateDir: string } {
+  #directories(): { stateDir: string } {
     return { stateDir: join(this.stateDir, "plugins") };
   }
 }

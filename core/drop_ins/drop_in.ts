@@ -95,7 +95,7 @@ export class DropIn {
   /** The fingerprint at the latest poll. It may belong to a rejected version, or to files that are still changing. */
   seen = "";
 
-  #folderMade = false;
+  #directoryMade = false;
 
   constructor(
     readonly type: string,
@@ -114,16 +114,16 @@ export class DropIn {
   }
 
   /** The drop-in's data directory. */
-  get folder(): string | undefined {
+  get directory(): string | undefined {
     const { stateDir } = this.settings;
     return stateDir === undefined ? undefined : join(stateDir, ...(this.shares ? ["monitors"] : []), this.type);
   }
 
   /** Creates the data directory once. A failure is ignored: the drop-in gets an error when it writes there. */
-  async makeFolder(): Promise<void> {
-    if (this.#folderMade || this.folder === undefined) return;
-    this.#folderMade = true;
-    await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 }).catch(() => {});
+  async makeDirectory(): Promise<void> {
+    if (this.#directoryMade || this.directory === undefined) return;
+    this.#directoryMade = true;
+    await Deno.mkdir(this.directory, { recursive: true, mode: 0o700 }).catch(() => {});
   }
 
   /** Records the end of a call. */
@@ -153,7 +153,7 @@ export class DropIn {
       // JSON has no infinite numbers.
       leaseLeftMs: leftMs === Infinity ? undefined : leftMs,
       environment: environment && { ...environment },
-      folder: this.folder,
+      folder: this.directory,
       reason: more.reason,
       epoch: more.epoch,
       lostServer: more.lostServer,

@@ -200,7 +200,7 @@ export class DropIns {
       const host = await until(cell.host(), signal);
       await until(host.loaded.get(type) ?? host.load(this.#request(dropIn), this.#within()), signal);
       const facts = context && dropIn.facts(context);
-      if (facts) await dropIn.makeFolder();
+      if (facts) await dropIn.makeDirectory();
       const value = await host.call({
         type,
         method,
@@ -370,16 +370,16 @@ const CHECK_NICE = 5;
  * permissions may join it.
  */
 export async function hostParts(
-  { settings: { allow, memoryMb }, folder: own, file, kind, shares }: DropIn,
+  { settings: { allow, memoryMb }, directory: own, file, kind, shares }: DropIn,
   common: boolean,
   command: readonly [string, ...string[]] = hostCommand(),
 ): Promise<Omit<HostPipeParts, "onMessage" | "broke" | "line">> {
   // Drop-ins that share a process can't be separated within it, so they share the parent directory.
-  const folder = own !== undefined && common ? dirname(own) : own;
+  const directory = own !== undefined && common ? dirname(own) : own;
   const scratch = await Deno.makeTempDir({ prefix: "baton-host-" });
   return {
     command,
-    permissions: permissionsOf(allow, [file, realPath(file)], folder, scratch),
+    permissions: permissionsOf(allow, [file, realPath(file)], directory, scratch),
     scratch,
     memoryMb,
     nice: shares ? CHECK_NICE : 0,

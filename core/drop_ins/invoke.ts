@@ -58,7 +58,19 @@ function contextOf(
   ask: AskFor,
   log: Log,
 ): PluginContext {
-  const { options, name, server, group, servers, leaseLeftMs, reason, epoch, target, targetOptions, folder } = facts;
+  const {
+    options,
+    name,
+    server,
+    group,
+    servers,
+    leaseLeftMs,
+    reason,
+    epoch,
+    target,
+    targetOptions,
+    folder: directory,
+  } = facts;
   const startedMs = performance.now();
   const context = createContext({
     options,
@@ -69,7 +81,7 @@ function contextOf(
     ...(leaseLeftMs === undefined
       ? {}
       : { leaseRemainingMs: () => Math.max(0, leaseLeftMs - (performance.now() - startedMs)) }),
-    ...defined({ folder }),
+    ...defined({ directory }),
     signal,
     memory: MEMORY,
     log: {

@@ -15,16 +15,16 @@ import type { HostPermissions } from "./protocol.ts";
 export function permissionsOf(
   allow: Allow,
   files: readonly string[],
-  folder: string | undefined,
+  directory: string | undefined,
   scratch: string,
 ): HostPermissions {
   const { net, run, read, env } = allowed(allow);
-  const own = [...files.map((file) => dirname(file)), ...(folder === undefined ? [] : [folder]), scratch];
+  const own = [...files.map((file) => dirname(file)), ...(directory === undefined ? [] : [directory]), scratch];
   return {
     net: list(net),
     run: list(run),
     read: typeof read === "boolean" && read ? true : [...new Set([...(read || []), ...own])],
-    write: folder === undefined ? [scratch] : [folder, scratch],
+    write: directory === undefined ? [scratch] : [directory, scratch],
     env: list(env),
   };
 }

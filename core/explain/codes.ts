@@ -20,7 +20,7 @@ import { MIRROR } from "./codes/mirror.ts";
 import { NOTIFICATION } from "./codes/notification.ts";
 import { REQUEST } from "./codes/request.ts";
 import { SERVICE } from "./codes/service.ts";
-import { IDENTITY, KEY, PORT, STATE_FOLDER, WATCHDOG } from "./codes/start.ts";
+import { IDENTITY, KEY, PORT, STATE_DIRECTORY, WATCHDOG } from "./codes/start.ts";
 import { TIMEOUT } from "./codes/timeout.ts";
 import type { Cause, CodeEntry, Failed } from "./entry.ts";
 
@@ -64,7 +64,7 @@ export const CODES: readonly CodeEntry[] = [
   FILE_SENSE,
   KEY,
   IDENTITY,
-  STATE_FOLDER,
+  STATE_DIRECTORY,
   PORT,
   WATCHDOG,
   ARGUMENTS,

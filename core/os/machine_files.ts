@@ -1,8 +1,8 @@
 /** Returns the names in a directory, or none when it does not exist. */
-export async function entryNames(folder: string): Promise<string[]> {
+export async function entryNames(directory: string): Promise<string[]> {
   const names: string[] = [];
   try {
-    for await (const entry of Deno.readDir(folder)) names.push(entry.name);
+    for await (const entry of Deno.readDir(directory)) names.push(entry.name);
   } catch (error) {
     if (!isAbsent(error)) throw error;
   }

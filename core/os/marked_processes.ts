@@ -246,11 +246,11 @@ async function marksOf(pid: number, proc: string): Promise<string[]> {
 }
 
 /** Retries, because the environment reads as empty during `execve`, which a daemon calls just after its start. */
-async function environmentOf(folder: string): Promise<string> {
+async function environmentOf(directory: string): Promise<string> {
   for (let attempt = 1;; attempt++) {
-    const environment = await Deno.readTextFile(join(folder, "environ"));
+    const environment = await Deno.readTextFile(join(directory, "environ"));
     if (environment !== "" || attempt === MAX_ENVIRON_READS) return environment;
-    const stat = await Deno.readTextFile(join(folder, "stat"));
+    const stat = await Deno.readTextFile(join(directory, "stat"));
     // Fields 3, 26, 50 and 51 of proc_pid_stat(5). The kernel sets `startcode` last.
     const { 0: state, 23: code, 47: from, 48: to } = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     if (state === "Z" || (code !== "0" && from === to)) return "";

@@ -43,26 +43,26 @@ export function ownProgram(): string {
  * stop.
  */
 export async function keepOwnProgram(
-  folder: string,
+  directory: string,
   { exe = EXE, needed = Deno.build.standalone, hostname = Deno.hostname() } = {},
 ): Promise<string | undefined> {
   try {
-    if (FORM === "package") await keepScripts(join(folder, SCRIPTS));
+    if (FORM === "package") await keepScripts(join(directory, SCRIPTS));
     if (kept !== undefined || !needed) return undefined;
-    if (Deno.build.os === "windows") return void (kept = await secondName(folder, "running"));
+    if (Deno.build.os === "windows") return void (kept = await secondName(directory, "running"));
     const { dev, ino } = await Deno.stat(exe);
     const path = await Deno.readLink(exe);
-    const inFolder = join(folder, `${PREFIX}${dev}-${ino}`);
-    await removeOthers(inFolder, PREFIX);
+    const inDirectory = join(directory, `${PREFIX}${dev}-${ino}`);
+    await removeOthers(inDirectory, PREFIX);
     // Several agents, also of other machines, may share the executable's directory. Each removes only its own names.
-    const owner = createHash("sha256").update(`${hostname}:${resolve(folder)}`).digest("hex").slice(0, 16);
+    const owner = createHash("sha256").update(`${hostname}:${resolve(directory)}`).digest("hex").slice(0, 16);
     const ownPrefix = `.baton-${PREFIX}${owner}-`;
     const beside = join(dirname(path), `${ownPrefix}${dev}-${ino}`);
     await removeOthers(beside, ownPrefix).catch(() => {});
     const ways: (readonly [place: string, make: () => Promise<void>])[] = [
-      [inFolder, () => Deno.link(path, inFolder)],
+      [inDirectory, () => Deno.link(path, inDirectory)],
       [beside, () => Deno.link(path, beside)],
-      [inFolder, () => Deno.copyFile(exe, inFolder)],
+      [inDirectory, () => Deno.copyFile(exe, inDirectory)],
     ];
     let failure: string | undefined;
     for (const [place, make] of ways) {

@@ -46,7 +46,7 @@ export interface Session {
 }
 
 /** The exit statuses of `env` and `nice` for what they could not start (POSIX). */
-const [NO_FOLDER, NOT_EXECUTABLE, NOT_FOUND] = [125, 126, 127];
+const [NO_DIRECTORY, NOT_EXECUTABLE, NOT_FOUND] = [125, 126, 127];
 
 let tools: { setsid: string; env: string; nice: string } | null | undefined;
 
@@ -118,7 +118,7 @@ export function startError(
   cwd?: string,
 ): Error | undefined {
   const [, tool, complaint = ""] = stdout === "" && /^(?:\S*\/)?(env|nice): (.*)\n$/.exec(stderr) || [];
-  if (tool === "env") return status === NO_FOLDER && cwd !== undefined ? new Error(complaint) : undefined;
+  if (tool === "env") return status === NO_DIRECTORY && cwd !== undefined ? new Error(complaint) : undefined;
   // The program may run a `nice` of its own. A name with unusual characters is escaped, and can't be compared.
   const named = /[^\w./+-]/.test(program) || complaint.split(/[^\w./+-]+/).includes(program);
   if (tool === undefined || !named) return undefined;

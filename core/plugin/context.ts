@@ -34,7 +34,7 @@ export interface ContextParts<Options> {
   way?: AwsWay;
   leaseRemainingMs?: () => number;
   /** The directory of a drop-in. */
-  folder?: string;
+  directory?: string;
   /** Only for a resource with mirrored data. */
   mirror?: PluginContext["mirror"];
   deactivation?: PluginContext["deactivation"];
@@ -61,12 +61,12 @@ export function createContext<Options = Record<string, unknown>>(parts: ContextP
     ...defined({
       way: parts.way,
       leaseRemainingMs: parts.leaseRemainingMs,
-      folder: parts.folder,
+      folder: parts.directory,
       mirror: parts.mirror,
       remembered: parts.remembered,
     }),
     ...defined({ deactivation: parts.deactivation }),
-    state: parts.state ?? (parts.folder === undefined ? memoryState() : fileState(parts.folder, parts.name)),
+    state: parts.state ?? (parts.directory === undefined ? memoryState() : fileState(parts.directory, parts.name)),
     memory: parts.memory ?? new Map(),
     http: {
       request: (url, { signal: own, ...request } = {}) => requestHttp(url, request, both(signal, own)),

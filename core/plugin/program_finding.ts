@@ -133,7 +133,7 @@ async function neverFails(file: string): Promise<boolean> {
 
 async function placesOf(program: string): Promise<string[]> {
   if (Deno.build.os === "windows") return [await findProgram(program) ?? []].flat();
-  return isAbsolute(program) ? [program] : searchPath().map((folder) => join(folder, program));
+  return isAbsolute(program) ? [program] : searchPath().map((directory) => join(directory, program));
 }
 
 function lineProblem(file: string, args: readonly string[]): InterpreterProblem | undefined {
@@ -148,7 +148,7 @@ function lineProblem(file: string, args: readonly string[]): InterpreterProblem 
 }
 
 function searchPath(): string[] {
-  return (Deno.env.get("PATH") ?? "").split(delimiter).filter((folder) => folder !== "").slice(0, 100);
+  return (Deno.env.get("PATH") ?? "").split(delimiter).filter((directory) => directory !== "").slice(0, 100);
 }
 
 async function stateOf(path: string): Promise<"executable" | "file" | "missing"> {

@@ -20,9 +20,9 @@ export function memoryState(): PluginState {
 }
 
 /** Returns the state in `directory` for the resource, monitor or tie-breaker `name`. */
-export function fileState(folder: string, name: string): PluginState {
+export function fileState(directory: string, name: string): PluginState {
   // Names consist of letters, digits, dots, dashes and underscores, so they are valid file names.
-  const path = join(folder, `state-${name}.json`);
+  const path = join(directory, `state-${name}.json`);
   return {
     async get(): Promise<Json> {
       try {

@@ -36,7 +36,7 @@ export async function importStripped(url: URL, scratch?: string): Promise<Record
   const files = await gather(url);
   // Plain JavaScript needs no copy.
   if (![...files.keys()].some((path) => TYPESCRIPT.test(path))) return await import(url.href);
-  const folder = await Deno.makeTempDir({
+  const directory = await Deno.makeTempDir({
     prefix: "baton-dropin-",
     ...defined({ dir: scratch }),
   });
@@ -45,7 +45,7 @@ export async function importStripped(url: URL, scratch?: string): Promise<Record
     for (const [path, file] of files) {
       const { root } = parse(path);
       // The copy keeps the whole path, so that "../" leads to the right copy; a drive letter becomes a directory.
-      const copy = join(folder, root.replaceAll(/[^a-z]/gi, ""), relative(root, path));
+      const copy = join(directory, root.replaceAll(/[^a-z]/gi, ""), relative(root, path));
       await Deno.mkdir(dirname(copy), { recursive: true });
       if (typeof file.content === "string") await Deno.writeTextFile(copy, file.content);
       else await Deno.writeFile(copy, file.content);
@@ -54,9 +54,9 @@ export async function importStripped(url: URL, scratch?: string): Promise<Record
     const [first] = copies.keys();
     return await import(first!);
   } catch (error) {
-    throw named(error, copies, pathToFileURL(folder).href);
+    throw named(error, copies, pathToFileURL(directory).href);
   } finally {
-    await Deno.remove(folder, { recursive: true }).catch(() => {});
+    await Deno.remove(directory, { recursive: true }).catch(() => {});
   }
 }
 
@@ -113,7 +113,7 @@ async function read(path: string, url: URL): Promise<Copied | undefined> {
 }
 
 /** Returns the error with the files, lines and columns of the originals. */
-function named(error: unknown, copies: ReadonlyMap<string, Copied>, folder: string): unknown {
+function named(error: unknown, copies: ReadonlyMap<string, Copied>, directory: string): unknown {
   if (!(error instanceof Error)) return error;
   const original = (text: string) => {
     for (const [copy, { href, shift }] of copies) {
@@ -121,7 +121,7 @@ function named(error: unknown, copies: ReadonlyMap<string, Copied>, folder: stri
       text = start + rest.map((after) => href + after.replace(/^:1:(\d+)/, (_, at) => `:1:${at - shift}`)).join("");
     }
     // A missing file was not copied.
-    return text.replaceAll(folder, "file://");
+    return text.replaceAll(directory, "file://");
   };
   const stack = original(error.stack ?? "");
   error.message = original(error.message);

@@ -121,12 +121,12 @@ const LATEST = 5;
 
 /** Returns the problems of the local server. */
 export function ownProblems(seen: Seen): Problem[] {
-  const { view: { me, leaving, disk }, stateFolder, history, dropIns = [], noPower } = seen;
+  const { view: { me, leaving, disk }, stateFolder: stateDirectory, history, dropIns = [], noPower } = seen;
   const subject: Subject = { kind: "server", name: me };
   const withheld = noPower?.withheld ?? [];
   return [
     ...(leaving ? [problem("leaving", subject, {})] : []),
-    ...(stateFolder ? [problem("state-folder", subject, { message: stateFolder })] : []),
+    ...(stateDirectory ? [problem("state-folder", subject, { message: stateDirectory })] : []),
     ...(disk.slow ? [problem("disk-slow", subject, { is: disk.slow })] : lateProblems(seen, subject)),
     ...(noPower ? [problem("no-power", subject, {})] : []),
     ...(withheld.length > 0

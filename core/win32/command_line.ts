@@ -59,9 +59,11 @@ export async function findProgram(
   path = Deno.env.get("PATH") ?? "",
   cwd = ".",
 ): Promise<string | undefined> {
-  const folders = /[/\\]/.test(program) ? [cwd] : [systemFile(""), ...path.split(delimiter).filter(isAbsolute)];
+  const directories = /[/\\]/.test(program) ? [cwd] : [systemFile(""), ...path.split(delimiter).filter(isAbsolute)];
   const endings = EXTENSIONS.includes(program.slice(-4).toLowerCase()) ? [""] : EXTENSIONS;
-  for (const file of folders.flatMap((folder) => endings.map((ending) => resolve(folder, program + ending)))) {
+  for (
+    const file of directories.flatMap((directory) => endings.map((ending) => resolve(directory, program + ending)))
+  ) {
     if ((await Deno.stat(file).catch(() => undefined))?.isFile) return file;
   }
   return undefined;

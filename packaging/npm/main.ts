@@ -12,12 +12,12 @@ import { bundle } from "../bundle.ts";
 import { componentIn, licencesText } from "../release.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
-const folder = join(root, "dist", "npm");
-const write = (name: string, text: string, mode = 0o644) => Deno.writeTextFile(join(folder, name), text, { mode });
+const directory = join(root, "dist", "npm");
+const write = (name: string, text: string, mode = 0o644) => Deno.writeTextFile(join(directory, name), text, { mode });
 
-await rm(folder, { recursive: true, force: true });
-await Deno.mkdir(folder, { recursive: true });
-const { packages } = await bundle(root, folder, { DENO_TLS_CA_STORE: "mozilla,system" });
+await rm(directory, { recursive: true, force: true });
+await Deno.mkdir(directory, { recursive: true });
+const { packages } = await bundle(root, directory, { DENO_TLS_CA_STORE: "mozilla,system" });
 await write("baton.cjs", await Deno.readTextFile(new URL("./launcher.cjs", import.meta.url)), 0o755);
 await write(
   "launcher.json",

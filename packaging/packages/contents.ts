@@ -10,7 +10,7 @@ import { gzipSync } from "node:zlib";
 /** The things to pack. */
 export interface PackageParts {
   /** The directory of an archive: the executable, `man`, and documents. */
-  folder: string;
+  directory: string;
   version: string;
   /** The name of the target, such as `linux-x64`. */
   target: string;
@@ -46,29 +46,31 @@ fi`,
 } as const;
 
 /** Writes the files of a server below `root`. */
-export async function writeContents({ folder }: PackageParts, root: string): Promise<void> {
+export async function writeContents({ directory }: PackageParts, root: string): Promise<void> {
   const write = async (path: string, content: string | Uint8Array, mode = 0o644) => {
     await Deno.mkdir(join(root, path, ".."), { recursive: true });
     await Deno.writeFile(join(root, path), typeof content === "string" ? new TextEncoder().encode(content) : content);
     await Deno.chmod(join(root, path), mode);
   };
-  await cp(join(folder, "baton"), join(root, "usr/bin/baton"));
+  await cp(join(directory, "baton"), join(root, "usr/bin/baton"));
   await Deno.chmod(join(root, "usr/bin/baton"), 0o755);
   const unit = (await Deno.readTextFile(UNIT)).replace("/usr/local/bin/baton", "/usr/bin/baton")
     .replace(/^#.*/, "# To override settings, run: systemctl edit baton");
   await write("usr/lib/systemd/system/baton.service", unit);
-  for (const { name } of Deno.readDirSync(join(folder, "man"))) {
-    await write(`usr/share/man/man1/${name}.gz`, gzipSync(await Deno.readFile(join(folder, "man", name))));
+  for (const { name } of Deno.readDirSync(join(directory, "man"))) {
+    await write(`usr/share/man/man1/${name}.gz`, gzipSync(await Deno.readFile(join(directory, "man", name))));
   }
-  for (const { name, isFile } of Deno.readDirSync(folder)) {
-    if (isFile && name !== "baton") await write(`usr/share/doc/baton/${name}`, await Deno.readFile(join(folder, name)));
+  for (const { name, isFile } of Deno.readDirSync(directory)) {
+    if (isFile && name !== "baton") {
+      await write(`usr/share/doc/baton/${name}`, await Deno.readFile(join(directory, name)));
+    }
   }
   await Deno.mkdir(join(root, "etc/baton"), { recursive: true });
   // The agent refuses directories that others can write to, so don't depend on the builder's umask.
-  for (const path of foldersIn(root)) await Deno.chmod(path, 0o755);
+  for (const path of directoriesIn(root)) await Deno.chmod(path, 0o755);
 }
 
-function foldersIn(folder: string): string[] {
-  const inner = [...Deno.readDirSync(folder)].filter(({ isDirectory }) => isDirectory);
-  return [folder, ...inner.flatMap(({ name }) => foldersIn(join(folder, name)))];
+function directoriesIn(directory: string): string[] {
+  const inner = [...Deno.readDirSync(directory)].filter(({ isDirectory }) => isDirectory);
+  return [directory, ...inner.flatMap(({ name }) => directoriesIn(join(directory, name)))];
 }

@@ -17,8 +17,8 @@ const UPGRADE_CODE = "6B0D6C5E-3F0A-4C59-9C1B-7B6A1E52D8A4";
 const DELETE_SERVICES = 2_000;
 
 /** Writes the installer. Returns its name. */
-export async function packMsi({ folder, version, scratch, out }: PackageParts): Promise<string> {
-  const files = [...Deno.readDirSync(folder)].map(({ name }) => ({ name, id: name.replaceAll(/\W/g, "_") }));
+export async function packMsi({ directory, version, scratch, out }: PackageParts): Promise<string> {
+  const files = [...Deno.readDirSync(directory)].map(({ name }) => ({ name, id: name.replaceAll(/\W/g, "_") }));
   const components = files.map(({ name, id }) =>
     `<Component Id="${id}" Guid="*" Win64="yes"><File Id="${id}" Source="${name}" KeyPath="yes"/></Component>`
   );
@@ -45,6 +45,6 @@ export async function packMsi({ folder, version, scratch, out }: PackageParts): 
 </Wix>
 `,
   );
-  await pack(name, ["wixl", "--arch", "x64", "--output", join(out, name), source], folder);
+  await pack(name, ["wixl", "--arch", "x64", "--output", join(out, name), source], directory);
   return name;
 }

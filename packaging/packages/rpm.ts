@@ -72,8 +72,8 @@ export async function packRpm(parts: PackageParts): Promise<string> {
   const { version, target, scratch, out } = parts;
   const [architecture, contents] = [target === "linux-x64" ? "x86_64" : "aarch64", join(scratch, "contents")];
   await writeContents(parts, contents);
-  for (const folder of ["var/lib/baton/mirrors", join(POLICY_FILE, "..")]) {
-    await Deno.mkdir(join(contents, folder), { recursive: true });
+  for (const directory of ["var/lib/baton/mirrors", join(POLICY_FILE, "..")]) {
+    await Deno.mkdir(join(contents, directory), { recursive: true });
   }
   await Deno.writeTextFile(join(contents, POLICY_FILE), POLICY, { mode: 0o644 });
   const [spec, name] = [join(scratch, "baton.spec"), `baton-${version}-1.${architecture}.rpm`];

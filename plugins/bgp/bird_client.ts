@@ -69,7 +69,7 @@ export async function unwatchedPeers(context: Context): Promise<string[]> {
 export async function outdatedFiles({ options, files }: PluginContext<BgpOptions>): Promise<string[]> {
   const names: string[] = [];
   for (const [name, text] of Object.entries(filesOf(options))) {
-    if (await files.read(join(options.folder, name)) !== text) names.push(name);
+    if (await files.read(join(options.directory, name)) !== text) names.push(name);
   }
   return names;
 }
@@ -85,7 +85,7 @@ export async function configure(context: PluginContext<BgpOptions>): Promise<voi
     const remedy = "fix the file that BIRD reports, and test it with: birdc configure check";
     throw birdFault(`BIRD rejected its configuration: ${plainText(refusal)}`, remedy);
   }
-  if ((await sessionsOf(context)).some(({ state }) => state === null)) throw notIncluded(options.folder);
+  if ((await sessionsOf(context)).some(({ state }) => state === null)) throw notIncluded(options.directory);
 }
 
 /**
@@ -93,25 +93,25 @@ export async function configure(context: PluginContext<BgpOptions>): Promise<voi
  * because BIRD runs as a separate user; no file contains a secret.
  */
 async function write(
-  { options: { folder }, files, name: resource }: PluginContext<BgpOptions>,
+  { options: { directory }, files, name: resource }: PluginContext<BgpOptions>,
   name: string,
   text: string,
 ) {
-  if (await files.stat(folder) === null) {
-    await Deno.mkdir(folder, { recursive: true });
-    await Deno.chmod(folder, 0o755);
+  if (await files.stat(directory) === null) {
+    await Deno.mkdir(directory, { recursive: true });
+    await Deno.chmod(directory, 0o755);
   }
-  const draft = join(folder, `${name}.of-${resource}.new`);
+  const draft = join(directory, `${name}.of-${resource}.new`);
   await files.write(draft, text);
   await Deno.chmod(draft, 0o644);
-  await Deno.rename(draft, join(folder, name));
+  await Deno.rename(draft, join(directory, name));
 }
 
 /** Returns the fault for a BIRD configuration that does not include Baton's files. */
-export function notIncluded(folder: string): Fault {
+export function notIncluded(directory: string): Fault {
   return birdFault(
-    `BIRD's configuration does not include the files in ${folder}`,
-    `add this line to bird.conf: ${includeLine(folder)}`,
+    `BIRD's configuration does not include the files in ${directory}`,
+    `add this line to bird.conf: ${includeLine(directory)}`,
   );
 }
 

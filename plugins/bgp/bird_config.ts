@@ -29,8 +29,8 @@ export function sessionOf(peer: string): string {
 }
 
 /** Returns the line that `bird.conf` needs. */
-export function includeLine(folder: string): string {
-  return `include "${folder}/*.conf";`;
+export function includeLine(directory: string): string {
+  return `include "${directory}/*.conf";`;
 }
 
 /** Returns the files by their names. BIRD reads them in the order of the names, so the tables come first. */

@@ -82,18 +82,18 @@ async function announced(context: PluginContext<BgpOptions>): Promise<string[]> 
 }
 
 async function readiness(context: PluginContext<BgpOptions>): Promise<Finding> {
-  const { name, options: { folder, peers } } = context;
+  const { name, options: { directory, peers } } = context;
   const sessions = await sessionsOf(context);
   const outdated = await outdatedFiles(context);
   if (outdated.length > 0) {
     const remedy = "the agent rewrites these files when it starts; resources that share a peer must have the same " +
       "options for that peer";
-    const message = `the BIRD configuration in ${folder} (${
+    const message = `the BIRD configuration in ${directory} (${
       outdated.join(", ")
     }) does not match the options of this resource`;
     return doubtful(name, FAULT_CODES.bgp, message, remedy, "bird-unusable");
   }
-  if (sessions.some(({ state }) => state === null)) throw notIncluded(folder);
+  if (sessions.some(({ state }) => state === null)) throw notIncluded(directory);
   if (sessions.every(({ isUp }) => isUp)) return fine(name, `BIRD has a BGP session with ${peers.join(", ")}`);
   const finding = findingOfThrown(name, sessionsDown(sessions));
   return sessions.some(({ isUp }) => isUp) ? { ...finding, status: "warning" } : finding;

@@ -63,8 +63,8 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
 async function programFindings({ name, options, files }: PreflightContext<MountedOptions>): Promise<Finding[]> {
   const { fsType } = options;
   if (fsType === undefined || !NEEDS_PROGRAM.test(fsType)) return [];
-  for (const folder of PROGRAMS) {
-    if (await files.stat(`${folder}/mount.${fsType}`) !== null) return [];
+  for (const directory of PROGRAMS) {
+    if (await files.stat(`${directory}/mount.${fsType}`) !== null) return [];
   }
   return [broken(
     name,

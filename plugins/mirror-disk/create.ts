@@ -27,7 +27,7 @@ const NO_SPACE_REMEDY =
  */
 export async function createReplica(context: Context, keepData = false): Promise<void> {
   const { name, exec, files } = context;
-  const { folder } = homeOf(context);
+  const { folder: directory } = homeOf(context);
   const volumes = eachVolume(context);
   const drbdadm = async (args: string[], what = name, remedy = "") => {
     const { status, stderr } = await exec(["drbdadm", ...args, what]);
@@ -39,7 +39,7 @@ export async function createReplica(context: Context, keepData = false): Promise
   await writeFiles(context);
   // This marker keeps the agent from bringing the replica up in the meantime. Until its generation is set below, kept
   // data would be mistaken for a blank replica.
-  await files.write(`${folder}/${DISK_FAILED_FILE}`, "");
+  await files.write(`${directory}/${DISK_FAILED_FILE}`, "");
   if (await readState(context) !== undefined) await drbdadm(["down"]);
   const named = (index: number) => volumes.length === 1 ? name : `${name}/${index}`;
   for (const [index, volume] of volumes.entries()) {
@@ -55,7 +55,7 @@ export async function createReplica(context: Context, keepData = false): Promise
     // Sets a data generation and the flags "consistent" and "up to date", so that a blank peer gets a full resync.
     if (keepData) await drbdadm(["--", "--force", `${id.slice(0, -1)}0:0:0:0:1:1`, "set-gi"], named(index));
   }
-  await files.write(`${folder}/${CREATED_FILE}`, id);
+  await files.write(`${directory}/${CREATED_FILE}`, id);
   for (const mark of [DISK_FAILED_FILE, TWO_HISTORIES_FILE]) await forget(context, mark);
   await bringUp(context);
 }

@@ -166,8 +166,8 @@ export function volumesIn(options: MirrorDiskOptions): VolumeOptions[] {
 
 /** Returns whether a volume is mounted on a directory inside another one. */
 export function isInside(inner: VolumeOptions, outer: VolumeOptions): boolean {
-  const folder = ({ mountPoint }: VolumeOptions) => `${mountPoint.replaceAll("\\", "/").replace(/\/+$/, "")}/`;
-  return !isRaw(inner) && inner.volume !== outer.volume && folder(inner).startsWith(folder(outer));
+  const directory = ({ mountPoint }: VolumeOptions) => `${mountPoint.replaceAll("\\", "/").replace(/\/+$/, "")}/`;
+  return !isRaw(inner) && inner.volume !== outer.volume && directory(inner).startsWith(directory(outer));
 }
 
 /** Returns an error message for each inconsistency between the options. */

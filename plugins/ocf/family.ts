@@ -73,10 +73,10 @@ async function findAgent(
   provider: string,
   name: string,
 ): Promise<OcfAgent> {
-  const folder = join(root, "resource.d", provider);
-  const file = join(folder, name);
+  const directory = join(root, "resource.d", provider);
+  const file = join(directory, name);
   if (!await Deno.stat(file).then(({ isFile }) => isFile, () => false)) {
-    const meant = nearest(name, await namesIn(folder));
+    const meant = nearest(name, await namesIn(directory));
     const right = meant === undefined
       ? "install the package that contains it (resource-agents)"
       : `did you mean ${meant}?`;
@@ -101,10 +101,10 @@ async function findAgent(
   }
 }
 
-async function namesIn(folder: string): Promise<string[]> {
+async function namesIn(directory: string): Promise<string[]> {
   const names: string[] = [];
   try {
-    for await (const { name } of Deno.readDir(folder)) if (names.length < 1_000) names.push(name);
+    for await (const { name } of Deno.readDir(directory)) if (names.length < 1_000) names.push(name);
   } catch {
     // Without the directory there are no agents.
   }

@@ -165,7 +165,7 @@ const EXPORT = 'while IFS= read -r line; do export "$line"; done <"$0"; exec "$@
 
 /** The environment files of the resources of one type. */
 class SealedEnvironment {
-  readonly #folders = new Map<string, string>();
+  readonly #directories = new Map<string, string>();
 
   /** Returns the command that runs `command` with `env`, which is written to a file of the resource. */
   async command(
@@ -174,9 +174,9 @@ class SealedEnvironment {
     command: readonly string[],
   ): Promise<[string, ...string[]]> {
     await this.remove(resource);
-    const folder = await Deno.makeTempDir({ prefix: "baton-ocf-" });
-    this.#folders.set(resource, folder);
-    const file = join(folder, "environment");
+    const directory = await Deno.makeTempDir({ prefix: "baton-ocf-" });
+    this.#directories.set(resource, directory);
+    const file = join(directory, "environment");
     const lines = Object.entries(env).map(([name, value]) => `${name}=${value}\n`);
     await Deno.writeTextFile(file, lines.join(""), { mode: 0o600, createNew: true });
     return ["sh", "-c", EXPORT, file, ...command];
@@ -184,8 +184,8 @@ class SealedEnvironment {
 
   /** Removes the file of a stopped resource. */
   async remove(resource: string): Promise<void> {
-    const folder = this.#folders.get(resource);
-    this.#folders.delete(resource);
-    if (folder !== undefined) await Deno.remove(folder, { recursive: true }).catch(() => {});
+    const directory = this.#directories.get(resource);
+    this.#directories.delete(resource);
+    if (directory !== undefined) await Deno.remove(directory, { recursive: true }).catch(() => {});
   }
 }

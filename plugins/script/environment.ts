@@ -53,7 +53,7 @@ export function scriptEnvironment(
     CLP_EVENT: EVENTS[reason],
     CLP_GROUPNAME: group,
     CLP_RESOURCENAME: context.name,
-    CLP_SCRIPT_PATH: folderOf(command),
+    CLP_SCRIPT_PATH: directoryOf(command),
     // The preferred server of the group is its home.
     CLP_SERVER: servers[0] === context.server ? "HOME" : "OTHER",
     CLP_SERVER_DOWN: lostServer,
@@ -61,7 +61,7 @@ export function scriptEnvironment(
   };
 }
 
-function folderOf(command: readonly string[]): string {
+function directoryOf(command: readonly string[]): string {
   const file = scriptOf(command) ?? command[0] ?? "";
   return isAbsolute(file) ? dirname(file) : "";
 }

@@ -20,22 +20,25 @@ export interface App {
   end(): void;
 }
 
-/** Returns the service that keeps its files in `folder`. */
-export function appIn(folder: string, script = APP): App {
-  return Deno.build.os === "windows" ? asFolder(folder) : asProcess(folder, script);
+/** Returns the service that keeps its files in `directory`. */
+export function appIn(directory: string, script = APP): App {
+  return Deno.build.os === "windows" ? asDirectory(directory) : asProcess(directory, script);
 }
 
-function asFolder(folder: string): App {
-  const words = { start: ["not", "exist", folder, "mkdir", folder], stop: ["exist", folder, "rmdir", folder] };
+function asDirectory(directory: string): App {
+  const words = {
+    start: ["not", "exist", directory, "mkdir", directory],
+    stop: ["exist", directory, "rmdir", directory],
+  };
   return {
     command: (action) => ["cmd.exe", "/d", "/c", "if", ...words[action]],
-    runs: () => existsSync(folder),
-    end: () => rmSync(folder, { recursive: true, force: true }),
+    runs: () => existsSync(directory),
+    end: () => rmSync(directory, { recursive: true, force: true }),
   };
 }
 
-function asProcess(folder: string, script: string): App {
-  const file = join(folder, "pid");
+function asProcess(directory: string, script: string): App {
+  const file = join(directory, "pid");
   /** Returns false if there is no such process. */
   const send = (signal: Deno.Signal) => {
     try {
@@ -48,7 +51,7 @@ function asProcess(folder: string, script: string): App {
     }
   };
   return {
-    command: (action) => ["sh", script, action, folder],
+    command: (action) => ["sh", script, action, directory],
     runs: () => send("SIGCONT"),
     end() {
       send("SIGKILL");

@@ -128,6 +128,6 @@ async function standbyReady(story: Story): Promise<void> {
 }
 
 /** Returns the path of an agent's log. */
-export function logOf(folder: string): string {
-  return join(folder, "agent.log");
+export function logOf(directory: string): string {
+  return join(directory, "agent.log");
 }

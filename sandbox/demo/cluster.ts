@@ -46,10 +46,10 @@ export class DemoCluster {
   }
 
   /**
-   * Creates all files under `folder`; no agent runs yet. With a compiled `executable`, each server gets its own copy of
+   * Creates all files under `directory`; no agent runs yet. With a compiled `executable`, each server gets its own copy of
    * it, of the key and of the service, and needs nothing else.
    */
-  static async make(kind: Kind, folder: string, executable?: string, times = SHORTEST): Promise<DemoCluster> {
+  static async make(kind: Kind, directory: string, executable?: string, times = SHORTEST): Promise<DemoCluster> {
     const topology = kind === "eip" ? eipTopology() : vipTopology(kind === "three" ? { servers: THREE } : {});
     const played = new Map<string, Machine>();
     const wires: Wire[] = [];
@@ -64,19 +64,19 @@ export class DemoCluster {
     // wires[i] relays the packets to server i.
     wires.push(...await Promise.all(ports.map((port) => Wire.open(port))));
     const endpoints = new Map(names.map((name) => [name, new RegionalEndpoint()]));
-    await Deno.mkdir(join(folder, "plugins"), { recursive: true });
-    await Deno.writeTextFile(join(folder, "baton.key"), crypto.getRandomValues(new Uint8Array(32)).toHex(), {
+    await Deno.mkdir(join(directory, "plugins"), { recursive: true });
+    await Deno.writeTextFile(join(directory, "baton.key"), crypto.getRandomValues(new Uint8Array(32)).toHex(), {
       mode: 0o600,
     });
     const machines = await Promise.all(topology.servers.map(async (server, me) => {
-      const home = join(folder, server.name);
+      const home = join(directory, server.name);
       await Deno.mkdir(home, { recursive: true });
       await Deno.writeTextFile(join(home, "app.sh"), APP);
       const machine = await Machine.make({
         name: server.name,
-        folder: home,
+        directory: home,
         app: join(home, "app.sh"),
-        ...(executable === undefined ? {} : await install(executable, home, join(folder, "baton.key"))),
+        ...(executable === undefined ? {} : await install(executable, home, join(directory, "baton.key"))),
         mac: server.mac,
         reachable: NATS,
         statusPort: freePort(),
@@ -94,8 +94,8 @@ export class DemoCluster {
         bucket: BUCKET,
         key: executable === undefined ? "../baton.key" : "baton.key",
       };
-      await Deno.writeTextFile(join(machine.folder, "cluster.yaml"), FILES[kind](parts));
-      if (kind === "eip") await dropIn(machine.folder);
+      await Deno.writeTextFile(join(machine.directory, "cluster.yaml"), FILES[kind](parts));
+      if (kind === "eip") await dropIn(machine.directory);
       played.set(server.name, machine);
       return machine;
     }));
@@ -228,7 +228,7 @@ async function install(executable: string, home: string, key: string): Promise<{
 }
 
 /** Puts the guide's custom monitor beside the `cluster.yaml`, as an operator would. */
-async function dropIn(folder: string): Promise<void> {
-  await Deno.mkdir(join(folder, "plugins"), { recursive: true });
-  await Deno.writeTextFile(join(folder, "plugins", "port443.ts"), PORT443);
+async function dropIn(directory: string): Promise<void> {
+  await Deno.mkdir(join(directory, "plugins"), { recursive: true });
+  await Deno.writeTextFile(join(directory, "plugins", "port443.ts"), PORT443);
 }

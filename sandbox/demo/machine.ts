@@ -12,7 +12,7 @@ import { startOrdinary } from "./priority.ts";
 export interface MachineParts {
   name: string;
   /** Its directory, which contains `cluster.yaml`. */
-  folder: string;
+  directory: string;
   mac: string;
   /** The addresses that answer its pings. */
   reachable: readonly string[];
@@ -84,23 +84,23 @@ export class Machine {
 
   private constructor(private readonly parts: MachineParts) {
     this.name = parts.name;
-    this.#app = appIn(join(parts.folder, "app"), parts.app);
+    this.#app = appIn(join(parts.directory, "app"), parts.app);
   }
 
   static async make(parts: MachineParts): Promise<Machine> {
-    const nic = join(parts.folder, "machine", "nics", "eth0");
+    const nic = join(parts.directory, "machine", "nics", "eth0");
     await Deno.mkdir(join(nic, "addresses"), { recursive: true });
-    await Deno.mkdir(join(parts.folder, "machine", "reach"), { recursive: true });
-    await Deno.mkdir(join(parts.folder, "machine", "services"), { recursive: true });
+    await Deno.mkdir(join(parts.directory, "machine", "reach"), { recursive: true });
+    await Deno.mkdir(join(parts.directory, "machine", "services"), { recursive: true });
     await Deno.writeTextFile(join(nic, "mac"), parts.mac);
-    await Deno.writeTextFile(join(parts.folder, "machine", "hostname"), parts.name);
+    await Deno.writeTextFile(join(parts.directory, "machine", "hostname"), parts.name);
     const machine = new Machine(parts);
     machine.reach(true);
     return machine;
   }
 
-  get folder(): string {
-    return this.parts.folder;
+  get directory(): string {
+    return this.parts.directory;
   }
 
   get statusUrl(): string {
@@ -133,7 +133,7 @@ export class Machine {
       ...this.parts.runOptions ?? [],
       ...more,
     ]);
-    this.#agent = startOrdinary(() => startLogged(program, join(this.parts.folder, "agent.log")));
+    this.#agent = startOrdinary(() => startLogged(program, join(this.parts.directory, "agent.log")));
   }
 
   /** Kills the agent, and nothing else, with kill -9. Resolves when it is gone. */
@@ -148,7 +148,7 @@ export class Machine {
   async powerOff(): Promise<void> {
     const dying = this.kill();
     this.endApp();
-    for (const ip of this.addresses()) Deno.removeSync(join(this.#addressFolder, ip));
+    for (const ip of this.addresses()) Deno.removeSync(join(this.#addressDirectory, ip));
     await dying;
   }
 
@@ -195,7 +195,7 @@ export class Machine {
   /** Sets whether the reachable addresses answer this server's pings. */
   reach(reached: boolean): void {
     for (const ip of this.parts.reachable) {
-      const path = join(this.parts.folder, "machine", "reach", ip);
+      const path = join(this.parts.directory, "machine", "reach", ip);
       if (reached) Deno.writeTextFileSync(path, "1");
       else rmSync(path, { force: true });
     }
@@ -203,7 +203,7 @@ export class Machine {
 
   /** The addresses on its NIC that are not its own. */
   addresses(): string[] {
-    return [...Deno.readDirSync(this.#addressFolder)].map(({ name }) => name);
+    return [...Deno.readDirSync(this.#addressDirectory)].map(({ name }) => name);
   }
 
   /** Returns true when the service runs. */
@@ -216,18 +216,20 @@ export class Machine {
   }
 
   get #config(): string {
-    return join(this.parts.folder, "cluster.yaml");
+    return join(this.parts.directory, "cluster.yaml");
   }
 
-  get #addressFolder(): string {
-    return join(this.parts.folder, "machine", "nics", "eth0", "addresses");
+  get #addressDirectory(): string {
+    return join(this.parts.directory, "machine", "nics", "eth0", "addresses");
   }
 
   #program(args: string[], executable = this.parts.executable): Program {
-    const { folder } = this.parts;
-    const own = { ...this.parts.env, BATON_SANDBOX: join(folder, "machine"), NO_COLOR: "1" };
+    const { directory } = this.parts;
+    const own = { ...this.parts.env, BATON_SANDBOX: join(directory, "machine"), NO_COLOR: "1" };
     // An executable has to work with the environment of a bare server.
-    if (executable) return { program: executable, args, env: { ...own, PATH: "/usr/bin:/bin", HOME: "" }, cwd: folder };
+    if (executable) {
+      return { program: executable, args, env: { ...own, PATH: "/usr/bin:/bin", HOME: "" }, cwd: directory };
+    }
     const [program, ...all] = commandOf(args);
     return { program, args: all, env: { ...Deno.env.toObject(), ...own } };
   }

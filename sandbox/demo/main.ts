@@ -9,7 +9,7 @@ import { logOf, tell } from "./chapters.ts";
 import { tellWitness } from "./sound_vote.ts";
 import { DemoCluster, EC2_LATENCY_MS } from "./cluster.ts";
 import { goAhead } from "./priority.ts";
-import { removeFolder } from "./remove_folder.ts";
+import { removeDirectory } from "./remove_folder.ts";
 import { type Step, Story } from "./story.ts";
 import { table } from "./table.ts";
 import { taskOptions } from "./task_options.ts";
@@ -59,16 +59,16 @@ export async function demo(values: DemoOptions): Promise<number> {
     values.only === undefined || values.only === kind
   );
   goAhead();
-  const folder = await Deno.makeTempDir({ prefix: "baton-demo-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-demo-" });
   const clusters: DemoCluster[] = [];
   const steps: Step[] = [];
   let failure: unknown;
   const interrupted = new Promise<void>((resolve) => Deno.addSignalListener("SIGINT", resolve));
-  if (values.play) return await playOnly(kinds.length === 1 ? kinds[0]! : "witness", folder, interrupted);
+  if (values.play) return await playOnly(kinds.length === 1 ? kinds[0]! : "witness", directory, interrupted);
   try {
     for (const kind of kinds) {
       console.log(`\n${paint(1, TITLES[kind])}`);
-      const cluster = await DemoCluster.make(kind, join(folder, kind));
+      const cluster = await DemoCluster.make(kind, join(directory, kind));
       clusters.push(cluster);
       if (Deno.stdout.isTerminal()) {
         console.log(`Web consoles: ${cluster.machines.map(({ statusUrl }) => `${statusUrl}/console`).join(" ")}`);
@@ -120,15 +120,15 @@ export async function demo(values: DemoOptions): Promise<number> {
   }
   if (!ok) {
     for (const { machines } of clusters) {
-      for (const machine of machines) console.log(`${machine.name}: ${await tail(logOf(machine.folder))}`);
+      for (const machine of machines) console.log(`${machine.name}: ${await tail(logOf(machine.directory))}`);
     }
   }
   if (ok && !values.exit && Deno.stdin.isTerminal() && Deno.stdout.isTerminal()) {
     await play(clusters, interrupted);
   }
   await Promise.all(clusters.map((cluster) => cluster.close()));
-  if (!values.keep && ok) await removeFolder(folder);
-  else console.log(`The demo's files are in ${folder}`);
+  if (!values.keep && ok) await removeDirectory(directory);
+  else console.log(`The demo's files are in ${directory}`);
   return ok ? 0 : 1;
 }
 
@@ -159,15 +159,15 @@ async function play(clusters: readonly DemoCluster[], interrupted: Promise<void>
   await interrupted;
 }
 
-async function playOnly(kind: Kind, folder: string, interrupted: Promise<void>): Promise<number> {
-  const cluster = await DemoCluster.make(kind, folder);
+async function playOnly(kind: Kind, directory: string, interrupted: Promise<void>): Promise<number> {
+  const cluster = await DemoCluster.make(kind, directory);
   try {
     for (const machine of cluster.machines) machine.start();
     await play([cluster], interrupted);
     return 0;
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 

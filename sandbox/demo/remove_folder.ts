@@ -8,10 +8,10 @@ const AGAIN_MS = 100;
  * after them. On any system, a terminating thread may still create a file. Throws if the directory stays in use.
  * (Deno's `rm` ignores `maxRetries`.)
  */
-export async function removeFolder(folder: string): Promise<void> {
+export async function removeDirectory(directory: string): Promise<void> {
   for (const endMs = performance.now() + RELEASED_MS;;) {
     try {
-      return await Deno.remove(folder, { recursive: true });
+      return await Deno.remove(directory, { recursive: true });
     } catch (error) {
       const passes = Deno.build.os === "windows" || /not empty/i.test(String(error));
       if (!passes || error instanceof Deno.errors.NotFound || performance.now() > endMs) throw error;

@@ -30,9 +30,9 @@ ${SERVERS.map((name) => ` neighbor ${ipOf(name)} remote-as 65001\n neighbor ${ip
  neighbor ${ipOf(MULTIHOP)} update-source ${ROUTER}
 `;
 
-function clusterFile(folder: string, home: string, timing: string): string {
+function clusterFile(directory: string, home: string, timing: string): string {
   return `cluster: routed
-key: ${folder}/baton.key
+key: ${directory}/baton.key
 state: ${home}/state
 timing: ${timing}
 emergencyStop: stop-service
@@ -70,7 +70,7 @@ export class RoutedLab implements AsyncDisposable {
   readonly #children: Deno.ChildProcess[] = [];
   #envs: Record<string, Record<string, string>> = {};
 
-  private constructor(readonly network: Network, readonly folder: string, private readonly prefix: string) {}
+  private constructor(readonly network: Network, readonly directory: string, private readonly prefix: string) {}
 
   /** Creates the network and the files. Nothing runs yet. */
   static async make(timing: string): Promise<RoutedLab> {
@@ -79,24 +79,24 @@ export class RoutedLab implements AsyncDisposable {
       name: "router",
       ip: ROUTER,
     }];
-    const folder = await Deno.makeTempDir({ prefix: "baton-bgp-" });
-    await Deno.writeTextFile(join(folder, "baton.key"), "ab".repeat(32), { mode: 0o600 });
+    const directory = await Deno.makeTempDir({ prefix: "baton-bgp-" });
+    await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
     for (const name of SERVERS) {
-      const home = join(folder, name);
+      const home = join(directory, name);
       await Deno.mkdir(home);
-      await Deno.writeTextFile(join(home, "cluster.yaml"), clusterFile(folder, home, timing));
+      await Deno.writeTextFile(join(home, "cluster.yaml"), clusterFile(directory, home, timing));
       await Deno.writeTextFile(join(home, "bird.conf"), `router id ${ipOf(name)};\nprotocol device {}\n`);
     }
-    return new RoutedLab(await Network.make(prefix, hosts), folder, prefix);
+    return new RoutedLab(await Network.make(prefix, hosts), directory, prefix);
   }
 
   async startRouter(): Promise<void> {
-    const home = join(this.folder, "router");
+    const home = join(this.directory, "router");
     await Deno.mkdir(home);
     await Deno.writeTextFile(join(home, "bgpd.conf"), FRR);
     // FRR insists on its own user.
     await run(["chown", "-R", "frr:frr", home]);
-    await Deno.chmod(this.folder, 0o755);
+    await Deno.chmod(this.directory, 0o755);
     for (const daemon of ["zebra", "bfdd", "bgpd"]) {
       const config = daemon === "bgpd" ? `${home}/bgpd.conf` : "/dev/null";
       const own = ["-f", config, "-i", `${home}/${daemon}.pid`, "-z", `${home}/zserv`, "--vty_socket", home, "-P", "0"];
@@ -121,7 +121,7 @@ export class RoutedLab implements AsyncDisposable {
     }
     this.#envs = JSON.parse(line);
     for (const name of SERVERS) {
-      await Deno.writeTextFile(join(this.folder, name, "cluster.yaml"), WITH_AWS, { append: true });
+      await Deno.writeTextFile(join(this.directory, name, "cluster.yaml"), WITH_AWS, { append: true });
     }
     const input = child.stdin.getWriter();
     return () => input.write(new Uint8Array([10]));
@@ -129,12 +129,12 @@ export class RoutedLab implements AsyncDisposable {
 
   /** Adds the line that Baton asks for to `bird.conf`. */
   include(server: string): Promise<void> {
-    const home = join(this.folder, server);
+    const home = join(this.directory, server);
     return Deno.writeTextFile(join(home, "bird.conf"), `include "${home}/bird/*.conf";\n`, { append: true });
   }
 
   async startBird(server: string): Promise<void> {
-    const home = join(this.folder, server);
+    const home = join(this.directory, server);
     this.#spawn(server, ["bird", "-f", "-c", `${home}/bird.conf`, "-s", `${home}/bird.ctl`]);
     await this.until("BIRD answers", () => this.birdc(server, "show", "status").then(Boolean, () => false));
   }
@@ -147,7 +147,7 @@ export class RoutedLab implements AsyncDisposable {
   }
 
   birdc(server: string, ...words: string[]): Promise<string> {
-    return run(["birdc", "-s", join(this.folder, server, "bird.ctl"), ...words]);
+    return run(["birdc", "-s", join(this.directory, server, "bird.ctl"), ...words]);
   }
 
   startAgent(server: string): void {
@@ -176,7 +176,7 @@ export class RoutedLab implements AsyncDisposable {
 
   /** Returns whether FRR has a BFD session that is up with each of the servers. */
   async hasBfd(servers: readonly string[]): Promise<boolean> {
-    const said = await run(["vtysh", "--vty_socket", join(this.folder, "router"), "-c", "show bfd peers json"]);
+    const said = await run(["vtysh", "--vty_socket", join(this.directory, "router"), "-c", "show bfd peers json"]);
     const peers: { peer: string; status: string }[] = JSON.parse(said.slice(said.indexOf("[")));
     return servers.every((name) => peers.some(({ peer, status }) => peer === ipOf(name) && status === "up"));
   }
@@ -184,22 +184,22 @@ export class RoutedLab implements AsyncDisposable {
   /** Waits until something is true. Throws with the logs if it takes too long. */
   async until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
     if (await until(PATIENCE_MS, isTrue)) return;
-    throw new Error(`it did not happen: ${what}\n${await run(["sh", "-c", 'tail -n 15 "$0"/*.log', this.folder])}`);
+    throw new Error(`it did not happen: ${what}\n${await run(["sh", "-c", 'tail -n 15 "$0"/*.log', this.directory])}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await removeNamespaces(this.prefix);
     await Promise.all(this.#children.map(({ status }) => status));
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 
   #file(server: string): string[] {
-    return ["-c", join(this.folder, server, "cluster.yaml")];
+    return ["-c", join(this.directory, server, "cluster.yaml")];
   }
 
   #spawn(host: string, command: readonly string[]): Deno.ChildProcess {
     const inside = ["ip", "netns", "exec", this.network.namespace(host), ...command];
-    const args = ["-c", 'exec "$@" >>"$0" 2>&1', join(this.folder, `${host}.log`), ...inside];
+    const args = ["-c", 'exec "$@" >>"$0" 2>&1', join(this.directory, `${host}.log`), ...inside];
     const child = new Deno.Command("sh", { args, env: this.#envs[host] ?? {}, stdin: "null" }).spawn();
     this.#children.push(child);
     return child;

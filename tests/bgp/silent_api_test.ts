@@ -17,13 +17,13 @@ Deno.test(
     const toggleEc2 = await lab.startEc2();
     await lab.startRouter();
     for (const server of SERVERS) {
-      await Deno.mkdir(`${lab.folder}/${server}/bird`);
+      await Deno.mkdir(`${lab.directory}/${server}/bird`);
       await lab.include(server);
       await lab.startBird(server);
       lab.startAgent(server);
     }
     const logs = (servers: readonly string[]) =>
-      servers.map((name) => Deno.readTextFileSync(`${lab.folder}/${name}.log`));
+      servers.map((name) => Deno.readTextFileSync(`${lab.directory}/${name}.log`));
     const [activeServer, ...others] = SERVERS;
     await lab.until("all sessions are up", () => lab.hasBfd(SERVERS));
     for (const group of ["web", "byApi"]) {

@@ -18,16 +18,16 @@ const SETTLE_MS = 1_500;
  */
 export async function startAlone(
   executable: string,
-  folder: string,
+  directory: string,
 ): Promise<{ firstHeartbeatMs: number; memory: Memory; second: Answer }> {
-  await Deno.mkdir(join(folder, "machine", "nics"), { recursive: true });
-  await Deno.writeTextFile(join(folder, "machine", "hostname"), "server1");
-  await Deno.writeTextFile(join(folder, "baton.key"), crypto.randomUUID(), { mode: 0o600 });
+  await Deno.mkdir(join(directory, "machine", "nics"), { recursive: true });
+  await Deno.writeTextFile(join(directory, "machine", "hostname"), "server1");
+  await Deno.writeTextFile(join(directory, "baton.key"), crypto.randomUUID(), { mode: 0o600 });
   const peer = createSocket("udp4");
   peer.bind(0, "127.0.0.1");
   await once(peer, "listening");
   await Deno.writeTextFile(
-    join(folder, "cluster.yaml"),
+    join(directory, "cluster.yaml"),
     `cluster: alone
 key: baton.key
 state: state
@@ -45,8 +45,8 @@ groups:
   const startedMs = performance.now();
   const agent = new Deno.Command(executable, {
     args: ["run", "--server", "server1"],
-    cwd: folder,
-    env: { PATH: "/usr/bin:/bin", HOME: "", BATON_SANDBOX: join(folder, "machine") },
+    cwd: directory,
+    env: { PATH: "/usr/bin:/bin", HOME: "", BATON_SANDBOX: join(directory, "machine") },
     clearEnv: true,
     stdin: "null",
     stdout: "null",
@@ -57,7 +57,7 @@ groups:
     const firstHeartbeatMs = performance.now() - startedMs;
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
     const memory = await memoryOf(agent.pid);
-    const second = await runBare(executable, ["run", "--server", "server1"], folder);
+    const second = await runBare(executable, ["run", "--server", "server1"], directory);
     agent.kill("SIGTERM");
     assert.equal((await agent.status).code, 0);
     return { firstHeartbeatMs, memory, second };

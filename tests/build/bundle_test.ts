@@ -8,12 +8,12 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const MAX_EAGER_BYTES = 2_250_000;
 
 Deno.test("the eagerly loaded code contains neither the AWS SDK, nor the type stripper, nor a built-in type", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-bundle-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-bundle-" });
   try {
-    const { files, eager, eagerBytes, totalBytes } = await bundle(ROOT, folder, {});
+    const { files, eager, eagerBytes, totalBytes } = await bundle(ROOT, directory, {});
     const holding = async (text: string) => {
       const found: string[] = [];
-      for (const name of files) if ((await Deno.readTextFile(join(folder, name))).includes(text)) found.push(name);
+      for (const name of files) if ((await Deno.readTextFile(join(directory, name))).includes(text)) found.push(name);
       return found;
     };
     const lazy = {
@@ -39,6 +39,6 @@ Deno.test("the eagerly loaded code contains neither the AWS SDK, nor the type st
     assert.ok((await holding("function startDeadMansSwitch")).some((name) => eager.includes(name)));
     assert.ok(eagerBytes < MAX_EAGER_BYTES, `${eagerBytes} of ${totalBytes} bytes`);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

@@ -36,17 +36,17 @@ const MONITOR = (description: string) =>
 
 /** Runs `baton check` on a directory with these files and a `cluster.yaml` whose monitor has the type `mine`. */
 async function check(files: Record<string, string>, cluster = CLUSTER): Promise<Answer> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), cluster);
+    await Deno.writeTextFile(join(directory, "cluster.yaml"), cluster);
     for (const [name, text] of Object.entries(files)) {
-      await Deno.mkdir(join(folder, name, ".."), { recursive: true });
-      await Deno.writeTextFile(join(folder, name), text);
+      await Deno.mkdir(join(directory, name, ".."), { recursive: true });
+      await Deno.writeTextFile(join(directory, name), text);
     }
-    const answer = await runBare(built.path, ["check"], folder);
-    return { ...answer, err: answer.err.replaceAll(await Deno.realPath(folder), "DIR") };
+    const answer = await runBare(built.path, ["check"], directory);
+    return { ...answer, err: answer.err.replaceAll(await Deno.realPath(directory), "DIR") };
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

@@ -20,12 +20,12 @@ Deno.test.afterAll(async () => {
   await built?.remove();
 });
 
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
-    await work(folder);
+    await work(directory);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -37,33 +37,33 @@ Deno.test("the executable exits quietly when the reader of its output closes the
 });
 
 Deno.test("the executable gives the same output and exit statuses as the source", () =>
-  inFolder(async (folder) => {
-    const version = await runBare(built.path, ["version"], folder);
+  inDirectory(async (directory) => {
+    const version = await runBare(built.path, ["version"], directory);
     assert.equal(version.status, 0);
     assert.match(version.out, /^baton \d+\.\d+\.\d+ \(.*, deno \d+\.\d+\.\d+.*\)\n$/);
-    assert.equal((await runBare(built.path, [], folder)).status, 2);
-    const typo = await runBare(built.path, ["staus"], folder);
+    assert.equal((await runBare(built.path, [], directory)).status, 2);
+    const typo = await runBare(built.path, ["staus"], directory);
     assert.equal(typo.status, 2);
     assert.match(typo.err, /did you mean status\?/);
-    const missing = await runBare(built.path, ["check"], folder);
+    const missing = await runBare(built.path, ["check"], directory);
     assert.equal(missing.status, 2);
     assert.match(missing.err, /no configuration found at cluster\.yaml/);
-    const silent = await runBare(built.path, ["status", "--url", "http://127.0.0.1:9"], folder);
+    const silent = await runBare(built.path, ["status", "--url", "http://127.0.0.1:9"], directory);
     assert.equal(silent.status, 1);
-    const key = await runBare(built.path, ["key"], folder);
+    const key = await runBare(built.path, ["key"], directory);
     assert.match(key.out, /^[0-9a-f]{64}\n$/);
-    const schema = await runBare(built.path, ["schema"], folder);
+    const schema = await runBare(built.path, ["schema"], directory);
     assert.ok(JSON.parse(schema.out).properties.cluster);
     for (const name of ["run", "status", "check"]) {
-      assert.match((await runBare(built.path, ["help", name], folder)).out, new RegExp(`^baton ${name}`));
+      assert.match((await runBare(built.path, ["help", name], directory)).out, new RegExp(`^baton ${name}`));
     }
   }));
 
 Deno.test("an agent without AWS resources soon sends a heartbeat, and does not load the SDK", () =>
-  inFolder(async (folder) => {
+  inDirectory(async (directory) => {
     const firstHeartbeatsMs: number[] = [];
     for (let run = 0; run < 5; run++) {
-      const { firstHeartbeatMs, memory, second } = await startAlone(built.path, join(folder, String(run)));
+      const { firstHeartbeatMs, memory, second } = await startAlone(built.path, join(directory, String(run)));
       firstHeartbeatsMs.push(firstHeartbeatMs);
       assert.equal(second.status, 1);
       assert.match(second.err, /another agent is running with the state directory/);

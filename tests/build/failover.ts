@@ -28,8 +28,8 @@ async function ready(machine: Machine, asked: Machine): Promise<boolean> {
 }
 
 /** Runs all the failovers on one topology. */
-export async function failOver(kind: "vip" | "eip", executable: string, folder: string): Promise<Story> {
-  const cluster = await DemoCluster.make(kind, folder, executable, STANDARD);
+export async function failOver(kind: "vip" | "eip", executable: string, directory: string): Promise<Story> {
+  const cluster = await DemoCluster.make(kind, directory, executable, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const took = new Map<string, number>();
   const waitUntilActiveOn = (machine: Machine) =>
@@ -96,8 +96,8 @@ export async function failOver(kind: "vip" | "eip", executable: string, folder: 
     assert.ok(cluster.observer.looks > 100);
     return { took, memory };
   } catch (error) {
-    for (const { name, folder } of cluster.machines) {
-      console.log(name, await Deno.readTextFile(`${folder}/agent.log`).catch(() => ""));
+    for (const { name, directory } of cluster.machines) {
+      console.log(name, await Deno.readTextFile(`${directory}/agent.log`).catch(() => ""));
     }
     throw error;
   } finally {

@@ -20,14 +20,14 @@ Deno.test.afterAll(async () => {
 
 for (const kind of ["vip", "eip"] as const) {
   Deno.test(`${kind}: the group fails over between two copies of the executable`, () =>
-    inFolder(async (folder) => {
-      const { took, memory: [activeServer, standby] } = await failOver(kind, built.path, folder);
+    inFolder(async (directory) => {
+      const { took, memory: [activeServer, standby] } = await failOver(kind, built.path, directory);
       for (const [what, ms] of took) console.log(`${kind}: ${what}: ${Math.round(ms)} ms`);
       console.log(
         `${kind}: with AWS resources: carrier ${describeMemory(activeServer)}; standby ${describeMemory(standby)}`,
       );
       assert.equal(took.size, kind === "eip" ? 6 : 5);
       assert.ok(activeServer.rssMb < MAX_AWS_MB && standby.rssMb < MAX_AWS_MB);
-      assert.ok((await Deno.readTextFile(join(folder, "server1", "cluster.yaml"))).includes("key: baton.key"));
+      assert.ok((await Deno.readTextFile(join(directory, "server1", "cluster.yaml"))).includes("key: baton.key"));
     }));
 }

@@ -21,9 +21,9 @@ async function run(cwd: string, program: string, ...args: string[]): Promise<str
 }
 
 /** Commits the files of this checkout into a new repository. */
-async function repositoryIn(folder: string): Promise<string> {
-  const copy = join(folder, "repository");
-  await run(folder, "git", "init", "-q", copy);
+async function repositoryIn(directory: string): Promise<string> {
+  const copy = join(directory, "repository");
+  await run(directory, "git", "init", "-q", copy);
   await run(ROOT, "git", `--git-dir=${copy}/.git`, "--work-tree=.", "add", "-A");
   await run(copy, "git", "-c", "user.name=Baton", "-c", "user.email=baton@example.com", "commit", "-qm", "all");
   await run(copy, "git", "reset", "-q", "--hard");
@@ -31,11 +31,11 @@ async function repositoryIn(folder: string): Promise<string> {
 }
 
 /** Returns a program that starts the installed command with an empty home, and with nothing but Node in its path. */
-async function bare(folder: string): Promise<string> {
-  const [home, path] = [join(folder, "home"), join(folder, "baton")];
+async function bare(directory: string): Promise<string> {
+  const [home, path] = [join(directory, "home"), join(directory, "baton")];
   await Deno.mkdir(home, { mode: 0o555 });
-  const node = (await run(folder, "node", "-p", "process.execPath")).trim();
-  await Deno.writeTextFile(path, `#!/bin/sh\nHOME='${home}' exec '${node}' '${folder}/prefix/bin/baton' "$@"\n`, {
+  const node = (await run(directory, "node", "-p", "process.execPath")).trim();
+  await Deno.writeTextFile(path, `#!/bin/sh\nHOME='${home}' exec '${node}' '${directory}/prefix/bin/baton' "$@"\n`, {
     mode: 0o755,
   });
   return path;
@@ -43,21 +43,21 @@ async function bare(folder: string): Promise<string> {
 
 for (const from of ["a tarball", "a git URL"]) {
   Deno.test(`npm: installed from ${from}, it fails over, and outlives an upgrade of its files`, () =>
-    inFolder(async (folder) => {
-      const repository = await repositoryIn(folder);
-      const install = ["install", "-g", "--prefix", join(folder, "prefix")];
+    inFolder(async (directory) => {
+      const repository = await repositoryIn(directory);
+      const install = ["install", "-g", "--prefix", join(directory, "prefix")];
       if (from === "a tarball") {
-        const name = (await run(repository, "npm", "pack", "--pack-destination", folder)).trim().split("\n").at(-1)!;
-        await run(folder, "npm", ...install, "--ignore-scripts", `./${name}`);
-      } else await run(folder, "npm", ...install, "--install-links", `git+${pathToFileURL(repository)}`);
+        const name = (await run(repository, "npm", "pack", "--pack-destination", directory)).trim().split("\n").at(-1)!;
+        await run(directory, "npm", ...install, "--ignore-scripts", `./${name}`);
+      } else await run(directory, "npm", ...install, "--install-links", `git+${pathToFileURL(repository)}`);
       await Deno.remove(repository, { recursive: true });
-      const baton = await bare(folder);
-      assert.match(await run(folder, baton, "version"), /^baton \S+ \(\S+, deno 2\.9\.6 from npm\)$/m);
+      const baton = await bare(directory);
+      assert.match(await run(directory, baton, "version"), /^baton \S+ \(\S+, deno 2\.9\.6 from npm\)$/m);
 
       // This topology has a drop-in.
-      const cluster = await DemoCluster.make("eip", join(folder, "cluster"), baton, STANDARD);
+      const cluster = await DemoCluster.make("eip", join(directory, "cluster"), baton, STANDARD);
       const [one, two] = cluster.machines as [Machine, Machine];
-      const scripts = join(folder, "prefix/lib/node_modules/baton-ha/dist/npm");
+      const scripts = join(directory, "prefix/lib/node_modules/baton-ha/dist/npm");
       const agentOf = async ({ pid }: Machine) =>
         Number(
           (await Deno.readTextFile(`/proc/${pid}/task/${pid}/children`)).split(" ").find((child) =>
@@ -66,10 +66,10 @@ for (const from of ["a tarball", "a git URL"]) {
         );
       try {
         // A group is frozen only if the next agent can see whether it runs.
-        for (const { folder } of cluster.machines) {
-          const command = JSON.stringify(["sh", "-c", 'kill -0 "$(cat "$0")"', join(folder, "app", "pid")]);
+        for (const { directory } of cluster.machines) {
+          const command = JSON.stringify(["sh", "-c", 'kill -0 "$(cat "$0")"', join(directory, "app", "pid")]);
           const monitor = `  runs: { type: script, command: ${command}, timing: active, recovery: { target: app1 } }\n`;
-          await Deno.writeTextFile(join(folder, "cluster.yaml"), monitor, { append: true });
+          await Deno.writeTextFile(join(directory, "cluster.yaml"), monitor, { append: true });
         }
         const checked = await one.baton("check");
         assert.equal(checked.status, 0, checked.text);
@@ -103,7 +103,7 @@ for (const from of ["a tarball", "a git URL"]) {
         await cluster.close();
       }
       if (from === "a tarball") {
-        assert.match(await run(folder, baton, "demo", "--only", "witness", "--exit"), /(\d+) of \1 steps passed/);
+        assert.match(await run(directory, baton, "demo", "--only", "witness", "--exit"), /(\d+) of \1 steps passed/);
       }
     }));
 }

@@ -8,12 +8,12 @@ export async function packed(
   version: string,
   line: string,
 ): Promise<string> {
-  const [folder, scratch] = [await Deno.makeTempDir({ dir: out }), await Deno.makeTempDir({ dir: out })];
-  await Deno.writeTextFile(`${folder}/baton${packer === packMsi ? ".exe" : ""}`, `#!/bin/sh\n${line}\n`);
-  await Deno.writeTextFile(`${folder}/LICENSE`, "a licence");
+  const [directory, scratch] = [await Deno.makeTempDir({ dir: out }), await Deno.makeTempDir({ dir: out })];
+  await Deno.writeTextFile(`${directory}/baton${packer === packMsi ? ".exe" : ""}`, `#!/bin/sh\n${line}\n`);
+  await Deno.writeTextFile(`${directory}/LICENSE`, "a licence");
   if (packer !== packMsi) {
-    await Deno.mkdir(`${folder}/man`);
-    await Deno.writeTextFile(`${folder}/man/baton.1`, ".TH BATON 1");
+    await Deno.mkdir(`${directory}/man`);
+    await Deno.writeTextFile(`${directory}/man/baton.1`, ".TH BATON 1");
   }
-  return await packer({ folder, version, target: "linux-x64", scratch, out });
+  return await packer({ directory, version, target: "linux-x64", scratch, out });
 }

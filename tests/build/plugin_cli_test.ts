@@ -13,8 +13,8 @@ Deno.test.afterAll(async () => {
 });
 
 Deno.test("plugin new, test, --conformance and list work in an executable", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-author-" });
-  const baton = (...args: string[]) => runBare(built.path, ["plugin", ...args], folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-author-" });
+  const baton = (...args: string[]) => runBare(built.path, ["plugin", ...args], directory);
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const given = ["--option", `port=${listener.addr.port}`];
   try {
@@ -36,6 +36,6 @@ Deno.test("plugin new, test, --conformance and list work in an executable", asyn
     assert.deepEqual(own.map(({ type }: { type: string }) => type), ["my-monitor", "my-resource"]);
   } finally {
     listener.close();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

@@ -26,14 +26,14 @@ const MONITOR = `export default {
 /** A busy machine needs some seconds. */
 const SOON = { withinMs: 60_000 };
 
-async function clusterIn(folder: string): Promise<string> {
-  await Deno.mkdir(join(folder, "machine", "nics"), { recursive: true });
-  await Deno.mkdir(join(folder, "plugins"));
-  await Deno.writeTextFile(join(folder, "plugins", "mine.js"), MONITOR);
-  await Deno.writeTextFile(join(folder, "baton.key"), crypto.randomUUID(), { mode: 0o600 });
+async function clusterIn(directory: string): Promise<string> {
+  await Deno.mkdir(join(directory, "machine", "nics"), { recursive: true });
+  await Deno.mkdir(join(directory, "plugins"));
+  await Deno.writeTextFile(join(directory, "plugins", "mine.js"), MONITOR);
+  await Deno.writeTextFile(join(directory, "baton.key"), crypto.randomUUID(), { mode: 0o600 });
   const status = `127.0.0.1:${freePort()}`;
   await Deno.writeTextFile(
-    join(folder, "cluster.yaml"),
+    join(directory, "cluster.yaml"),
     `cluster: replaced
 key: baton.key
 state: state
@@ -53,14 +53,14 @@ monitors:
 }
 
 Deno.test("an agent whose executable file was replaced starts drop-in hosts from the version that is running", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-replaced-" });
-  const path = join(folder, "baton");
+  const directory = await Deno.makeTempDir({ prefix: "baton-replaced-" });
+  const path = join(directory, "baton");
   await Deno.copyFile(built.path, path);
-  const url = await clusterIn(folder);
+  const url = await clusterIn(directory);
   const agent = new Deno.Command(path, {
     args: ["run", "--server", "server1"],
-    cwd: folder,
-    env: { PATH: "/usr/bin:/bin", HOME: "", NO_COLOR: "1", BATON_SANDBOX: join(folder, "machine") },
+    cwd: directory,
+    env: { PATH: "/usr/bin:/bin", HOME: "", NO_COLOR: "1", BATON_SANDBOX: join(directory, "machine") },
     clearEnv: true,
     stdin: "null",
     stdout: "null",
@@ -75,8 +75,8 @@ Deno.test("an agent whose executable file was replaced starts drop-in hosts from
   try {
     let before: number | undefined;
     await until("the drop-in was asked", async () => (before = await host()) !== undefined, SOON);
-    await Deno.copyFile("/bin/true", join(folder, "new"));
-    await Deno.rename(join(folder, "new"), path);
+    await Deno.copyFile("/bin/true", join(directory, "new"));
+    await Deno.rename(join(directory, "new"), path);
     Deno.kill(before!, "SIGKILL");
     await until("another process of the drop-in", async () => {
       const now = await host();
@@ -84,7 +84,7 @@ Deno.test("an agent whose executable file was replaced starts drop-in hosts from
     }, SOON);
     agent.kill("SIGTERM");
     assert.equal((await agent.status).code, 0);
-    const left = [...Deno.readDirSync(join(folder, "state"))].filter(({ name }) => name.startsWith("running-"));
+    const left = [...Deno.readDirSync(join(directory, "state"))].filter(({ name }) => name.startsWith("running-"));
     assert.deepEqual(left, []);
     assert.doesNotMatch(await said, /Deprecation|DEP\d+/);
   } finally {
@@ -95,6 +95,6 @@ Deno.test("an agent whose executable file was replaced starts drop-in hosts from
     }
     await agent.status;
     await said;
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

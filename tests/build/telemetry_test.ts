@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { online, until } from "../e2e/waiting.ts";
 import { BUILD_MS } from "../lab/cache.ts";
 import { run } from "../lab/commands.ts";
 import { ROOT } from "../unit/docs_pages.ts";
 
 Deno.test("telemetry: the log reaches a collector with its severities, and no token does", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-telemetry-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-telemetry-" });
   let sent = "";
   await using collector = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, async (request) => {
     const body = await request.text();
@@ -21,14 +21,14 @@ Deno.test("telemetry: the log reaches a collector with its severities, and no to
     OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${collector.addr.port}`,
     OTEL_EXPORTER_OTLP_PROTOCOL: "http/json",
   };
-  const [executable, statusPort] = [join(folder, "baton-linux-x64"), freePort()];
-  const server = await Machine.make({ name: "one", folder, mac: "", reachable: [], statusPort, env, executable });
+  const [executable, statusPort] = [join(directory, "baton-linux-x64"), freePort()];
+  const server = await Machine.make({ name: "one", directory, mac: "", reachable: [], statusPort, env, executable });
   try {
-    const wanted = ["--runtime=registry", "--target=linux-x64", "--telemetry", `--out=${folder}`];
+    const wanted = ["--runtime=registry", "--target=linux-x64", "--telemetry", `--out=${directory}`];
     await run([Deno.execPath(), "run", "-A", join(ROOT, "packaging/build.ts"), ...wanted], undefined, BUILD_MS);
-    await Deno.writeTextFile(join(folder, "baton.key"), "k".repeat(64), { mode: 0o600 });
+    await Deno.writeTextFile(join(directory, "baton.key"), "k".repeat(64), { mode: 0o600 });
     await Deno.writeTextFile(
-      join(folder, "cluster.yaml"),
+      join(directory, "cluster.yaml"),
       `cluster: c
 state: state
 status: 127.0.0.1:${statusPort}
@@ -47,10 +47,10 @@ monitors: { bad: { type: script, command: ["false"], retries: 0, recovery: { tar
     });
     assert.equal(await server.stop(), 0);
     assert.match(sent, /one acquired web \(epoch 1\)/);
-    assert.match(await Deno.readTextFile(join(folder, "agent.log")), /one acquired web \(epoch 1\)/);
+    assert.match(await Deno.readTextFile(join(directory, "agent.log")), /one acquired web \(epoch 1\)/);
     assert.deepEqual([sent.includes(token), new Set(sent.match(/^\S+/gm))], [false, new Set(["/v1/logs"])]);
   } finally {
     await server.kill();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

@@ -43,14 +43,14 @@ interface ContextChoices {
 
 /** Makes a bench. `ec2` holds one VPC 10.0.0.0/16 with two tables that route the VIP to the other server. */
 export async function createBench(): Promise<TestBench> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-bench-" });
-  await Deno.mkdir(join(folder, "nics", "eth0", "addresses"), { recursive: true });
-  await Deno.mkdir(join(folder, "services"));
-  await Deno.mkdir(join(folder, "reach"));
-  await Deno.writeTextFile(join(folder, "nics", "eth0", "mac"), `${MAC}\n`);
+  const directory = await Deno.makeTempDir({ prefix: "baton-bench-" });
+  await Deno.mkdir(join(directory, "nics", "eth0", "addresses"), { recursive: true });
+  await Deno.mkdir(join(directory, "services"));
+  await Deno.mkdir(join(directory, "reach"));
+  await Deno.writeTextFile(join(directory, "nics", "eth0", "mac"), `${MAC}\n`);
   const warnings: string[] = [];
   const powered: string[] = [];
-  const os = new SimulatedOs(folder, (action) => powered.push(action));
+  const os = new SimulatedOs(directory, (action) => powered.push(action));
   const ec2 = twoServers();
   const log: PluginLog = { debug() {}, info() {}, warn: (message) => void warnings.push(message) };
   const memory: PluginMemory = new Map();
@@ -60,7 +60,7 @@ export async function createBench(): Promise<TestBench> {
     availabilityZone: () => Promise.resolve(ZONE),
   };
   return {
-    folder,
+    folder: directory,
     os,
     ec2,
     warnings,
@@ -80,7 +80,7 @@ export async function createBench(): Promise<TestBench> {
         imds,
       }),
     addresses: async () => (await os.nics(new AbortController().signal))[0]?.addresses.map(({ ip }) => ip) ?? [],
-    [Symbol.asyncDispose]: () => Deno.remove(folder, { recursive: true }),
+    [Symbol.asyncDispose]: () => Deno.remove(directory, { recursive: true }),
   };
 }
 

@@ -26,7 +26,7 @@ const CALL_TIMEOUT_MS = 1_500;
 /** A sandbox with two instances, and plugin contexts for the server that fences. */
 export interface FenceBench extends AsyncDisposable {
   sandbox: Sandbox;
-  folder: string;
+  directory: string;
   /** The settings with which the fencing server reaches the sandbox. */
   way: AwsWay;
   /** The log of the plugin, all levels. */
@@ -44,12 +44,12 @@ export async function createFenceBench(
 ): Promise<FenceBench> {
   const topology = vipTopology();
   const sandbox = await startSandbox(topology, { instanceDelayMs: 160, skipShutdownDelayMs: 40, ...options });
-  const folder = await Deno.makeTempDir({ prefix: "baton-fence-bench-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-fence-bench-" });
   const keys = { accessKeyId: "AKIAGIVENTOATEST", secretAccessKey: "not-a-secret" };
   const way = wayTo(sandbox, FENCER, options.givenKeys ? { credentials: () => Promise.resolve(keys) } : {});
   const sdk = new Ec2Sdk({ callTimeoutMs: CALL_TIMEOUT_MS, way });
   const imds = createImds({ endpoint: sandbox.imdsEndpoint(FENCER), timeoutMs: 2_000 });
-  const os = new SimulatedOs(folder, () => {});
+  const os = new SimulatedOs(directory, () => {});
   const logged: string[] = [];
   const log = (text: string) => void logged.push(text);
   const instanceOf = (server: string) => {
@@ -59,7 +59,7 @@ export async function createFenceBench(
   const memory: PluginMemory = new Map();
   return {
     sandbox,
-    folder,
+    directory,
     way,
     logged,
     own: instanceOf(FENCER),
@@ -87,7 +87,7 @@ export async function createFenceBench(
     [Symbol.asyncDispose]: async () => {
       sdk.close();
       await sandbox.close();
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     },
   };
 }

@@ -29,7 +29,7 @@ const HANGING_MS = 400;
 export interface SandboxBench extends AsyncDisposable {
   sandbox: Sandbox;
   os: SimulatedOs;
-  folder: string;
+  directory: string;
   /** The ENI of the server, and the one of the other server. */
   eni: string;
   peerEni: string;
@@ -47,10 +47,10 @@ export async function createSandboxBench(topology: Topology, options: SandboxOpt
   if (peer === undefined || self === undefined) throw new Error("the topology needs two servers");
   const sandbox = await startSandbox(topology, options);
   const warnings: string[] = [];
-  const folder = await Deno.makeTempDir({ prefix: "baton-sandbox-bench-" });
-  await Deno.mkdir(join(folder, "nics", "eth0", "addresses"), { recursive: true });
-  await Deno.writeTextFile(join(folder, "nics", "eth0", "mac"), self.mac);
-  const os = new SimulatedOs(folder, () => {});
+  const directory = await Deno.makeTempDir({ prefix: "baton-sandbox-bench-" });
+  await Deno.mkdir(join(directory, "nics", "eth0", "addresses"), { recursive: true });
+  await Deno.writeTextFile(join(directory, "nics", "eth0", "mac"), self.mac);
+  const os = new SimulatedOs(directory, () => {});
   const way = wayTo(sandbox, SELF);
   const settings = { callTimeoutMs: PATIENCE_MS, way };
   const sdk = new Ec2Sdk(settings);
@@ -65,7 +65,7 @@ export async function createSandboxBench(topology: Topology, options: SandboxOpt
   return {
     sandbox,
     os,
-    folder,
+    directory,
     eni: self.eniId,
     peerEni: peer.eniId,
     warnings,
@@ -88,7 +88,7 @@ export async function createSandboxBench(topology: Topology, options: SandboxOpt
     [Symbol.asyncDispose]: async () => {
       sdk.close();
       await sandbox.close();
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     },
   };
 }

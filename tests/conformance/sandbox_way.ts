@@ -47,9 +47,9 @@ async function roleCredentials(imds: string): ReturnType<AwsInstead["credentials
     askImds(imds, path, { method, headers, signal: AbortSignal.timeout(IMDS_MS), met: () => {} });
   const token = await ask("/latest/api/token", "PUT", { "X-aws-ec2-metadata-token-ttl-seconds": "21600" });
   const headers = { "X-aws-ec2-metadata-token": token };
-  const folder = "/latest/meta-data/iam/security-credentials/";
-  const role = (await ask(folder, "GET", headers)).trim();
-  const found = JSON.parse(await ask(`${folder}${role}`, "GET", headers)) as Record<string, string>;
+  const directory = "/latest/meta-data/iam/security-credentials/";
+  const role = (await ask(directory, "GET", headers)).trim();
+  const found = JSON.parse(await ask(`${directory}${role}`, "GET", headers)) as Record<string, string>;
   return {
     accessKeyId: found.AccessKeyId ?? "",
     secretAccessKey: found.SecretAccessKey ?? "",

@@ -1,15 +1,15 @@
 /** The buttons of the demo: each fault moves the group while the console of the other server shows it. */
 import { serveButtons } from "../../sandbox/demo/buttons.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { allReady, until } from "../e2e/waiting.ts";
 import { assertAccessible, browserTest } from "./browser.ts";
 
 browserTest(
   "demo: after each button the other server runs the group, and a repair restores everything",
   async (open) => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-buttons-" });
-    const cluster = await DemoCluster.make("witness", folder);
+    const directory = await Deno.makeTempDir({ prefix: "baton-buttons-" });
+    const cluster = await DemoCluster.make("witness", directory);
     try {
       await using buttons = serveButtons([cluster]);
       for (const machine of cluster.machines) machine.start();
@@ -31,7 +31,7 @@ browserTest(
       }
     } finally {
       await cluster.close();
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   },
 );

@@ -34,7 +34,7 @@ browserTest(
       await page.getByLabel("Token").fill("wrong");
       await page.keyboard.press("Enter");
       await page.getByText("the API token is invalid").waitFor();
-      await page.getByLabel("Token").fill(await Deno.readTextFile(tokenPath(join(pair.folder, first, "state"))));
+      await page.getByLabel("Token").fill(await Deno.readTextFile(tokenPath(join(pair.directory, first, "state"))));
       await page.keyboard.press("Enter");
 
       await page.getByRole("button", { name: "Actions for orders" }).click();

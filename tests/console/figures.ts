@@ -42,7 +42,7 @@ browserTest("console: figures", async (open) => {
 
     const page = await open(url);
     const headers = {
-      Authorization: `Bearer ${(await Deno.readTextFile(tokenPath(join(pair.folder, "server1/state")))).trim()}`,
+      Authorization: `Bearer ${(await Deno.readTextFile(tokenPath(join(pair.directory, "server1/state")))).trim()}`,
     };
     const operate = async (name: string, fields: object) =>
       await (await fetch(`${url}/api/v1/operations/${name}`, { method: "POST", headers, body: JSON.stringify(fields) }))

@@ -4,16 +4,16 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 import { online, until } from "../e2e/waiting.ts";
 import { ROOT } from "../unit/docs_pages.ts";
 import { assertAccessible, browserTest, type Open } from "./browser.ts";
 
 /** Runs `baton setup` on a server, lets `work` use its page, and returns its exit status. */
-async function withWizard(open: Open, { folder, name, statusUrl }: Machine, work: (page: Page) => Promise<void>) {
-  const args = ["setup", "-c", join(folder, "cluster.yaml"), "--server", name, "--url", statusUrl];
-  const command = batonCommand(args, { env: { BATON_SANDBOX: join(folder, "machine") }, stdout: "piped" }).spawn();
+async function withWizard(open: Open, { directory, name, statusUrl }: Machine, work: (page: Page) => Promise<void>) {
+  const args = ["setup", "-c", join(directory, "cluster.yaml"), "--server", name, "--url", statusUrl];
+  const command = batonCommand(args, { env: { BATON_SANDBOX: join(directory, "machine") }, stdout: "piped" }).spawn();
   let printed = "";
   const read = command.stdout.pipeThrough(new TextDecoderStream()).pipeTo(
     new WritableStream({ write: (part) => void (printed += part) }),
@@ -84,19 +84,27 @@ async function createCluster(page: Page, tieBreakerPort: number): Promise<void> 
 }
 
 browserTest("setup: from nothing to a running cluster, and then a change of it", async (open) => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-setup-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-setup-" });
   using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const machines = await Promise.all(["server1", "server2"].map((name) => {
     const statusPort = freePort();
     const runOptions = ["--status", `127.0.0.1:${statusPort}`];
-    return Machine.make({ name, folder: join(folder, name), mac: "", reachable: [], statusPort, env: {}, runOptions });
+    return Machine.make({
+      name,
+      directory: join(directory, name),
+      mac: "",
+      reachable: [],
+      statusPort,
+      env: {},
+      runOptions,
+    });
   }));
   const [one, two] = machines as [Machine, Machine];
   try {
     assert.equal(await withWizard(open, one, (page) => createCluster(page, tieBreaker.addr.port)), 0);
-    assert.equal((await Deno.stat(join(one.folder, "cluster.yaml"))).mode! & 0o777, 0o600);
+    assert.equal((await Deno.stat(join(one.directory, "cluster.yaml"))).mode! & 0o777, 0o600);
     for (const name of ["cluster.yaml", "baton.key"]) {
-      await Deno.copyFile(join(one.folder, name), join(two.folder, name));
+      await Deno.copyFile(join(one.directory, name), join(two.directory, name));
     }
     for (const machine of machines) machine.start();
     await until("a server carries the group", async () => await online(one) || await online(two));
@@ -120,10 +128,10 @@ browserTest("setup: from nothing to a running cluster, and then a change of it",
     assert.equal(status, 0);
     await until(
       "the other server has it",
-      async () => /failback: auto/.test(await Deno.readTextFile(join(two.folder, "cluster.yaml"))),
+      async () => /failback: auto/.test(await Deno.readTextFile(join(two.directory, "cluster.yaml"))),
     );
   } finally {
     await Promise.all(machines.map((machine) => machine.kill()));
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

@@ -8,7 +8,7 @@ const SERVERS = ["server1", "server2"] as const;
 const WAITING = /The monitor "app\S*" must pass before the start is complete.*replaying <b>WAL/;
 
 browserTest("console: every server shows the check that a start waits for, with its message", async (open) => {
-  const pair = await Pair.open("", "{ detection: 6s }", (folder) =>
+  const pair = await Pair.open("", "{ detection: 6s }", (directory) =>
     `groups:
   orders:
     resources:
@@ -16,9 +16,9 @@ browserTest("console: every server shows the check that a start waits for, with 
         type: script
         start: ["true"]
         stop: ["true"]
-        check: { type: script, command: [sh, ${folder}/check], interval: 500ms }`);
+        check: { type: script, command: [sh, ${directory}/check], interval: 500ms }`);
   try {
-    await Deno.writeTextFile(`${pair.folder}/check`, "echo 'replaying <b>WAL' >&2; exit 1");
+    await Deno.writeTextFile(`${pair.directory}/check`, "echo 'replaying <b>WAL' >&2; exit 1");
     for (const server of SERVERS) pair.start(server);
     const pages = [];
     for (const server of SERVERS) {
@@ -32,7 +32,7 @@ browserTest("console: every server shows the check that a start waits for, with 
       pages.push(page);
     }
     await assertAccessible(pages[1]!, "a start that waits");
-    await Deno.writeTextFile(`${pair.folder}/check`, "exit 0");
+    await Deno.writeTextFile(`${pair.directory}/check`, "exit 0");
     for (const page of pages) {
       await page.getByText("1 of 1 group online").waitFor();
       assert.equal(await page.getByText(WAITING).count(), 0);
@@ -43,17 +43,17 @@ browserTest("console: every server shows the check that a start waits for, with 
 });
 
 browserTest("console: every server shows the last output of a start that failed on one of them", async (open) => {
-  const pair = await Pair.open("", "{ detection: 6s }", (folder) =>
+  const pair = await Pair.open("", "{ detection: 6s }", (directory) =>
     `groups:
   orders:
     resources:
-      app: { type: script, start: [sh, ${folder}/start], stop: ["true"] }`);
+      app: { type: script, start: [sh, ${directory}/start], stop: ["true"] }`);
   try {
     // Only the server that tries first fails.
-    const script = `cd ${pair.folder}; test -e first || echo "$BATON_SERVER" >first
+    const script = `cd ${pair.directory}; test -e first || echo "$BATON_SERVER" >first
 grep -qx "$BATON_SERVER" first || exit 0
 echo 'reading ${"/a-long-folder".repeat(9)}: unknown directive in line 7' >&2; exit 1`;
-    await Deno.writeTextFile(`${pair.folder}/start`, script);
+    await Deno.writeTextFile(`${pair.directory}/start`, script);
     for (const server of SERVERS) pair.start(server);
     for (const server of SERVERS) {
       const status = async () => (await pair.ask(server, "status")).text.replaceAll(/\s+/g, " ");

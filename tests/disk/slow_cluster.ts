@@ -37,7 +37,7 @@ export class SlowCluster {
   private constructor(
     private readonly kit: Cluster<Machine>,
     readonly servers: readonly string[],
-    private readonly folder = kit.folder,
+    private readonly directory = kit.directory,
   ) {}
 
   /** Starts the agents and waits until one runs the group. `tieBreaker`: the port of a reachable tie-breaker. */
@@ -61,12 +61,12 @@ export class SlowCluster {
 
   /** Makes each further sync of `server` take `ms`. */
   async disk(server: string, ms: number): Promise<void> {
-    await Deno.writeTextFile(join(this.folder, server, "sync-ms"), String(ms));
+    await Deno.writeTextFile(join(this.directory, server, "sync-ms"), String(ms));
   }
 
   /** Breaks or repairs the service on `server`. Its monitor checks every half second. */
   async failService(server: string, ill: boolean): Promise<void> {
-    const path = join(this.folder, server, "ill");
+    const path = join(this.directory, server, "ill");
     if (ill) await Deno.writeTextFile(path, "");
     else await Deno.remove(path);
   }
@@ -83,7 +83,7 @@ export class SlowCluster {
   activeServers(): string[] {
     return this.servers.filter((server) => {
       try {
-        Deno.lstatSync(join(this.folder, server, "up"));
+        Deno.lstatSync(join(this.directory, server, "up"));
         return true;
       } catch {
         return false;
@@ -132,7 +132,7 @@ export class SlowCluster {
   /** Returns the journals, for a failure message. */
   async story(): Promise<string> {
     const texts = await Promise.all(this.servers.map(async (server) => {
-      const text = await Deno.readTextFile(join(this.folder, server, "state", "journal.jsonl")).catch(() => "");
+      const text = await Deno.readTextFile(join(this.directory, server, "state", "journal.jsonl")).catch(() => "");
       return text.trim().split("\n").slice(-40).map((line) => `${server} ${line}`);
     }));
     return texts.flat().join("\n");
@@ -144,7 +144,7 @@ export class SlowCluster {
 
   async #compile(): Promise<void> {
     const { success, stderr } = await new Deno.Command(Deno.env.get("CC") ?? "cc", {
-      args: ["-shared", "-fPIC", "-O2", "-o", join(this.folder, "slow_sync.so"), SOURCE, "-ldl"],
+      args: ["-shared", "-fPIC", "-O2", "-o", join(this.directory, "slow_sync.so"), SOURCE, "-ldl"],
     }).output();
     assert.ok(success, `slow_sync.c could not be compiled: ${new TextDecoder().decode(stderr)}`);
   }
@@ -152,8 +152,8 @@ export class SlowCluster {
   async #spawnAll(timing: string, tieBreaker: number | undefined): Promise<void> {
     const ports = freePorts(this.servers.length);
     for (const server of this.servers) {
-      const home = join(this.folder, server);
-      const env = { LD_PRELOAD: join(this.folder, "slow_sync.so"), SLOW_SYNC: join(home, "sync-ms") };
+      const home = join(this.directory, server);
+      const env = { LD_PRELOAD: join(this.directory, "slow_sync.so"), SLOW_SYNC: join(home, "sync-ms") };
       (await this.kit.add(server, this.#file(home, timing, ports, tieBreaker), { env })).start();
     }
   }

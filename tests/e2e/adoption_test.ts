@@ -10,7 +10,7 @@ const GROUPS = () => "groups: { orders: { resources: { db: { type: service, serv
 for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2"], "server1"]]) {
   Deno.test(`adoption: a service that runs on ${running.join(" and ")} stays up on ${keeper}`, async () => {
     const pair = await Pair.open("", "{ detection: 6s }", GROUPS);
-    const file = (server) => `${pair.folder}/${server}/machine/services/db`;
+    const file = (server) => `${pair.directory}/${server}/machine/services/db`;
     const says = (server, words) =>
       until(`${server} says ${words}`, async () => words.test((await pair.ask(server, "status")).text));
     const seen = new Set<string>();
@@ -20,7 +20,9 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
         Deno.writeTextFileSync(file(server), running.includes(server) ? "running" : "stopped");
       }
       for (const server of ["server1", "server2"]) {
-        assert.ok(await noteInstallation({ stateDir: `${pair.folder}/${server}/state`, groups: [{ name: "orders" }] }));
+        assert.ok(
+          await noteInstallation({ stateDir: `${pair.directory}/${server}/state`, groups: [{ name: "orders" }] }),
+        );
       }
       pair.start("server2");
       const unmanaged = { kind: "service-unmanaged", subject: { name: "orders" }, facts: { servers: ["server2"] } };

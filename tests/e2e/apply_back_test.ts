@@ -31,7 +31,7 @@ function twoPaths(cluster: ApplyCluster, ports: Readonly<Record<string, number>>
 async function applyThatFails(
   cluster: ApplyCluster,
   failing: string,
-): Promise<{ said: string; status: number; text: string; port: number; stopFolder: string }> {
+): Promise<{ said: string; status: number; text: string; port: number; stopDirectory: string }> {
   const ports = Object.fromEntries(NAMES.map((name) => [name, freePort()]));
   const text = twoPaths(cluster, ports);
   await using _ = await taken(ports[failing]!);
@@ -39,7 +39,7 @@ async function applyThatFails(
   const { status, answer: said } = await cluster.apply(from, text, "--allow-restart", "--wait", "60", "--json");
   // While the port is in use, all servers store and run the previous configuration.
   await cluster.allRun(cluster.file());
-  return { said, status, text, port: ports[failing]!, stopFolder: from.folder };
+  return { said, status, text, port: ports[failing]!, stopDirectory: from.directory };
 }
 
 Deno.test("apply: if a server can't start with the new configuration, all servers roll back, and no group moves", () =>
@@ -63,8 +63,8 @@ Deno.test("apply: if a server can't start with the new configuration, all server
       kind: "file-rejected",
       why: { kind: "failed", message: new RegExp(`:${port}\\b`) },
     });
-    for (const { folder } of cluster.machines) {
-      assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), cluster.file());
+    for (const { directory } of cluster.machines) {
+      assert.equal(await Deno.readTextFile(join(directory, "cluster.yaml")), cluster.file());
     }
     // The port is free again: the same configuration now works, and no server is left with a trial configuration.
     const again = await cluster.apply(server1, text, "--allow-restart");
@@ -72,8 +72,8 @@ Deno.test("apply: if a server can't start with the new configuration, all server
     await cluster.allRun(text);
     await until("no file is on trial", async () => {
       const left = await Promise.all(
-        cluster.machines.map(({ folder }) =>
-          Deno.stat(join(folder, "state", "trial.json")).then(() => true, () => false)
+        cluster.machines.map(({ directory }) =>
+          Deno.stat(join(directory, "state", "trial.json")).then(() => true, () => false)
         ),
       );
       return !left.includes(true);
@@ -98,7 +98,7 @@ Deno.test("apply: a server that can't persist the configuration refuses it befor
     await cluster.start();
     const [server1, server2] = [cluster.machine("server1"), cluster.machine("server2")];
     // A directory in place of the file to write simulates a disk that accepts no writes.
-    const obstacle = join(server2.folder, "state", "applied.json.next");
+    const obstacle = join(server2.directory, "state", "applied.json.next");
     await Deno.mkdir(join(obstacle, "in the way"), { recursive: true });
     const text = cluster.file({ interval: "3s" });
     const refused = await cluster.apply(server1, text, "--json");

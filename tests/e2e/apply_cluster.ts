@@ -53,7 +53,7 @@ export async function until(what: string, met: () => boolean | Promise<boolean>)
 /** The cluster. */
 export class ApplyCluster {
   private constructor(
-    readonly folder: string,
+    readonly directory: string,
     readonly topology: Topology,
     readonly sandbox: Sandbox,
     readonly machines: readonly Machine[],
@@ -67,7 +67,7 @@ export class ApplyCluster {
     for (const { name, mac } of topology.servers) {
       await kit.add(name, "", { mac, reachable: TIE_BREAKERS, env: sandbox.env(name) });
     }
-    const cluster = new ApplyCluster(kit.folder, topology, sandbox, kit.hosts, ports);
+    const cluster = new ApplyCluster(kit.directory, topology, sandbox, kit.hosts, ports);
     for (const machine of kit.hosts) await cluster.write(machine, cluster.file());
     return cluster;
   }
@@ -130,13 +130,13 @@ ${groups}monitors:
   }
 
   async write(machine: Machine, text: string): Promise<void> {
-    await Deno.writeTextFile(join(machine.folder, "cluster.yaml"), text);
+    await Deno.writeTextFile(join(machine.directory, "cluster.yaml"), text);
   }
 
   /** `baton apply` of a text, on one server. */
   async apply(machine: Machine, text: string, ...options: string[]): ReturnType<Machine["baton"]> {
     // Paths in a configuration are relative to its directory, so it goes into the server's.
-    const path = join(machine.folder, "wanted.yaml");
+    const path = join(machine.directory, "wanted.yaml");
     await Deno.writeTextFile(path, text);
     return await machine.baton("apply", path, "--url", machine.statusUrl, ...options);
   }

@@ -30,10 +30,10 @@ Deno.test("apply: a changed monitor interval takes effect at once, without an ag
     const seen = await cluster.answer(server2);
     assert.deepEqual([seen.view.groups[0]!.activeServer, seen.view.groups[0]!.epoch], ["server1", epoch]);
     assert.equal(seen.file.generation, 1);
-    for (const { folder } of cluster.machines) {
-      assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), text);
+    for (const { directory } of cluster.machines) {
+      assert.equal(await Deno.readTextFile(join(directory, "cluster.yaml")), text);
       assert.equal(
-        JSON.parse(await Deno.readTextFile(join(folder, "state/committed.json"))).previous.text,
+        JSON.parse(await Deno.readTextFile(join(directory, "state/committed.json"))).previous.text,
         cluster.file(),
       );
     }
@@ -86,10 +86,10 @@ Deno.test("apply: a change that one server refuses, or that is unsafe in a runni
     await cluster.start();
     const [server1, server2] = [cluster.machine("server1"), cluster.machine("server2")];
     // A drop-in that the third server lacks, and that is too large to be sent with the configuration.
-    for (const { folder } of [server1, server2]) {
-      await Deno.mkdir(join(folder, "plugins"));
+    for (const { directory } of [server1, server2]) {
+      await Deno.mkdir(join(directory, "plugins"));
       await Deno.writeTextFile(
-        join(folder, "plugins", "well.ts"),
+        join(directory, "plugins", "well.ts"),
         `export default { kind: "monitor", description: "Well.", options: {},
   check: () => Promise.resolve({ status: "normal", message: "" }) };\n// ${"x".repeat(200_000)}\n`,
       );
@@ -111,9 +111,9 @@ Deno.test("apply: a change that one server refuses, or that is unsafe in a runni
     assert.match(votes.text, /\b2 changes.*removes server3, adds server5/);
 
     assert.deepEqual(await startedAt(cluster), before);
-    for (const { folder } of cluster.machines) {
-      assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), cluster.file());
-      await assert.rejects(Deno.stat(join(folder, "cluster.yaml.next")), Deno.errors.NotFound);
+    for (const { directory } of cluster.machines) {
+      assert.equal(await Deno.readTextFile(join(directory, "cluster.yaml")), cluster.file());
+      await assert.rejects(Deno.stat(join(directory, "cluster.yaml.next")), Deno.errors.NotFound);
     }
     assert.equal((await cluster.answer(server1)).file.generation, 0);
   }));
@@ -162,9 +162,9 @@ Deno.test("apply: a server that is killed between prepare and commit fetches the
     await cluster.start();
     const [server1, server2, server3] = ["server1", "server2", "server3"].map((name) => cluster.machine(name));
     // Server2 validates the configuration slowly, so that server3 can be killed after it has accepted.
-    await Deno.mkdir(join(server1.folder, "plugins"));
+    await Deno.mkdir(join(server1.directory, "plugins"));
     await Deno.writeTextFile(
-      join(server1.folder, "plugins", "well.ts"),
+      join(server1.directory, "plugins", "well.ts"),
       `if (import.meta.url.includes("server2")) await new Promise((resolve) => setTimeout(resolve, ${
         4_000 + SLOWER_MS
       }));
@@ -175,7 +175,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     const file = cluster.file({ top: "emergencyStop: reboot\n" });
     const text = `${file}  well1: { type: well, recovery: { target: LocalServer } }\n`;
     const applied = cluster.apply(server1!, text, "--allow-restart", "--wait", "0", "--json");
-    const next = join(server3!.folder, "cluster.yaml.next");
+    const next = join(server3!.directory, "cluster.yaml.next");
     await until("server3 has prepared it", async () => (await Deno.readTextFile(next).catch(() => "")) === text);
     // Server3 validates the drop-in in under a second, and server2 in four.
     await new Promise((resolve) => setTimeout(resolve, 2_500 + SLOWER_MS));
@@ -199,7 +199,7 @@ export default { kind: "monitor", description: "Well.", options: {},
       facts: { is: "before", waits: { kind: "comes-before", server: "server3" } },
     });
 
-    assert.equal(await Deno.readTextFile(join(server3!.folder, "cluster.yaml")), cluster.file());
+    assert.equal(await Deno.readTextFile(join(server3!.directory, "cluster.yaml")), cluster.file());
     server3!.start();
     await cluster.allRun(text);
     await until(
@@ -214,7 +214,7 @@ Deno.test("apply: changed options of one group move that group once; no agent re
       `  failover2:
     servers: [server2, server1]
     resources:
-      app2: { type: script, start: ${shellText(`echo ${mark}>>${join(cluster.folder, "started")}`)}, stop: ["true"] }
+      app2: { type: script, start: ${shellText(`echo ${mark}>>${join(cluster.directory, "started")}`)}, stop: ["true"] }
 `;
     for (const machine of cluster.machines) await cluster.write(machine, cluster.file({ groups: own("old") }));
     await cluster.start();
@@ -226,7 +226,7 @@ Deno.test("apply: changed options of one group move that group once; no agent re
     await cluster.moveGroupTo("failover2", cluster.machine("server2"));
     const [started, before] = [await startedAt(cluster), await groups()];
     const seenStarts = async () =>
-      (await Deno.readTextFile(join(cluster.folder, "started")).catch(() => "")).replaceAll("\r", "");
+      (await Deno.readTextFile(join(cluster.directory, "started")).catch(() => "")).replaceAll("\r", "");
     await until("its program has run", async () => await seenStarts() !== "");
     const starts = await seenStarts();
 

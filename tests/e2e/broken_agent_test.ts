@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { startAgent } from "./start_agent.ts";
 import { ensureActiveOn, online, until } from "./waiting.ts";
 
@@ -12,10 +12,10 @@ const FAULTY = fileURLToPath(new URL("./faulty_agent.ts", import.meta.url));
 
 for (const how of ["error", "rejection"]) {
   Deno.test(`an uncaught ${how} in the active server's agent is journaled with its location; the group moves, and the agent exits with 1`, async () => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-broken-" });
-    const cluster = await DemoCluster.make("vip", folder);
+    const directory = await Deno.makeTempDir({ prefix: "baton-broken-" });
+    const cluster = await DemoCluster.make("vip", directory);
     const [one, two] = cluster.machines as [Machine, Machine];
-    const trigger = join(folder, "trigger");
+    const trigger = join(directory, "trigger");
     const agent = startAgent(cluster, one, { program: [FAULTY, trigger, how] });
     try {
       cluster.observer.start();
@@ -24,7 +24,7 @@ for (const how of ["error", "rejection"]) {
       await Deno.writeTextFile(trigger, "");
       assert.equal((await agent.status).code, 1);
       await until("server2 carries", () => online(two));
-      const journal = await Deno.readTextFile(join(one.folder, "state", "journal.jsonl"));
+      const journal = await Deno.readTextFile(join(one.directory, "state", "journal.jsonl"));
       const lines = journal.trim().split("\n").map((line) => JSON.parse(line) as { code: string; text: string });
       const said = lines.filter(({ code }) => code === "broken").map(({ text }) => text);
       assert.equal(said.length, 1, said.join("\n"));
@@ -34,7 +34,7 @@ for (const how of ["error", "rejection"]) {
     } finally {
       await agent.end();
       await cluster.close();
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   });
 }

@@ -100,7 +100,7 @@ Deno.test("changes: a new drop-in and a later version of it are distributed with
     const text = fileOf(servers, {
       more: "monitors: { w: { type: well, interval: 1s, recovery: { target: app } } }\n",
     });
-    const plugins = join(two.folder, "plugins");
+    const plugins = join(two.directory, "plugins");
     await Deno.mkdir(plugins, { recursive: true });
     await Deno.writeTextFile(
       join(plugins, "well.ts"),

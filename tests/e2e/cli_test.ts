@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 
 const VIP = fileURLToPath(new URL("../../examples/guide-vip.yaml", import.meta.url));
@@ -94,7 +94,7 @@ groups:
     assert.deepEqual([applied.status, said(applied.err)], [0, warnings], applied.err);
     assert.deepEqual([ran.status, said(ran.err)], [2, warnings], ran.err);
   } finally {
-    await removeFolder(dir);
+    await removeDirectory(dir);
   }
 });
 
@@ -138,7 +138,7 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
     assert.match(asked.join(), /\/api\/v1\/operations\/move$/);
   } finally {
     await server.shutdown();
-    await removeFolder(dir);
+    await removeDirectory(dir);
   }
 });
 
@@ -163,7 +163,7 @@ Deno.test("iam-policy and init name the option that supplies a missing value", a
     assert.equal(init.status, 2);
     assert.match(init.err.trim(), /^error: .*--region \(explain 311\)$/);
   } finally {
-    await removeFolder(dir);
+    await removeDirectory(dir);
   }
 });
 
@@ -197,7 +197,7 @@ Deno.test("an invalid configuration makes every command exit with 2 and print on
       assert.match(lines[1]!, /failover1.*awsvip1\.ip: .*without a prefix length/);
     }
   } finally {
-    await removeFolder(dir);
+    await removeDirectory(dir);
   }
 });
 

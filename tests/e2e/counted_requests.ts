@@ -15,8 +15,8 @@ const ANSWER_MS = 20_000;
 
 /** Replaces a machine's service with one that responds to HTTP requests, and lets a monitor see whether it runs. */
 export async function serveHttp(machine: Machine): Promise<void> {
-  const path = join(machine.folder, "cluster.yaml");
-  const app = join(machine.folder, "app");
+  const path = join(machine.directory, "cluster.yaml");
+  const app = join(machine.directory, "app");
   await Deno.mkdir(app);
   const run = `"${Deno.execPath()}" run -A -q "${SERVICE}" "${app}/port" </dev/null >/dev/null 2>&1 &`;
   const start = `test -e "${app}/pid" && exit 0; rm -f "${app}/port"; ${run} echo $! >"${app}/pid"; ` +
@@ -41,7 +41,7 @@ export async function serveHttp(machine: Machine): Promise<void> {
  * answer.
  */
 export function countRequests(machine: Machine): () => Promise<{ sent: number; lost: number }> {
-  const port = Deno.readTextFileSync(join(machine.folder, "app", "port"));
+  const port = Deno.readTextFileSync(join(machine.directory, "app", "port"));
   let stopped = false;
   const counts = { sent: 0, lost: 0 };
   const loop = (async () => {

@@ -15,28 +15,28 @@ const SERVICES = "server1/machine/services";
 
 /** Breaks the resource once its monitor has passed, and waits until `isBack`. */
 async function crashes(
-  resource: (folder: string) => string,
-  crash: (folder: string) => Promise<void>,
-  isBack: (folder: string) => Promise<boolean>,
+  resource: (directory: string) => string,
+  crash: (directory: string) => Promise<void>,
+  isBack: (directory: string) => Promise<boolean>,
 ): Promise<void> {
   const pair = await Pair.open(
     "",
     "{ detection: 6s }",
-    (folder) => `groups: { orders: { servers: [server1], resources: { app: { ${resource(folder)} } } } }`,
+    (directory) => `groups: { orders: { servers: [server1], resources: { app: { ${resource(directory)} } } } }`,
   );
   const status = async () => (await pair.ask("server1", "status")).text;
   try {
-    await Deno.writeTextFile(`${pair.folder}/program`, PROGRAM);
-    await Deno.mkdir(`${pair.folder}/${SERVICES}`, { recursive: true });
-    await Deno.writeTextFile(`${pair.folder}/${SERVICES}/db`, "stopped");
+    await Deno.writeTextFile(`${pair.directory}/program`, PROGRAM);
+    await Deno.mkdir(`${pair.directory}/${SERVICES}`, { recursive: true });
+    await Deno.writeTextFile(`${pair.directory}/${SERVICES}/db`, "stopped");
     pair.start("server1");
     pair.start("server2");
     await until("it has passed", async () => /appw +normal/.test(await status()), {
       told: status,
     });
-    await crash(pair.folder);
+    await crash(pair.directory);
     // Two failures at the interval of `exec` take longer.
-    const tookMs = await until("it runs again", () => isBack(pair.folder), { withinMs: 55_000, told: status });
+    const tookMs = await until("it runs again", () => isBack(pair.directory), { withinMs: 55_000, told: status });
     console.log(`it runs again after ${Math.round(tookMs)} ms`);
   } finally {
     await pair.end("server1", "SIGTERM");
@@ -48,21 +48,21 @@ const textOf = (path: string) => Deno.readTextFile(path).catch(() => "");
 
 Deno.test("crash: the daemon of an exec program is killed", () =>
   crashes(
-    (folder) => `type: exec, command: [sh, ${folder}/program]`,
-    async (folder) => Deno.kill(Number(await textOf(`${folder}/pid`)), "SIGKILL"),
-    async (folder) => await textOf(`${folder}/starts`) === "\n\n",
+    (directory) => `type: exec, command: [sh, ${directory}/program]`,
+    async (directory) => Deno.kill(Number(await textOf(`${directory}/pid`)), "SIGKILL"),
+    async (directory) => await textOf(`${directory}/starts`) === "\n\n",
   ));
 
 Deno.test("crash: the resource of an OCF agent, which has no process, vanishes", () =>
   crashes(
-    (folder) => `type: "ocf:heartbeat:Dummy", state: ${folder}/dummy`,
-    (folder) => Deno.remove(`${folder}/dummy`),
-    (folder) => Deno.stat(`${folder}/dummy`).then(() => true, () => false),
+    (directory) => `type: "ocf:heartbeat:Dummy", state: ${directory}/dummy`,
+    (directory) => Deno.remove(`${directory}/dummy`),
+    (directory) => Deno.stat(`${directory}/dummy`).then(() => true, () => false),
   ));
 
 Deno.test("crash: a service fails", () =>
   crashes(
     () => "type: service, service: db",
-    (folder) => Deno.writeTextFile(`${folder}/${SERVICES}/db`, "failed"),
-    async (folder) => (await textOf(`${folder}/${SERVICES}/db`)).trim() === "running",
+    (directory) => Deno.writeTextFile(`${directory}/${SERVICES}/db`, "failed"),
+    async (directory) => (await textOf(`${directory}/${SERVICES}/db`)).trim() === "running",
   ));

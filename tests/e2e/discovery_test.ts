@@ -9,14 +9,14 @@ import { STANDARD } from "./times.ts";
 import { ensureActiveOn, online, until } from "./waiting.ts";
 
 Deno.test("discovery: each server finds its interface, shows it, and points the routes at it", () =>
-  inFolder(async (folder) => {
-    const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
+  inFolder(async (directory) => {
+    const cluster = await DemoCluster.make("vip", directory, undefined, STANDARD);
     const [one, two] = cluster.machines as [Machine, Machine];
     const { eniId } = cluster.topology.servers[1]!;
-    const edit = async ({ folder }: Machine, change: (text: string) => string) =>
+    const edit = async ({ directory }: Machine, change: (text: string) => string) =>
       await Deno.writeTextFile(
-        join(folder, "cluster.yaml"),
-        change(await Deno.readTextFile(join(folder, "cluster.yaml"))),
+        join(directory, "cluster.yaml"),
+        change(await Deno.readTextFile(join(directory, "cluster.yaml"))),
       );
     try {
       for (const machine of cluster.machines) {
@@ -40,19 +40,22 @@ Deno.test("discovery: each server finds its interface, shows it, and points the 
   }));
 
 Deno.test("selftest: tests the machine and AWS, and leaves nothing behind", () =>
-  inFolder(async (folder) => {
-    const cluster = await DemoCluster.make("vip", folder);
+  inFolder(async (directory) => {
+    const cluster = await DemoCluster.make("vip", directory);
     const [machine] = cluster.machines as [Machine];
-    const env = { ...cluster.sandbox.env(machine.name), BATON_SANDBOX: join(machine.folder, "machine") };
+    const env = { ...cluster.sandbox.env(machine.name), BATON_SANDBOX: join(machine.directory, "machine") };
     const target = cluster.target();
     try {
-      const { code, stdout } = await batonCommand(["selftest", "--aws", "--json", "--dir", folder], { env }).output();
+      const { code, stdout } = await batonCommand(["selftest", "--aws", "--json", "--dir", directory], { env })
+        .output();
       const { trials } = JSON.parse(new TextDecoder().decode(stdout));
       const names = ["address", "service", "processes", "switch", "pace", "metadata", "ec2", "dry runs"];
       assert.deepEqual(trials.map(({ name, ok, message }: Record<string, unknown>) => ok ? name : message), names);
       assert.match(trials.at(-1).message, /ReplaceRoute is allowed in rtb-/);
       assert.deepEqual([code, machine.addresses(), cluster.target()], [0, [], target]);
-      const left = [folder, join(machine.folder, "machine", "services")].flatMap((one) => [...Deno.readDirSync(one)]);
+      const left = [directory, join(machine.directory, "machine", "services")].flatMap((
+        one,
+      ) => [...Deno.readDirSync(one)]);
       assert.deepEqual(left.filter(({ name }) => name.includes("selftest")), []);
     } finally {
       await cluster.close();

@@ -34,11 +34,11 @@ const NEEDS = {
   "server1 carries": (cluster: ApplyCluster) => carriedBy(cluster, "server1"),
   "server2 carries": (cluster: ApplyCluster) => carriedBy(cluster, "server2"),
   "a new file": async (cluster: ApplyCluster) => {
-    const path = join(cluster.machine("server1").folder, "new.yaml");
+    const path = join(cluster.machine("server1").directory, "new.yaml");
     const interval = (await Deno.readTextFile(path).catch(() => "")).includes("interval: 3s") ? "4s" : "3s";
     await Deno.writeTextFile(path, fileOf(cluster, interval));
   },
-  "an empty folder": (cluster: ApplyCluster) => Deno.mkdir(join(cluster.folder, "empty")),
+  "an empty folder": (cluster: ApplyCluster) => Deno.mkdir(join(cluster.directory, "empty")),
   // Nothing moves a frozen group before somebody says that its server is off.
   "server2 is lost with a frozen group": async (cluster: ApplyCluster) => {
     const [server1, server2] = [cluster.machine("server1"), cluster.machine("server2")];
@@ -56,7 +56,7 @@ const NEEDS = {
   "server2 is new, and alone": async (cluster: ApplyCluster) => {
     const [server1, server2] = [cluster.machine("server1"), cluster.machine("server2")];
     await Promise.all([server1.stop(), server2.stop()]);
-    await Deno.remove(join(server2.folder, "state"), { recursive: true });
+    await Deno.remove(join(server2.directory, "state"), { recursive: true });
     server2.start("--status", new URL(server1.statusUrl).host);
     await until("server2 answers", async () => await cluster.seen(server1) !== null);
   },
@@ -109,7 +109,7 @@ const LASTING: Readonly<Record<string, (cluster: ApplyCluster, printed: () => st
 
 /** Returns the file of all servers. The status endpoint in it is that of server1; server2 has an option for its own. */
 function fileOf(cluster: ApplyCluster, interval = "2s"): string {
-  const pids = cluster.machines.map(({ folder }) => join(folder, "app", "pid")).join(" ");
+  const pids = cluster.machines.map(({ directory }) => join(directory, "app", "pid")).join(" ");
   // A group is frozen only if the next agent can see whether it runs.
   const monitor = `  app:
     type: script
@@ -133,17 +133,17 @@ async function carriedBy(cluster: ApplyCluster, name: string): Promise<void> {
 
 /** Types a command on a server. Returns the exit status, and all that was printed. */
 async function type(cluster: ApplyCluster, call: string, server: string): Promise<{ status: number; text: string }> {
-  const { folder } = cluster.machine(server);
+  const { directory } = cluster.machine(server);
   const process = new Deno.Command("sh", {
     // Without `exec` a signal would reach the shell only. The agents come first, as they would on a server of their
     // own.
     args: ["-c", `exec nice ${call}`],
-    cwd: call === "baton init" ? join(cluster.folder, "empty") : folder,
+    cwd: call === "baton init" ? join(cluster.directory, "empty") : directory,
     env: {
       ...cluster.sandbox.env(server),
-      BATON_SANDBOX: join(folder, "machine"),
+      BATON_SANDBOX: join(directory, "machine"),
       NO_COLOR: "1",
-      PATH: `${cluster.folder}:${Deno.env.get("PATH")}`,
+      PATH: `${cluster.directory}:${Deno.env.get("PATH")}`,
     },
     stdin: "null",
     stdout: "piped",
@@ -184,7 +184,7 @@ Deno.test("docs: the commands on the pages for operators do their work on a clus
     assert.deepEqual(placed.filter((call) => !calls.includes(call)), [], "no page has these any more");
 
     const script = `#!/bin/sh\nexec "${BATON.join('" "')}" "$@"\n`;
-    await Deno.writeTextFile(join(cluster.folder, "baton"), script, { mode: 0o755 });
+    await Deno.writeTextFile(join(cluster.directory, "baton"), script, { mode: 0o755 });
     for (const machine of cluster.machines) await cluster.write(machine, fileOf(cluster));
     await cluster.start();
     await carriedBy(cluster, "server1");

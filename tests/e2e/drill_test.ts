@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import { Lateness } from "../../sandbox/demo/lateness.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains, contains, jsonLines } from "./facts.ts";
 import { allReady, answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
@@ -34,8 +34,8 @@ async function drill(machine: Machine, ...args: string[]): Promise<{ status: num
 }
 
 Deno.test("baton drill: for a move, a killed agent and an isolation, the servers report the outage that a client sees", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-drill-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-drill-" });
+  const cluster = await DemoCluster.make("vip", directory);
   const { observer } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const client = Deno.serve(
@@ -118,19 +118,19 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
     clearInterval(polling);
     await client.shutdown();
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });
 
 Deno.test("baton drill: with consent, the fence powers off the active server", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-drill-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-drill-" });
+  const cluster = await DemoCluster.make("vip", directory);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const { servers } = cluster.topology;
   const own = servers.map(({ name, instanceId }) => `    ${name}: { instance: ${instanceId} }`).join("\n");
   try {
     for (const machine of cluster.machines) {
-      const path = join(machine.folder, "cluster.yaml");
+      const path = join(machine.directory, "cluster.yaml");
       const fence = `\nfence:\n  type: aws-stop\n  pollInterval: 200ms\n  individually:\n${own}\n`;
       await Deno.writeTextFile(path, await Deno.readTextFile(path) + fence);
       machine.start();
@@ -158,6 +158,6 @@ Deno.test("baton drill: with consent, the fence powers off the active server", a
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

@@ -17,7 +17,7 @@ import type { PluginKind } from "../../core/plugin/contract.ts";
 import { DEFAULT_SETTINGS, type PluginSettings } from "../../core/plugin/settings.ts";
 import { setEnv } from "../environment/variables.ts";
 import type { Verdict } from "../../core/plugin/verdict.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { Stopwatch } from "../unit/stopwatch.ts";
 
 const HEARTBEAT_MS = 200;
@@ -30,7 +30,7 @@ export class DropInAgent {
   readonly contexts: Contexts;
   readonly dropIns: DropIns;
 
-  private constructor(readonly folder: string, os: Os, parts: Partial<DropInsParts>) {
+  private constructor(readonly directory: string, os: Os, parts: Partial<DropInsParts>) {
     this.dropIns = new DropIns({
       log: () => ({ ...QUIET, debug: (text) => void this.logged.push(text) }),
       report: (journalEvent) => this.notes.push(journalEvent),
@@ -46,24 +46,24 @@ export class DropInAgent {
     work: (agent: DropInAgent) => Promise<void>,
     parts: Partial<DropInsParts> = {},
   ): Promise<void> {
-    const folder = await Deno.makeTempDir({ prefix: "baton-dropins-" });
+    const directory = await Deno.makeTempDir({ prefix: "baton-dropins-" });
     // As in an agent, the hosts find the mock machine through their environment.
-    const restore = setEnv({ [SANDBOX_VARIABLE]: join(folder, "machine") });
-    const agent = new DropInAgent(folder, await createOs(), parts);
+    const restore = setEnv({ [SANDBOX_VARIABLE]: join(directory, "machine") });
+    const agent = new DropInAgent(directory, await createOs(), parts);
     try {
-      await Deno.mkdir(join(folder, "plugins"));
+      await Deno.mkdir(join(directory, "plugins"));
       for (const [name, text] of Object.entries(files)) await agent.write(name, text);
       await work(agent);
     } finally {
       await agent.dropIns.close();
       agent.contexts.close();
       restore();
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   }
 
   write(name: string, text: string): Promise<void> {
-    return Deno.writeTextFile(join(this.folder, "plugins", name), text);
+    return Deno.writeTextFile(join(this.directory, "plugins", name), text);
   }
 
   load<Kind extends PluginKind>(
@@ -76,10 +76,10 @@ export class DropInAgent {
       kind,
       {
         builtIns: { resource: {}, monitor: {}, quorum: {}, fence: {} },
-        dropInDirs: [join(this.folder, "plugins")],
+        dropInDirs: [join(this.directory, "plugins")],
         load: this.dropIns.load,
       },
-      { ...DEFAULT_SETTINGS, stateDir: join(this.folder, "state"), ...settings },
+      { ...DEFAULT_SETTINGS, stateDir: join(this.directory, "state"), ...settings },
     );
   }
 

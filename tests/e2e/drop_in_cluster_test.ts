@@ -4,7 +4,7 @@ import type { AgentView } from "../../core/agent/agent.ts";
 import { exists } from "./waiting.ts";
 import { askToStop } from "../../sandbox/demo/ask_to_stop.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { eventually } from "./drop_in_agent.ts";
 import { batonCommand } from "../baton.ts";
 
@@ -28,14 +28,14 @@ const FINE = `export default {
 `;
 
 interface Server {
-  folder: string;
+  directory: string;
   port: number;
   process: Deno.ChildProcess;
 }
 
 /** Runs one server whose group is a drop-in, beside one drop-in that spins and one that does not. */
 async function withServer(work: (server: Server) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   const port = freePort();
   const files: Record<string, string> = {
     "plugins/carry.js": RESOURCE,
@@ -59,18 +59,18 @@ monitors:
 `,
   };
   for (const [name, text] of Object.entries(files)) {
-    await Deno.mkdir(join(folder, name, ".."), { recursive: true });
-    await Deno.writeTextFile(join(folder, name), text, { mode: 0o600 });
+    await Deno.mkdir(join(directory, name, ".."), { recursive: true });
+    await Deno.writeTextFile(join(directory, name), text, { mode: 0o600 });
   }
   const process = batonCommand(["run", "--server", "server1"], {
-    cwd: folder,
-    env: { BATON_SANDBOX: join(folder, "machine") },
+    cwd: directory,
+    env: { BATON_SANDBOX: join(directory, "machine") },
     stdin: "null",
     stdout: "null",
     stderr: "null",
   }).spawn();
   try {
-    await work({ folder, port, process });
+    await work({ directory, port, process });
   } finally {
     try {
       process.kill("SIGKILL");
@@ -78,7 +78,7 @@ monitors:
       // It has already exited.
     }
     await process.status;
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
@@ -105,8 +105,10 @@ async function settled(server: Server): Promise<number[]> {
   return pids;
 }
 
-const addresses = async ({ folder }: Server) =>
-  (await Array.fromAsync(Deno.readDir(join(folder, "machine", "nics", "eth0", "addresses")))).map(({ name }) => name);
+const addresses = async ({ directory }: Server) =>
+  (await Array.fromAsync(Deno.readDir(join(directory, "machine", "nics", "eth0", "addresses")))).map(({ name }) =>
+    name
+  );
 const gone = (pids: number[]) => !pids.some(exists);
 
 Deno.test("a group that is a drop-in starts and stops gracefully, whatever another drop-in does", async () => {

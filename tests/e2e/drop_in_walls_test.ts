@@ -75,7 +75,7 @@ Deno.test(
     async deactivate() {} };`;
     await DropInAgent.with({ "starts.js": starts }, async (agent) => {
       const plugin = await agent.load("starts", "resource", { allow: { run: ["sh"], env: true } });
-      const file = join(agent.folder, "lives");
+      const file = join(agent.directory, "lives");
       const subject = { name: "app1", options: new Map([["server1", { file }]]), group: "g" };
       const mark = `:${crypto.randomUUID()}:`;
       const context = withMark(agent.contexts.of(subject, AbortSignal.timeout(20_000)), mark, "app1");
@@ -128,7 +128,7 @@ Deno.test("an untrusted import of a drop-in is refused before it runs, also when
   };
   const healthy = check("return { status: 'normal', message: 'fine' };");
   await DropInAgent.with({ "mine.js": `import "./theirs.js";${healthy}`, "later.js": healthy }, async (agent) => {
-    const ran = join(agent.folder, "ran");
+    const ran = join(agent.directory, "ran");
     const run = `const [program, ...args] = ${shellText(`echo >'${ran}'`, `echo.>${ran}`)};
       new Deno.Command(program, { args }).outputSync();`;
     await agent.write("theirs.js", run);

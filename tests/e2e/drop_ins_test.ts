@@ -144,7 +144,7 @@ Deno.test("a drop-in can do what it was allowed and nothing else", async () => {
       // The drop-in under test is loaded into a host that is already running.
       await agent.load("first", "monitor", { allow });
       const plugin = await agent.load("limits", "monitor", { allow });
-      await assert.rejects(Deno.stat(join(agent.folder, "state")), "reading a file must not leave anything behind");
+      await assert.rejects(Deno.stat(join(agent.directory, "state")), "reading a file must not leave anything behind");
       answer = JSON.parse((await agent.check(plugin, 30_000)).message);
     });
     return answer;
@@ -182,8 +182,8 @@ Deno.test("a resource behaves the same in a host as in the agent itself", async 
     async kill() { return [["true"]]; },
   };`;
   await DropInAgent.with({ "carry.js": resource }, async (agent) => {
-    await Deno.mkdir(join(agent.folder, "machine", "nics", "eth0", "addresses"), { recursive: true });
-    await Deno.writeTextFile(join(agent.folder, "machine", "nics", "eth0", "mac"), "02:00:00:00:00:01");
+    await Deno.mkdir(join(agent.directory, "machine", "nics", "eth0", "addresses"), { recursive: true });
+    await Deno.writeTextFile(join(agent.directory, "machine", "nics", "eth0", "mac"), "02:00:00:00:00:01");
     const plugin = await agent.load("carry", "resource", { allow: { run: [SHELL] } });
     assert.equal(plugin.address, true);
     assert.deepEqual(await plugin.remote!.validate!({ ip: "10.0.0.9" }), ["not that one"]);
@@ -261,7 +261,7 @@ for (const [what, text, message] of refusals) {
 Deno.test("a host exits with its agent, also while its code spins", async () => {
   await DropInAgent.with({ "spinner.js": SPINNER }, async (agent) => {
     const child = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "-q", fileURLToPath(new URL("./doomed_agent.ts", import.meta.url)), agent.folder],
+      args: ["run", "-A", "-q", fileURLToPath(new URL("./doomed_agent.ts", import.meta.url)), agent.directory],
       stdout: "piped",
       stderr: "inherit",
     }).spawn();

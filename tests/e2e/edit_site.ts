@@ -41,7 +41,7 @@ ${more}`;
   }
 
   write(text, machines = this.machines, name = "cluster.yaml") {
-    return Promise.all(machines.map(({ folder }) => Deno.writeTextFile(join(folder, name), text)));
+    return Promise.all(machines.map(({ folder: directory }) => Deno.writeTextFile(join(directory, name), text)));
   }
 
   get active() {
@@ -79,7 +79,7 @@ ${more}`;
       ));
     await until(
       "it is stored",
-      () => this.machines.every(({ folder }) => existsSync(join(folder, "state/committed.json"))),
+      () => this.machines.every(({ folder: directory }) => existsSync(join(directory, "state/committed.json"))),
     );
     assert.ok(this.active);
   }
@@ -94,7 +94,7 @@ export function story(name, work) {
       for (const name of NAMES) (await kit.add(name, site.file(), { env: sandbox.env(name) })).start();
       await site.runs(site.file());
       await work(site, site.active, site.machines.find((one) => one !== site.active), sandbox);
-      assert.equal(existsSync(join(kit.folder, "twice")), false, "the service ran on two servers");
+      assert.equal(existsSync(join(kit.directory, "twice")), false, "the service ran on two servers");
     }, async () => {
       await Promise.all(site.machines.map((machine) => machine.stop()));
       await sandbox.close();

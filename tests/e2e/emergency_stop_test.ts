@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { contains, journalIn } from "./facts.ts";
 import { ensureActiveOn, statusOf, until } from "./waiting.ts";
 
@@ -13,7 +13,7 @@ import { ensureActiveOn, statusOf, until } from "./waiting.ts";
 function hasGroupUp(machine: Machine): boolean {
   if (machine.addresses().length > 0) return true;
   try {
-    const pid = Deno.readTextFileSync(join(machine.folder, "app", "pid")).trim();
+    const pid = Deno.readTextFileSync(join(machine.directory, "app", "pid")).trim();
     return /^State:\s+[^ZX\s]/m.test(Deno.readTextFileSync(`/proc/${pid}/status`));
   } catch {
     return false;
@@ -22,15 +22,20 @@ function hasGroupUp(machine: Machine): boolean {
 
 for (const action of ["stop-service", "shutdown"] as const) {
   Deno.test(`emergencyStop ${action}: despite a stop script that hangs, the group is down before the other server serves`, async () => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-emergency-stop-" });
-    const cluster = await DemoCluster.make("vip", folder);
+    const directory = await Deno.makeTempDir({ prefix: "baton-emergency-stop-" });
+    const cluster = await DemoCluster.make("vip", directory);
     const [one, two] = cluster.machines as [Machine, Machine];
     let overlaps = 0;
     const watching = setInterval(() => overlaps += hasGroupUp(one) && hasGroupUp(two) ? 1 : 0, 10);
     try {
       // From now on stopping the service on server1 takes for ever, whatever signal comes.
-      const path = join(one.folder, "cluster.yaml");
-      const hanging = JSON.stringify(["sh", "-c", 'trap "" TERM INT HUP; test ! -e "$0/up" || sleep 20', one.folder]);
+      const path = join(one.directory, "cluster.yaml");
+      const hanging = JSON.stringify([
+        "sh",
+        "-c",
+        'trap "" TERM INT HUP; test ! -e "$0/up" || sleep 20',
+        one.directory,
+      ]);
       const yaml = await Deno.readTextFile(path);
       const stop = JSON.stringify(one.appCommand("stop"));
       assert.ok(yaml.includes(stop));
@@ -42,7 +47,7 @@ for (const action of ["stop-service", "shutdown"] as const) {
       one.start();
       two.start();
       await ensureActiveOn(one, [two]);
-      await Deno.writeTextFile(join(one.folder, "up"), "");
+      await Deno.writeTextFile(join(one.directory, "up"), "");
       cluster.isolate(one);
       await until("server2 carries", async () => await statusOf(two) === "online");
       assert.equal(cluster.observer.answering(), "server2");
@@ -55,9 +60,9 @@ for (const action of ["stop-service", "shutdown"] as const) {
       };
       await until(
         "the journal of server1 reports what is left",
-        async () => contains(await journalIn(one.folder), failure),
+        async () => contains(await journalIn(one.directory), failure),
       );
-      const power = await Deno.readTextFile(join(one.folder, "machine", "power")).catch(() => "");
+      const power = await Deno.readTextFile(join(one.directory, "machine", "power")).catch(() => "");
       // As far as it knows no other server is up, so it reboots instead of shutting down.
       assert.match(power, action === "shutdown" ? /"action":"reboot"/ : /^$/);
       // The agent has already exited: with 1, or with the status of a simulated machine that lost its power.
@@ -65,7 +70,7 @@ for (const action of ["stop-service", "shutdown"] as const) {
     } finally {
       clearInterval(watching);
       await cluster.close();
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   });
 }

@@ -8,7 +8,7 @@ import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import mount from "../../examples/plugins/mount.ts";
 import postgresPing from "../../examples/plugins/postgres-ping.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { createBench } from "../conformance/bench.ts";
 import { succeeds } from "../needs.ts";
 
@@ -16,8 +16,8 @@ import { succeeds } from "../needs.ts";
 function serverPrograms(): string | undefined {
   try {
     const [newest] = [...Deno.readDirSync("/usr/lib/postgresql")].map(({ name }) => name).sort((a, b) => +b - +a);
-    const folder = `/usr/lib/postgresql/${newest}/bin`;
-    return Deno.statSync(join(folder, "initdb")).isFile ? folder : undefined;
+    const directory = `/usr/lib/postgresql/${newest}/bin`;
+    return Deno.statSync(join(directory, "initdb")).isFile ? directory : undefined;
   } catch {
     return undefined;
   }
@@ -42,9 +42,9 @@ Deno.test({
   ignore: programs === undefined,
   fn: async () => {
     const uid = Deno.uid() === 0 ? NOBODY : undefined;
-    const folder = await Deno.makeTempDir({ prefix: "baton-pg-" });
-    const data = join(folder, "data");
-    await Deno.chmod(folder, 0o777);
+    const directory = await Deno.makeTempDir({ prefix: "baton-pg-" });
+    const data = join(directory, "data");
+    await Deno.chmod(directory, 0o777);
     const port = freePort();
     const control = (...args: string[]) => run([join(programs!, "pg_ctl"), "-D", data, "-w", "-t", "20", ...args], uid);
     await using bench = await createBench();
@@ -58,8 +58,8 @@ Deno.test({
     let runs = false;
     try {
       await run([join(programs!, "initdb"), "-D", data, "-U", "tester", "-A", "trust", "--no-sync"], uid);
-      const settings = `-c listen_addresses=127.0.0.1 -p ${port} -k ${folder} -c fsync=off`;
-      await control("-l", join(folder, "log"), "-o", settings, "start");
+      const settings = `-c listen_addresses=127.0.0.1 -p ${port} -k ${directory} -c fsync=off`;
+      await control("-l", join(directory, "log"), "-o", settings, "start");
       runs = true;
       const well = await check({ role: "primary" });
       assert.deepEqual([well.status, well.message], ["normal", `PostgreSQL at 127.0.0.1:${port} responds as primary`]);
@@ -73,7 +73,7 @@ Deno.test({
       assert.deepEqual([gone.status, gone.code], ["error", 5], gone.message);
     } finally {
       if (runs) await control("-m", "immediate", "stop").catch(() => {});
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   },
 });
@@ -81,11 +81,11 @@ Deno.test({
 /** Whether this machine lets us mount at all: containers often don't. */
 async function mayMount(): Promise<boolean> {
   if (Deno.build.os !== "linux" || Deno.uid() !== 0) return false;
-  const folder = await Deno.makeTempDir({ prefix: "baton-mount-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-mount-" });
   try {
-    return await succeeds("mount", "-t", "tmpfs", "baton-trial", folder) && await succeeds("umount", folder);
+    return await succeeds("mount", "-t", "tmpfs", "baton-trial", directory) && await succeeds("umount", directory);
   } finally {
-    await Deno.remove(folder);
+    await Deno.remove(directory);
   }
 }
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { askToStop } from "../../sandbox/demo/ask_to_stop.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 
 /** An agent that still runs after this time is killed. */
@@ -11,11 +11,11 @@ const PATIENCE_MS = 90_000;
 
 /** Runs an agent with a monitor that always fails; resolves with its exit status and its standard error. */
 async function exitOf(more: { finalAction?: string; broken?: boolean; stop?: boolean }): Promise<[number, string]> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
-    const path = join(folder, "cluster.yaml");
-    const up = join(folder, "up");
-    await Deno.writeTextFile(join(folder, "baton.key"), "ab".repeat(32), { mode: 0o600 });
+    const path = join(directory, "cluster.yaml");
+    const up = join(directory, "up");
+    await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
     await Deno.writeTextFile(
       path,
       `cluster: c
@@ -64,7 +64,7 @@ ${more.broken ? "nonsense: 1\n" : ""}`,
       clearTimeout(late);
     }
   } finally {
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 
 async function baton(args: string[], env: Record<string, string> = {}) {
@@ -32,7 +32,7 @@ groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"]
       const { out } = await baton(["explain", code!]);
       assert.match(out, /program.*missing.*PATH/);
     } finally {
-      await removeFolder(dir);
+      await removeDirectory(dir);
     }
   },
 });

@@ -21,7 +21,7 @@ echo "$BATON_SERVER $1 $2" >>calls
 Deno.test("a failed stop blocks the group of a new resource, and shuts down the machine for an established one", async (t) => {
   const kit = await Cluster.on(loopback);
   using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const path = (name: string) => join(kit.folder, name);
+  const path = (name: string) => join(kit.directory, name);
   const resource = (name: string, conf = "ctl") => {
     const command = (verb: string) => JSON.stringify(["sh", path("ctl"), name, verb, conf]);
     return `${name}: { type: script, start: ${command("start")}, stop: ${
@@ -45,7 +45,7 @@ groups:
   const calls = (pattern: RegExp) =>
     Deno.readTextFileSync(path("calls")).split("\n").filter((one) => pattern.test(one));
   const forgetCalls = () => Deno.writeTextFileSync(path("calls"), "");
-  const powerFile = ({ folder }: Machine) => join(folder, "machine", "power");
+  const powerFile = ({ directory }: Machine) => join(directory, "machine", "power");
   const run = async (machine: Machine, ...args: string[]) => {
     const { status, text } = await machine.baton(...args, "--url", machine.statusUrl);
     assert.equal(status, 0, text);
@@ -132,7 +132,7 @@ groups:
       await find("old", "online");
       assert.deepEqual(calls(/ db /), [`${active.name} db stop`, `${standby.name} db start`]);
       assert.match(
-        await Deno.readTextFile(join(active.folder, "agent.log")),
+        await Deno.readTextFile(join(active.directory, "agent.log")),
         /graceful stop of old[^]*Released old/,
       );
       await Deno.writeTextFile(path("app.conf"), "");

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { STANDARD } from "./times.ts";
 import { answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
 for (const kind of ["vip", "eip"] as const) {
   Deno.test(`${kind}: the group fails over between two agent processes after kill -9 and a graceful stop, and never runs on both`, async () => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-    const cluster = await DemoCluster.make(kind, folder, undefined, STANDARD);
+    const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
+    const cluster = await DemoCluster.make(kind, directory, undefined, STANDARD);
     const [server1, server2] = cluster.machines as [Machine, Machine];
     try {
       cluster.observer.start();
@@ -49,7 +49,7 @@ for (const kind of ["vip", "eip"] as const) {
       assert.ok(cluster.observer.looks > 100);
     } finally {
       await cluster.close();
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   });
 }

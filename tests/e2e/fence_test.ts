@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { answerOf, ensureActiveOn, online, until } from "./waiting.ts";
@@ -38,9 +38,9 @@ for (const [votes, edit] of Object.entries(VOTES)) {
 }
 
 async function failover(edit: (yaml: string) => string): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   // With a shorter timing a busy machine loses leases, and a server is fenced too early.
-  const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
+  const cluster = await DemoCluster.make("vip", directory, undefined, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const instanceOf = (name: string) => cluster.topology.servers.find((server) => server.name === name)!.instanceId;
   const stateOf = (name: string) => cluster.sandbox.region.instances.find(({ id }) => id === instanceOf(name))!.state;
@@ -48,7 +48,7 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
   const fence = `\nfence:\n  type: aws-stop\n  pollInterval: 200ms\n  individually:\n${own}\n`;
   try {
     for (const machine of cluster.machines) {
-      const path = join(machine.folder, "cluster.yaml");
+      const path = join(machine.directory, "cluster.yaml");
       await Deno.writeTextFile(path, edit(await Deno.readTextFile(path)) + fence);
     }
     cluster.observer.start();
@@ -90,6 +90,6 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
     assert.ok(cluster.observer.looks > 100);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }

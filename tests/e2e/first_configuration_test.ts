@@ -20,10 +20,10 @@ groups:
 ${resource("app")}`;
   // One server of three never has a quorum, so nothing is committed for as long as the test needs.
   const machine = await kit.add("server1", first);
-  const write = (text: string, name = "cluster.yaml") => Deno.writeTextFile(join(machine.folder, name), text);
+  const write = (text: string, name = "cluster.yaml") => Deno.writeTextFile(join(machine.directory, name), text);
   const baton = (...args: string[]) => machine.baton(...args, "--url", machine.statusUrl);
   const changedKeys = async (file: string) => {
-    const { status, text, answer } = await baton("apply", join(machine.folder, file), "--dry-run", "--json");
+    const { status, text, answer } = await baton("apply", join(machine.directory, file), "--dry-run", "--json");
     assert.equal(status, 0, text);
     return JSON.stringify(JSON.parse(answer).keys);
   };
@@ -32,14 +32,14 @@ ${resource("app")}`;
     await until("the agent answers", async () => Boolean(await machine.status()));
     await write(first + resource("frontend"));
     assert.match(await changedKeys("cluster.yaml"), /frontend/);
-    const real = await baton("apply", join(machine.folder, "cluster.yaml"));
+    const real = await baton("apply", join(machine.directory, "cluster.yaml"));
     assert.match(real.text, /frontend[^]*quorum/);
     assert.doesNotMatch(real.text, /running a different one/);
 
     await write(`${first}monitorz: {}\n`);
     await write(first + resource("cache"), "good.yaml");
     assert.match(await changedKeys("good.yaml"), /cache/);
-    assert.equal(existsSync(join(machine.folder, "state/committed.json")), false);
+    assert.equal(existsSync(join(machine.directory, "state/committed.json")), false);
 
     // The first configuration was never committed: it no longer counts once the agent stops, and the next agent runs
     // the edited one.

@@ -53,7 +53,7 @@ export class Fleet {
   async add(name: string, text: string, { key = this.kit.key, ip = "", env = {} } = {}): Promise<Machine> {
     const mac = `02:00:00:00:00:0${this.kit.hosts.length}`;
     const machine = await this.kit.add(name, text, { key, mac, env: { ...this.sandbox.env(name), ...env } });
-    if (ip) await Deno.writeTextFile(join(machine.folder, "machine", "nics", "eth0", "addresses", ip), "");
+    if (ip) await Deno.writeTextFile(join(machine.directory, "machine", "nics", "eth0", "addresses", ip), "");
     return machine;
   }
 
@@ -99,16 +99,16 @@ export class Fleet {
   }
 }
 
-export async function answers({ folder }: Machine): Promise<boolean> {
-  return await Deno.readTextFile(join(folder, "machine", "port")).then(request).then(() => true, () => false);
+export async function answers({ directory }: Machine): Promise<boolean> {
+  return await Deno.readTextFile(join(directory, "machine", "port")).then(request).then(() => true, () => false);
 }
 
 export async function seenBy(machine: Machine): Promise<Seen | null> {
   return await machine.status() as unknown as Seen | null;
 }
 
-export async function logOf({ folder }: Machine): Promise<string> {
-  return await Deno.readTextFile(join(folder, "agent.log")).catch(() => "");
+export async function logOf({ directory }: Machine): Promise<string> {
+  return await Deno.readTextFile(join(directory, "agent.log")).catch(() => "");
 }
 
 /** Runs a command against the agent of a machine, and asserts its exit status. */
@@ -119,7 +119,7 @@ export async function command(machine: Machine, words: string[], wanted = 0): Pr
 }
 
 export async function apply(machine: Machine, text: string, options: string[] = [], wanted = 0): Promise<string> {
-  const path = join(machine.folder, "wanted.yaml");
+  const path = join(machine.directory, "wanted.yaml");
   await Deno.writeTextFile(path, text);
   return await command(machine, ["apply", path, ...options], wanted);
 }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import type { Times } from "../../sandbox/demo/times.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { countRequests, serveHttp } from "./counted_requests.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
@@ -20,8 +20,8 @@ async function onCluster(
   work: (cluster: DemoCluster, one: Machine, two: Machine) => Promise<void>,
   times?: Times,
 ): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-freeze-" });
-  const cluster = await DemoCluster.make("vip", folder, undefined, times);
+  const directory = await Deno.makeTempDir({ prefix: "baton-freeze-" });
+  const cluster = await DemoCluster.make("vip", directory, undefined, times);
   const [one, two] = cluster.machines as [Machine, Machine];
   try {
     for (const machine of cluster.machines) await serveHttp(machine);
@@ -34,7 +34,7 @@ async function onCluster(
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
@@ -83,7 +83,7 @@ Deno.test("freeze: an agent that can't read the format of the stored state does 
     assert.equal(await one.stop(), 0);
 
     // Simulates a downgrade by making the state look as if a later release had written it.
-    const paths = ["state.json", "state.before.json"].map((name) => join(one.folder, "state", name));
+    const paths = ["state.json", "state.before.json"].map((name) => join(one.directory, "state", name));
     const before = await Promise.all(paths.map((path) => Deno.readTextFile(path)));
     const later = before.map((text) => text.replace(/"format":\d+/, '"format":99'));
     const write = (texts: string[]) => Promise.all(paths.map((path, index) => Deno.writeTextFile(path, texts[index]!)));

@@ -8,17 +8,17 @@ const PAGE = await Deno.readTextFile(new URL("../../docs/migrating.md", import.m
 const GROUPS = /^groups:[^`]*/m.exec(PAGE)![0];
 
 Deno.test("from keepalived: the address follows the tracked script and fails back, and the notify script is called", async () => {
-  const pair = await Pair.open("", "{ detection: 4s }", (folder) => GROUPS.replaceAll("/etc/ha", folder));
-  const { folder } = pair;
+  const pair = await Pair.open("", "{ detection: 4s }", (directory) => GROUPS.replaceAll("/etc/ha", directory));
+  const { directory } = pair;
   const scripts = {
-    "check.sh": `test ! -e ${folder}/$BATON_SERVER.broken`,
-    "notify.sh": `echo "$@" >>${folder}/$BATON_SERVER.told`,
+    "check.sh": `test ! -e ${directory}/$BATON_SERVER.broken`,
+    "notify.sh": `echo "$@" >>${directory}/$BATON_SERVER.told`,
   };
   for (const [name, text] of Object.entries(scripts)) {
-    await Deno.writeTextFile(`${folder}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    await Deno.writeTextFile(`${directory}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   }
-  const has = (server) => existsSync(`${folder}/${server}/machine/nics/eth0/addresses/10.0.1.100`);
-  const told = (server) => Deno.readTextFileSync(`${folder}/${server}.told`).trim().split("\n").at(-1);
+  const has = (server) => existsSync(`${directory}/${server}/machine/nics/eth0/addresses/10.0.1.100`);
+  const told = (server) => Deno.readTextFileSync(`${directory}/${server}.told`).trim().split("\n").at(-1);
   const isMaster = (server, other) =>
     until(`${server} is master`, () => has(server) && told(server) === "INSTANCE main MASTER").then(() =>
       assert.deepEqual([has(other), told(other)], [false, "INSTANCE main BACKUP"])
@@ -27,9 +27,9 @@ Deno.test("from keepalived: the address follows the tracked script and fails bac
     pair.start("server1");
     pair.start("server2");
     await isMaster("server1", "server2");
-    await Deno.writeTextFile(`${folder}/server1.broken`, "");
+    await Deno.writeTextFile(`${directory}/server1.broken`, "");
     await isMaster("server2", "server1");
-    await Deno.remove(`${folder}/server1.broken`);
+    await Deno.remove(`${directory}/server1.broken`);
     await isMaster("server1", "server2");
   } finally {
     await pair.close();

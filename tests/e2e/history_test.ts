@@ -11,7 +11,7 @@ import type { HistoryEvent } from "../../core/features/history/story/record.ts";
 import { toldOutage } from "../../sandbox/demo/asked_why.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, ensureActiveOn, online, until } from "./waiting.ts";
@@ -49,11 +49,11 @@ async function latestOf(machine: Machine): Promise<{ to: string | null; outageMs
 }
 
 /** Returns the contents of a server's history file. Only its agent can open it, so this reads a copy. */
-async function written({ folder }: Machine): Promise<HistoryEvent[]> {
-  const copy = await Deno.makeTempDir({ dir: folder });
+async function written({ directory }: Machine): Promise<HistoryEvent[]> {
+  const copy = await Deno.makeTempDir({ dir: directory });
   try {
     for (const name of [HISTORY_FILE, `${HISTORY_FILE}-wal`]) {
-      await Deno.copyFile(join(folder, "state", name), join(copy, name));
+      await Deno.copyFile(join(directory, "state", name), join(copy, name));
     }
     const store = Store.open(copy);
     const records = recordsIn(store.select({ limit: MOST_RECORDS }));
@@ -68,9 +68,9 @@ async function written({ folder }: Machine): Promise<HistoryEvent[]> {
 }
 
 Deno.test("baton why: kill -9 of the active server, as reported by the survivor, by the dead server, and by both", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-history-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-history-" });
   // With `fast`, a busy machine causes spurious failovers.
-  const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
+  const cluster = await DemoCluster.make("vip", directory, undefined, STANDARD);
   const { observer } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
   try {
@@ -108,7 +108,7 @@ Deno.test("baton why: kill -9 of the active server, as reported by the survivor,
     };
     await until("the status of server2 tells it too", () => isTold(server2));
 
-    const file = join(folder, "report.txt");
+    const file = join(directory, "report.txt");
     const reported = await server2.baton("report", "--out", file);
     assert.equal(reported.status, 0, reported.text);
     const report = await Deno.readTextFile(file);
@@ -116,7 +116,7 @@ Deno.test("baton why: kill -9 of the active server, as reported by the survivor,
     for (const part of ["server1 is unreachable", story.title.split(".")[0]!, "eth0 "]) {
       assert.ok(report.includes(part), part);
     }
-    const key = await Deno.readTextFile(join(folder, "baton.key"));
+    const key = await Deno.readTextFile(join(directory, "baton.key"));
     assert.ok(!report.includes(key.trim()));
 
     // On the server without an agent, its own part is read from its file.
@@ -139,6 +139,6 @@ Deno.test("baton why: kill -9 of the active server, as reported by the survivor,
     assert.match(journal.text, /server1: /);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { eipTopology, startSandbox, type Topology, vipTopology } from "../../sandbox/mod.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { tooWide } from "../unit/cli/too_wide.ts";
 import { BATON } from "../baton.ts";
 
 interface Bench {
-  folder: string;
+  directory: string;
   topology: Topology;
   /** Runs `baton init` on server1, in the directory. With `typed`, it runs on a terminal and gets that input. */
   init(args: string[], typed?: string): Promise<{ status: number; out: string; err: string }>;
@@ -15,11 +15,11 @@ interface Bench {
 }
 
 async function withAccount(topology: Topology, work: (bench: Bench) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   const sandbox = await startSandbox(topology);
   const run = async (command: string, args: string[], typed?: string) => {
     const env = { ...sandbox.env("server1"), NO_COLOR: "1" };
-    const options = { args, env, cwd: folder, stdout: "piped", stderr: "piped" } as const;
+    const options = { args, env, cwd: directory, stdout: "piped", stderr: "piped" } as const;
     const process = new Deno.Command(command, { ...options, stdin: typed === undefined ? "null" : "piped" }).spawn();
     if (typed !== undefined) {
       const writer = process.stdin.getWriter();
@@ -33,7 +33,7 @@ async function withAccount(topology: Topology, work: (bench: Bench) => Promise<v
   const baton = (args: string[]) => run(BATON[0], [...BATON.slice(1), ...args]);
   try {
     await work({
-      folder,
+      directory,
       topology,
       baton,
       init: (args, typed) => {
@@ -46,15 +46,15 @@ async function withAccount(topology: Topology, work: (bench: Bench) => Promise<v
     });
   } finally {
     await sandbox.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
 Deno.test("init: without a terminal, the defaults from the AWS account give the guide's VIP cluster, which loads", () =>
-  withAccount(vipTopology(), async ({ folder, init, baton, calls }) => {
+  withAccount(vipTopology(), async ({ directory, init, baton, calls }) => {
     const { status, out, err } = await init(["--yes", "--bucket", "votes-of-mine"]);
     assert.equal(status, 0, err);
-    const text = await Deno.readTextFile(join(folder, "cluster.yaml"));
+    const text = await Deno.readTextFile(join(directory, "cluster.yaml"));
     for (
       const line of [
         /^ {2}server1: 10\.0\.110\.100 # i-\w+, ap-northeast-1a$/m,
@@ -64,7 +64,7 @@ Deno.test("init: without a terminal, the defaults from the AWS account give the 
         /^ {6}server2: \{ zone: ap-northeast-1b \}$/m,
       ]
     ) assert.match(text, line);
-    const key = await Deno.stat(join(folder, "baton.key"));
+    const key = await Deno.stat(join(directory, "baton.key"));
     if (Deno.build.os !== "windows") assert.equal(key.mode! & 0o777, 0o600);
     const nowhere = await init(["--yes", "--out", "gone/cluster.yaml"]);
     assert.equal(nowhere.status, 1);
@@ -83,7 +83,7 @@ Deno.test("init: without a terminal, the defaults from the AWS account give the 
     const template = await baton(["cloudformation", "--witness", "-c", "cluster.yaml"]);
     assert.equal(template.status, 0, template.err);
     assert.match(template.out, /^ {6}BucketName: votes-of-mine$/m);
-    assert.deepEqual((await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name).sort(), [
+    assert.deepEqual((await Array.fromAsync(Deno.readDir(directory))).map(({ name }) => name).sort(), [
       "baton.key",
       "cluster.yaml",
     ]);
@@ -91,14 +91,14 @@ Deno.test("init: without a terminal, the defaults from the AWS account give the 
     const again = await init(["--yes"]);
     assert.equal(again.status, 1);
     assert.match(again.err, /cluster\.yaml already exists/);
-    assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), text);
+    assert.equal(await Deno.readTextFile(join(directory, "cluster.yaml")), text);
   }));
 
 Deno.test("init: the guide's tie-breaker can be chosen, and check ends with the command that replaces it with a witness", () =>
-  withAccount(vipTopology(), async ({ folder, init, baton }) => {
+  withAccount(vipTopology(), async ({ directory, init, baton }) => {
     const { status, err } = await init(["--yes", "--quorum", "ping:10.0.10.100,10.0.20.100"]);
     assert.equal(status, 0, err);
-    const text = await Deno.readTextFile(join(folder, "cluster.yaml"));
+    const text = await Deno.readTextFile(join(directory, "cluster.yaml"));
     assert.match(text, /^ {2}nat: \{ type: ping, addresses: \[10\.0\.10\.100, 10\.0\.20\.100\] \}/m);
     assert.match(text, /^ {4}recovery: \{ target: LocalServer, finalAction: shutdown \}$/m);
     const weak = await baton(["check", "cluster.yaml"]);
@@ -114,7 +114,7 @@ Deno.test("init: the guide's tie-breaker can be chosen, and check ends with the 
 Deno.test("init: the guide's EIP cluster, with custom server names, and warnings about the account", () => {
   const topology = eipTopology();
   topology.region.instances[1]!.state = "stopped";
-  return withAccount(topology, async ({ folder, init, topology }) => {
+  return withAccount(topology, async ({ directory, init, topology }) => {
     const [first, second] = topology.servers;
     const args = [
       "--quorum",
@@ -128,7 +128,7 @@ Deno.test("init: the guide's EIP cluster, with custom server names, and warnings
     ];
     const { status, err } = await init(args);
     assert.equal(status, 0, err);
-    const text = await Deno.readTextFile(join(folder, "eip.yaml"));
+    const text = await Deno.readTextFile(join(directory, "eip.yaml"));
     assert.match(text, /endpoint: \{ type: tcp, host: ec2\.ap-northeast-1\.amazonaws\.com, port: 443 \}/);
     assert.match(
       text,
@@ -138,7 +138,7 @@ Deno.test("init: the guide's EIP cluster, with custom server names, and warnings
 
     const alone = await init([...args.slice(2, -1), "alone.yaml", "--quorum", "none"]);
     assert.equal(alone.status, 0, alone.err);
-    const lines = (await Deno.readTextFile(join(folder, "alone.yaml"))).split("\n");
+    const lines = (await Deno.readTextFile(join(directory, "alone.yaml"))).split("\n");
     const servers = lines.findIndex((line) => line.startsWith("servers:")) + 1;
     assert.ok(servers > 0);
     assert.match(alone.err, new RegExp(`^warning: alone\\.yaml:${servers}: quorum: only the 2 servers vote`, "m"));
@@ -146,7 +146,7 @@ Deno.test("init: the guide's EIP cluster, with custom server names, and warnings
 });
 
 Deno.test("init: a wrong or missing answer is named with its option, and nothing is written", () =>
-  withAccount(vipTopology(), async ({ folder, init }) => {
+  withAccount(vipTopology(), async ({ directory, init }) => {
     for (
       const [args, said] of [
         [["--ip", "10.0.99.1"], /--ip 10\.0\.99\.1: the address is inside 10\.0\.0\.0\/16 of vpc-1234abcd/],
@@ -162,14 +162,14 @@ Deno.test("init: a wrong or missing answer is named with its option, and nothing
       assert.equal(status, 2, args.join(" "));
       assert.match(err, said);
     }
-    assert.deepEqual(await Array.fromAsync(Deno.readDir(folder)), []);
+    assert.deepEqual(await Array.fromAsync(Deno.readDir(directory)), []);
   }));
 
 Deno.test({
   name: "init: on a terminal it asks in the order of the guide's wizard, and asks again after a wrong answer",
   ignore: Deno.build.os !== "linux",
   fn: () =>
-    withAccount(vipTopology(), async ({ folder, init }) => {
+    withAccount(vipTopology(), async ({ directory, init }) => {
       // topology, name, vpc, servers, timing, interconnect, quorum, bucket (twice), group, ip (twice)
       const typed = ["", "my-cluster", "", "server2 server1", "fast", "", "", "No", "", "web", "", "10.0.0.9", ""];
       const { status, out } = await init([], typed.map((line) => `${line}\n`).join(""));
@@ -197,7 +197,7 @@ Deno.test({
         assert.ok(found >= 0, `${text} does not come after ${out.slice(Math.max(0, at - 80), at)} in:\n${out}`);
         at = found + text.length;
       }
-      const text = await Deno.readTextFile(join(folder, "cluster.yaml"));
+      const text = await Deno.readTextFile(join(directory, "cluster.yaml"));
       assert.match(text, /^cluster: my-cluster$[^]*^timing: fast$[^]*^ {2}server2: [^]*^ {2}server1: [^]*^ {2}web:/m);
       assert.doesNotMatch(text, /eni:/);
       assert.match(text, /bucket: baton-my-cluster-[0-9a-f]{10},/);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains, contains, type Facts } from "./facts.ts";
 import { answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
@@ -13,8 +13,8 @@ fence: { type: script, command: ["false"], ready: ["true"] }
 `;
 
 Deno.test("instances: EC2's checks and events are problems; a stopped instance is only reported, and a terminated one counts as fenced", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const cluster = await DemoCluster.make("vip", directory);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const instance = cluster.sandbox.region.instances.find(({ id }) => id === cluster.topology.servers[0]!.instanceId)!;
   const shows = (text: RegExp) =>
@@ -31,7 +31,7 @@ Deno.test("instances: EC2's checks and events are problems; a stopped instance i
   ];
   try {
     for (const machine of cluster.machines) {
-      const path = join(machine.folder, "cluster.yaml");
+      const path = join(machine.directory, "cluster.yaml");
       const yaml = await Deno.readTextFile(path);
       await Deno.writeTextFile(path, yaml.replace("aws: {", "$& watchInstances: true,") + MORE);
       machine.start();
@@ -56,6 +56,6 @@ Deno.test("instances: EC2's checks and events are problems; a stopped instance i
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

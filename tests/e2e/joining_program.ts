@@ -13,7 +13,7 @@ await withFleet(async (fleet) => {
   await until("it is missed", async () => (await one.status())?.view.servers[1].status === "offline");
 
   // The machine image contains the original configuration.
-  const path = join(old.folder, "notify");
+  const path = join(old.directory, "notify");
   const systemd = Deno.listenDatagram({ transport: "unixpacket", path });
   const two = await fleet.add("server2", fileOf(servers), { ip: "10.0.2.77", env: { NOTIFY_SOCKET: path } });
   two.start();
@@ -23,10 +23,10 @@ await withFleet(async (fleet) => {
   );
   const [told] = await bounded(systemd.receive(), AbortSignal.timeout(20_000)).finally(() => systemd.close());
   assert.equal(new TextDecoder().decode(told), "READY=1");
-  assert.equal(await Deno.readTextFile(join(one.folder, "cluster.yaml")), fileOf(servers));
+  assert.equal(await Deno.readTextFile(join(one.directory, "cluster.yaml")), fileOf(servers));
   await command(one, ["confirm-stopped", "server2", "--yes"]);
   await until("it is ready", async () => await allReady(one) && await allReady(two));
-  assert.match(await Deno.readTextFile(join(one.folder, "cluster.yaml")), /10\.0\.2\.77/);
+  assert.match(await Deno.readTextFile(join(one.directory, "cluster.yaml")), /10\.0\.2\.77/);
   assert.equal(await answers(two), false);
   await lostNothing();
   await failsOver(one, two);

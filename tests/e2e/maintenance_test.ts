@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { contains, type Facts } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, answerOf, ensureActiveOn, online, until } from "./waiting.ts";
@@ -30,8 +30,8 @@ async function returns(machine: Machine, expected: Facts, ...args: string[]): Pr
 }
 
 Deno.test("maintenance: a service and both of its servers are patched, from any of them", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-maintenance-" });
-  const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
+  const directory = await Deno.makeTempDir({ prefix: "baton-maintenance-" });
+  const cluster = await DemoCluster.make("vip", directory, undefined, STANDARD);
   const [one, two] = cluster.machines as [Machine, Machine];
   try {
     cluster.machines.forEach((machine) => machine.start());
@@ -86,6 +86,6 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
     await returns(two, { about: name, state: "accepted" }, "reset", name);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains } from "./facts.ts";
 import { answerOf, ensureActiveOn, online, statusOf, until, withheldBy } from "./waiting.ts";
 
@@ -13,19 +13,19 @@ const WATCHED_MS = 4_000;
 async function onCluster(
   work: (cluster: DemoCluster, one: Machine, two: Machine) => Promise<void>,
 ): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-no-power-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-no-power-" });
+  const cluster = await DemoCluster.make("vip", directory);
   const [one, two] = cluster.machines as [Machine, Machine];
   try {
     await work(cluster, one, two);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
 async function edit(machine: Machine, change: (yaml: string) => string): Promise<void> {
-  const path = join(machine.folder, "cluster.yaml");
+  const path = join(machine.directory, "cluster.yaml");
   const yaml = await Deno.readTextFile(path);
   const changed = change(yaml);
   assert.notEqual(changed, yaml);
@@ -35,7 +35,7 @@ async function edit(machine: Machine, change: (yaml: string) => string): Promise
 Deno.test("--no-power: a server that can't stop its group stays on, reports the skipped action, and keeps retrying", () =>
   onCluster(async (cluster, one, two) => {
     // As long as this file is there, stopping the service on server1 takes for ever.
-    const up = join(one.folder, "up");
+    const up = join(one.directory, "up");
     const hang = ["sh", "-c", `trap "" TERM INT HUP; test ! -e "${up}" || sleep 20; exec "$@"`, "stop"];
     const stop = one.appCommand("stop");
     await edit(one, (yaml) => yaml.replace(JSON.stringify(stop), JSON.stringify([...hang, ...stop])));
@@ -55,7 +55,7 @@ Deno.test("--no-power: a server that can't stop its group stays on, reports the 
     assert.equal((await answerOf(one)).view.groups[0]?.status, "offline-failure");
     const { text } = await one.baton("status", "-o", "wide");
     assert.match(text, /^Power actions: DISABLED \(--no-power\).*\n {2}\d\d:\d\d:\d\d .*--no-power/m);
-    const power = join(one.folder, "machine", "power");
+    const power = join(one.directory, "machine", "power");
     await assert.rejects(Deno.stat(power), Deno.errors.NotFound, "the machine was turned off");
     // The stop script no longer hangs.
     await Deno.remove(up);

@@ -44,7 +44,7 @@ Deno.test("notify: a failover, the lost server and its return are each reported 
     const aboutLost = () => alerts.filter(({ subject }) => subject.name === lost).map(({ status }) => status);
     await until("its return is told", () => aboutLost().includes("resolved"), { told });
     assert.deepEqual(aboutLost(), ["firing", "resolved"]);
-    const journal = await journalIn(`${pair.folder}/${left}`);
+    const journal = await journalIn(`${pair.directory}/${left}`);
     assertContains(journal, { kind: "receiver-fails", receiver: "deaf", message: /\(6 : Timeout/ });
   } finally {
     await pair.close();

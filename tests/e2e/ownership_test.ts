@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 
 const FILE = `cluster: owned
@@ -40,20 +40,20 @@ const cases: [string, RegExp][] = [
 /** Runs `work` in a directory with a configuration, a key and a drop-in, where the file `open` is world-writable. */
 async function withOpen(
   open: string,
-  work: (folder: string, baton: (...argv: string[]) => Promise<{ code: number; said: string }>) => Promise<void>,
+  work: (directory: string, baton: (...argv: string[]) => Promise<{ code: number; said: string }>) => Promise<void>,
 ): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-owned-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-owned-" });
   try {
-    await Deno.mkdir(join(folder, "machine", "nics"), { recursive: true });
-    await Deno.mkdir(join(folder, "plugins", "lib"), { recursive: true });
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), FILE);
-    await Deno.writeTextFile(join(folder, "plugins", "mine.js"), DROP_IN);
-    await Deno.writeTextFile(join(folder, "plugins", "lib", "text.js"), `export const text = "fine";\n`);
-    await Deno.writeTextFile(join(folder, "baton.key"), crypto.randomUUID(), { mode: 0o600 });
-    await Deno.chmod(join(folder, open), 0o666);
-    await work(folder, async (...argv) => {
-      const { code, stderr } = await batonCommand([...argv, "-c", join(folder, "cluster.yaml")], {
-        env: { NO_COLOR: "1", BATON_SANDBOX: join(folder, "machine") },
+    await Deno.mkdir(join(directory, "machine", "nics"), { recursive: true });
+    await Deno.mkdir(join(directory, "plugins", "lib"), { recursive: true });
+    await Deno.writeTextFile(join(directory, "cluster.yaml"), FILE);
+    await Deno.writeTextFile(join(directory, "plugins", "mine.js"), DROP_IN);
+    await Deno.writeTextFile(join(directory, "plugins", "lib", "text.js"), `export const text = "fine";\n`);
+    await Deno.writeTextFile(join(directory, "baton.key"), crypto.randomUUID(), { mode: 0o600 });
+    await Deno.chmod(join(directory, open), 0o666);
+    await work(directory, async (...argv) => {
+      const { code, stderr } = await batonCommand([...argv, "-c", join(directory, "cluster.yaml")], {
+        env: { NO_COLOR: "1", BATON_SANDBOX: join(directory, "machine") },
         stdin: "null",
         signal: AbortSignal.timeout(60_000),
       }).output();
@@ -61,7 +61,7 @@ async function withOpen(
       return { code, said: lines.filter((line) => !line.includes("warning:")).join("\n") };
     });
   } finally {
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
@@ -95,22 +95,22 @@ Deno.test({
   name: "a command that only reads the configuration grants no permissions to a world-writable drop-in",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    withOpen("plugins/mine.js", async (folder, baton) => {
-      const ran = join(folder, "ran");
+    withOpen("plugins/mine.js", async (directory, baton) => {
+      const ran = join(directory, "ran");
       const run = `new Deno.Command("sh", { args: ["-c", 'echo > "$0"', ${JSON.stringify(ran)}] }).outputSync()`;
-      await Deno.writeTextFile(join(folder, "plugins", "mine.js"), `try { ${run}; } catch {}\n${DROP_IN}`);
-      await Deno.writeTextFile(join(folder, "cluster.yaml"), `${FILE}plugins: { mine: { allow: { run: [sh] } } }\n`);
+      await Deno.writeTextFile(join(directory, "plugins", "mine.js"), `try { ${run}; } catch {}\n${DROP_IN}`);
+      await Deno.writeTextFile(join(directory, "cluster.yaml"), `${FILE}plugins: { mine: { allow: { run: [sh] } } }\n`);
       const hasRun = () => Deno.stat(ran).then(() => true, () => false);
       const checked = await baton("check");
       assert.deepEqual([checked.code, await hasRun()], [0, false], checked.said);
       const asked = await baton("status");
       assert.match(asked.said, /^error: no agent responds at/);
       assert.equal(await hasRun(), false);
-      await Deno.writeTextFile(join(folder, "plugins", "mine.js"), `${run};\n${DROP_IN}`);
+      await Deno.writeTextFile(join(directory, "plugins", "mine.js"), `${run};\n${DROP_IN}`);
       const refused = (await baton("check")).said;
       assert.match(refused, /"mine".*withheld.*not allowed to run .*mine\.js is owned by/);
       // A drop-in that no other user may change gets the permissions that the configuration grants.
-      await Deno.chmod(join(folder, "plugins", "mine.js"), 0o644);
+      await Deno.chmod(join(directory, "plugins", "mine.js"), 0o644);
       assert.equal((await baton("check")).code, 0);
       assert.equal(await hasRun(), true);
     }),
@@ -120,19 +120,19 @@ Deno.test({
   name: "check --here reads a file in the home of a user who may become root, and refuses that of another",
   ignore: Deno.uid() !== 0,
   async fn() {
-    const folder = await Deno.makeTempDir({ prefix: "baton-home-" });
+    const directory = await Deno.makeTempDir({ prefix: "baton-home-" });
     try {
-      await Deno.mkdir(join(folder, "machine", "nics"), { recursive: true });
-      await Deno.writeTextFile(join(folder, "cluster.yaml"), FILE.replace(/monitors:[^]*/, ""));
-      await Deno.writeTextFile(join(folder, "baton.key"), crypto.randomUUID().repeat(2), { mode: 0o600 });
-      await Deno.writeTextFile(join(folder, "sudo"), '#!/bin/sh\n[ "$*" = "-n -l -U admin /bin/sh" ]\n', {
+      await Deno.mkdir(join(directory, "machine", "nics"), { recursive: true });
+      await Deno.writeTextFile(join(directory, "cluster.yaml"), FILE.replace(/monitors:[^]*/, ""));
+      await Deno.writeTextFile(join(directory, "baton.key"), crypto.randomUUID().repeat(2), { mode: 0o600 });
+      await Deno.writeTextFile(join(directory, "sudo"), '#!/bin/sh\n[ "$*" = "-n -l -U admin /bin/sh" ]\n', {
         mode: 0o755,
       });
-      for (const name of ["", "cluster.yaml", "baton.key"]) await Deno.chown(join(folder, name), 4242, 4242);
+      for (const name of ["", "cluster.yaml", "baton.key"]) await Deno.chown(join(directory, name), 4242, 4242);
       const check = async (SUDO_USER: string) => {
-        const sudo = { SUDO_USER, SUDO_UID: "4242", SUDO_GID: "4242", PATH: `${folder}:${Deno.env.get("PATH")}` };
-        const env = { ...sudo, NO_COLOR: "1", BATON_SANDBOX: join(folder, "machine") };
-        const args = ["check", "--here", "--server", "server1", "-c", join(folder, "cluster.yaml")];
+        const sudo = { SUDO_USER, SUDO_UID: "4242", SUDO_GID: "4242", PATH: `${directory}:${Deno.env.get("PATH")}` };
+        const env = { ...sudo, NO_COLOR: "1", BATON_SANDBOX: join(directory, "machine") };
+        const args = ["check", "--here", "--server", "server1", "-c", join(directory, "cluster.yaml")];
         const { stdout, stderr } = await batonCommand(args, { env, stdin: "null" }).output();
         return [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
       };
@@ -141,7 +141,7 @@ Deno.test({
       assert.doesNotMatch(report + complaints, /owned\s+by/);
       assert.match((await check("limited"))[1], /is owned by uid 4242/);
     } finally {
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   },
 });

@@ -9,12 +9,12 @@ import { loopback } from "../kit/loopback.ts";
 export class Pair {
   private constructor(private readonly kit: Cluster<Machine>, private readonly tieBreaker: Deno.Listener) {}
 
-  get folder(): string {
-    return this.kit.folder;
+  get directory(): string {
+    return this.kit.directory;
   }
 
   /** `more`: further lines of the configuration. `groups`: returns other groups and monitors. */
-  static async open(more = "", timing = SHORTEST.timing, groups?: (folder: string) => string): Promise<Pair> {
+  static async open(more = "", timing = SHORTEST.timing, groups?: (directory: string) => string): Promise<Pair> {
     const kit = await Cluster.on(loopback);
     const tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const usual = `groups: { orders: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
@@ -27,7 +27,7 @@ servers:
   server1: { interconnect: "127.0.0.1:${freePort()}" }
   server2: { interconnect: "127.0.0.1:${freePort()}" }
 quorum: { web: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, interval: 300ms } }
-${groups?.(kit.folder) ?? usual}
+${groups?.(kit.directory) ?? usual}
 ${more}`;
     for (const server of ["server1", "server2"]) await kit.add(server, file);
     return new Pair(kit, tieBreaker);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
 import { assertContains, jsonLines } from "./facts.ts";
 import { answerOf, ensureActiveOn, statusOf, until } from "./waiting.ts";
@@ -12,8 +12,8 @@ import { answerOf, ensureActiveOn, statusOf, until } from "./waiting.ts";
 const MUTATING = ["ReplaceRoute", "CreateRoute", "AssociateAddress", "DisassociateAddress"];
 
 async function withCluster(work: (cluster: DemoCluster, one: Machine, two: Machine) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-pause-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-pause-" });
+  const cluster = await DemoCluster.make("vip", directory);
   const [one, two] = cluster.machines as [Machine, Machine];
   try {
     cluster.observer.start();
@@ -22,13 +22,13 @@ async function withCluster(work: (cluster: DemoCluster, one: Machine, two: Machi
   } finally {
     for (const { pid } of [one, two]) if (pid !== undefined) Deno.kill(pid, "SIGCONT");
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
 /** The lines in the journal of a server since `fromMs`. Earlier ones may reach the file later than that. */
 async function journal(machine: Machine, fromMs: number): Promise<{ code: string; group?: string }[]> {
-  const text = await Deno.readTextFile(join(machine.folder, "state", "journal.jsonl"));
+  const text = await Deno.readTextFile(join(machine.directory, "state", "journal.jsonl"));
   // The last line may be half written.
   return text.split("\n").slice(0, -1).map((line) => JSON.parse(line)).filter(({ time }) => Date.parse(time) >= fromMs);
 }
@@ -103,9 +103,9 @@ Deno.test("after a SIGSTOP in the middle of an activation, the remaining steps d
   }));
 
 Deno.test("a dead man's switch that was stalled fires although its agent is alive, and the group restarts", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-pause-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-pause-" });
   // With `fast`, self-fencing may not finish in time on a busy machine.
-  const cluster = await DemoCluster.make("vip", folder, undefined, { ...SHORTEST, timing: "standard" });
+  const cluster = await DemoCluster.make("vip", directory, undefined, { ...SHORTEST, timing: "standard" });
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const epochOf = async () => (await answerOf(server1)).view.groups[0]!.epoch;
   try {
@@ -113,7 +113,7 @@ Deno.test("a dead man's switch that was stalled fires although its agent is aliv
     cluster.machines.forEach((machine) => machine.start());
     await ensureActiveOn(server1, [server2], cluster.observer);
     const epoch = await epochOf();
-    const pid = Number(await Deno.readTextFile(join(server1.folder, "state", "switch.failover1.pid")));
+    const pid = Number(await Deno.readTextFile(join(server1.directory, "state", "switch.failover1.pid")));
     Deno.kill(pid, "SIGSTOP");
     // The switch never waits longer than a lease plus the tolerated stall.
     const { leaseMs, pauseMs } = TIMING_PRESETS.standard;
@@ -127,6 +127,6 @@ Deno.test("a dead man's switch that was stalled fires although its agent is aliv
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

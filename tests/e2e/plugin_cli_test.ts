@@ -2,16 +2,16 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { ON_WINDOWS } from "./system.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 /** Runs `deno` in `directory`. */
-async function deno(folder: string, ...args: string[]): Promise<{ status: number; out: string; text: string }> {
+async function deno(directory: string, ...args: string[]): Promise<{ status: number; out: string; text: string }> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args,
-    cwd: folder,
+    cwd: directory,
     env: { NO_COLOR: "1" },
     signal: AbortSignal.timeout(60_000),
   }).output();
@@ -19,15 +19,15 @@ async function deno(folder: string, ...args: string[]): Promise<{ status: number
   return { status: code, out: decode(stdout), text: decode(stdout) + decode(stderr) };
 }
 
-const baton = (folder: string, ...args: string[]) =>
-  deno(folder, "run", "-A", "--quiet", "--config", join(ROOT, "deno.json"), join(ROOT, "main.ts"), ...args);
+const baton = (directory: string, ...args: string[]) =>
+  deno(directory, "run", "-A", "--quiet", "--config", join(ROOT, "deno.json"), join(ROOT, "main.ts"), ...args);
 
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-author-" });
+async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-author-" });
   try {
-    await work(folder);
+    await work(directory);
   } finally {
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
@@ -41,7 +41,7 @@ async function serving(work: (url: string, port: number) => Promise<void>): Prom
 }
 
 Deno.test("baton plugin new: the templates of all kinds type-check, pass their tests and conform to the contract", async () => {
-  await inFolder((folder) =>
+  await inDirectory((directory) =>
     serving(async (url, port) => {
       const options: Record<string, string[]> = {
         monitor: ["--option", `port=${port}`],
@@ -50,27 +50,27 @@ Deno.test("baton plugin new: the templates of all kinds type-check, pass their t
         fence: ["--option", `url=${url}`, "--option", "outlet=1"],
       };
       for (const kind of Object.keys(options)) {
-        const made = await baton(folder, "plugin", "new", `my-${kind}`, "--kind", kind);
+        const made = await baton(directory, "plugin", "new", `my-${kind}`, "--kind", kind);
         assert.equal(made.status, 0, made.text);
         assert.match(made.out, new RegExp(`type: my-${kind}`));
       }
-      const checked = await deno(folder, "check", "plugins/");
+      const checked = await deno(directory, "check", "plugins/");
       assert.equal(checked.status, 0, checked.text);
-      const formatted = await deno(folder, "fmt", "--check", "--line-width", "120", "plugins/");
+      const formatted = await deno(directory, "fmt", "--check", "--line-width", "120", "plugins/");
       assert.equal(formatted.status, 0, formatted.text);
-      const tested = await deno(folder, "test", "-A", "--quiet", "plugins/");
+      const tested = await deno(directory, "test", "-A", "--quiet", "plugins/");
       assert.match(tested.text, /4 passed \| 0 failed/);
       for (const [kind, given] of Object.entries(options)) {
         const file = `plugins/my-${kind}.ts`;
-        const once = await baton(folder, "plugin", "test", file, ...given);
+        const once = await baton(directory, "plugin", "test", file, ...given);
         assert.equal(once.status, 0, once.text);
-        const suite = await baton(folder, "plugin", "test", file, "--conformance", "--json", ...given);
+        const suite = await baton(directory, "plugin", "test", file, "--conformance", "--json", ...given);
         assert.equal(suite.status, 0, suite.text);
         const { results } = JSON.parse(suite.out);
         const held = results.filter(({ status }: { status: string }) => status === "held").length;
         assert.ok(held >= 3, suite.out);
       }
-      const listed = JSON.parse((await baton(folder, "plugin", "list", "--json")).out);
+      const listed = JSON.parse((await baton(directory, "plugin", "list", "--json")).out);
       const own = listed.types.filter(({ file }: { file: string | null }) => file !== null);
       assert.deepEqual(
         own.map(({ type, kind }: { type: string; kind: string }) => `${kind} ${type}`),
@@ -84,48 +84,48 @@ Deno.test("baton plugin new: the templates of all kinds type-check, pass their t
 });
 
 Deno.test("baton plugin new: nothing is overwritten, and names that can't be types are refused", async () => {
-  await inFolder(async (folder) => {
-    assert.equal((await baton(folder, "plugin", "new", "mine")).status, 0);
-    await Deno.writeTextFile(join(folder, "plugins", "mine.ts"), "// edited");
-    const again = await baton(folder, "plugin", "new", "mine");
+  await inDirectory(async (directory) => {
+    assert.equal((await baton(directory, "plugin", "new", "mine")).status, 0);
+    await Deno.writeTextFile(join(directory, "plugins", "mine.ts"), "// edited");
+    const again = await baton(directory, "plugin", "new", "mine");
     assert.deepEqual([again.status, /mine\.ts already exists/.test(again.text)], [1, true]);
-    assert.equal(await Deno.readTextFile(join(folder, "plugins", "mine.ts")), "// edited");
+    assert.equal(await Deno.readTextFile(join(directory, "plugins", "mine.ts")), "// edited");
     for (
       const [name, why] of [["My_Type", /is not a valid type name/], ["aws-vip", /is a built-in type/]] as const
     ) {
-      const refused = await baton(folder, "plugin", "new", name);
+      const refused = await baton(directory, "plugin", "new", name);
       assert.equal(refused.status, 2);
       assert.match(refused.text, why);
     }
     assert.match(
-      (await baton(folder, "plugin", "new", "x", "--kind", "thing")).text,
+      (await baton(directory, "plugin", "new", "x", "--kind", "thing")).text,
       /one of monitor, resource, quorum/,
     );
-    assert.match((await baton(folder, "plugin", "lst")).text, /did you mean list\?/);
+    assert.match((await baton(directory, "plugin", "lst")).text, /did you mean list\?/);
   });
 });
 
 Deno.test("baton plugin: Baton's own source is not a drop-in, a trailing number in a name is kept apart, and a missing file is reported", async () => {
-  await inFolder(async (folder) => {
-    const made = await baton(folder, "plugin", "new", "port443");
+  await inDirectory(async (directory) => {
+    const made = await baton(directory, "plugin", "new", "port443");
     assert.match(made.out, /^ +port443-1: \{ type: port443/m);
-    const missing = await baton(folder, "plugin", "test", "plugins/missing.ts");
+    const missing = await baton(directory, "plugin", "test", "plugins/missing.ts");
     assert.equal(missing.status, 2);
     assert.match(missing.text, /plugins\/missing\.ts does not exist/);
     // As in a checkout: parts of Baton are in the same directory, and only files that export a type are the operator's.
-    await Deno.copyFile(join(ROOT, "plugins", "mod.ts"), join(folder, "plugins", "mod.ts"));
-    await Deno.writeTextFile(join(folder, "plugins", "kept.ts"), "export const kept = 1;\n");
+    await Deno.copyFile(join(ROOT, "plugins", "mod.ts"), join(directory, "plugins", "mod.ts"));
+    await Deno.writeTextFile(join(directory, "plugins", "kept.ts"), "export const kept = 1;\n");
     const own = async () => {
-      const { status, out } = await baton(folder, "plugin", "list", "--json");
+      const { status, out } = await baton(directory, "plugin", "list", "--json");
       const { types } = JSON.parse(out) as { types: { type: string; file: string | null }[] };
       return { status, types: types.filter(({ file }) => file !== null).map(({ type }) => type) };
     };
     assert.deepEqual(await own(), { status: 0, types: ["port443"] });
-    await Deno.remove(join(folder, "plugins", "mod.ts"));
+    await Deno.remove(join(directory, "plugins", "mod.ts"));
     assert.deepEqual(await own(), { status: 1, types: ["kept", "port443"] });
     // A name clash is reported before a monitor of the built-in type is refused.
-    await Deno.rename(join(folder, "plugins", "port443.ts"), join(folder, "plugins", "service.ts"));
-    const { out } = await baton(folder, "plugin", "list");
+    await Deno.rename(join(directory, "plugins", "port443.ts"), join(directory, "plugins", "service.ts"));
+    const { out } = await baton(directory, "plugin", "list");
     assert.match(out.replaceAll(/\s+/g, " "), /hides .*built-in .*"service"/);
   });
 });
@@ -141,16 +141,16 @@ const FORGETFUL = `export default {
 };`;
 
 Deno.test("baton plugin test --conformance: the author's --active program decides, and the broken rule is named", async () => {
-  await inFolder(async (folder) => {
-    const [file, path, active] = ["forgetful.js", "thing", "active.cmd"].map((name) => join(folder, name));
+  await inDirectory(async (directory) => {
+    const [file, path, active] = ["forgetful.js", "thing", "active.cmd"].map((name) => join(directory, name));
     await Deno.writeTextFile(file!, FORGETFUL);
     const script = ON_WINDOWS ? `@if not exist ${path} exit /b 1\r\n@exit /b 0\r\n` : `#!/bin/sh\ntest -e ${path}\n`;
     await Deno.writeTextFile(active!, script, { mode: 0o755 });
     const given = ["--option", `path=${path}`, "--allow", "run=touch"];
-    const believed = await baton(folder, "plugin", "test", file!, "--conformance", ...given);
+    const believed = await baton(directory, "plugin", "test", file!, "--conformance", ...given);
     assert.equal(believed.status, 0, believed.text);
     assert.match(believed.out, /did not verify that the resource was really active/);
-    const seen = await baton(folder, "plugin", "test", file!, "--conformance", "--active", active!, ...given);
+    const seen = await baton(directory, "plugin", "test", file!, "--conformance", "--active", active!, ...given);
     assert.equal(seen.status, 1, seen.text);
     assert.match(
       seen.out,
@@ -161,8 +161,8 @@ Deno.test("baton plugin test --conformance: the author's --active program decide
 });
 
 Deno.test("baton plugin test: verdict, measurements, time and log; a plugin that spins is stopped at its deadline", async () => {
-  await inFolder(async (folder) => {
-    const file = join(folder, "odd.ts");
+  await inDirectory(async (directory) => {
+    const file = join(directory, "odd.ts");
     await Deno.writeTextFile(
       file,
       `interface C { options: { spin: boolean; names: string[]; more: Record<string, string> }; log: { info(text: string): void } }
@@ -180,39 +180,39 @@ export default {
   },
 };`,
     );
-    const once = await baton(folder, "plugin", "test", file, "--option", "names=a,b", "--option", "more=k=v=w,l=2");
+    const once = await baton(directory, "plugin", "test", file, "--option", "names=a,b", "--option", "more=k=v=w,l=2");
     assert.equal(once.status, 1, once.text);
     assert.match(once.out, /^check {2}\d+ ms {2}warning \(7\) {2}\[\["a","b"\],\{"k":"v=w","l":"2"\}\]$/m);
     assert.match(once.out, /^ {2}a 1\.5$/m);
     assert.match(once.out, /^log {2}looking$/m);
-    const spinning = await baton(folder, "plugin", "test", file, "--option", "spin=true");
+    const spinning = await baton(directory, "plugin", "test", file, "--option", "spin=true");
     assert.equal(spinning.status, 1, spinning.text);
     assert.match(spinning.out, /^check {2}[\d.]+ m?s {2}unknown \(6\)/m);
-    const wrong = await baton(folder, "plugin", "test", file, "--option", "spin=perhaps");
+    const wrong = await baton(directory, "plugin", "test", file, "--option", "spin=perhaps");
     assert.equal(wrong.status, 2);
     assert.match(wrong.text, /option spin .*true or false/);
   });
 });
 
 Deno.test("baton help TYPE: a drop-in of any kind, and an OCF agent", async () => {
-  await inFolder(async (folder) => {
+  await inDirectory(async (directory) => {
     for (const kind of ["resource", "fence"]) {
-      await baton(folder, "plugin", "new", `my-${kind}`, "--kind", kind);
-      const { status, text } = await baton(folder, "help", `my-${kind}`);
+      await baton(directory, "plugin", "new", `my-${kind}`, "--kind", kind);
+      const { status, text } = await baton(directory, "help", `my-${kind}`);
       assert.equal(status, 0, text);
       assert.match(text, new RegExp(`^my-${kind}, a ${kind} type `));
     }
-    const missing = await baton(folder, "help", "ocf:none:Nobody");
+    const missing = await baton(directory, "help", "ocf:none:Nobody");
     assert.equal(missing.status, 2);
     assert.match(missing.text, /no OCF agent .*[/\\]none[/\\]Nobody/);
   });
 });
 
 Deno.test("baton help TYPE: a drop-in gets no permissions while its description is read", () =>
-  inFolder(async (folder) => {
-    await Deno.mkdir(join(folder, "plugins"));
+  inDirectory(async (directory) => {
+    await Deno.mkdir(join(directory, "plugins"));
     await Deno.writeTextFile(
-      join(folder, "plugins", "nosy.js"),
+      join(directory, "plugins", "nosy.js"),
       `const may = (name) => Deno.permissions.querySync({ name }).state;
 export default {
   kind: "monitor",
@@ -222,40 +222,40 @@ export default {
 };
 `,
     );
-    const { text } = await baton(folder, "help", "nosy");
+    const { text } = await baton(directory, "help", "nosy");
     assert.match(text, /It may: (?:prompt|denied)(?: (?:prompt|denied)){4}\./);
   }));
 
 Deno.test("docs/plugins.md: the example monitor type-checks and works, and its lines of cluster.yaml are valid", async () => {
-  await inFolder((folder) =>
+  await inDirectory((directory) =>
     serving(async (url) => {
       const page = await Deno.readTextFile(join(ROOT, "docs/plugins.md"));
       const [, code = ""] = /```ts\n([\s\S]*?)```/.exec(page) ?? [];
-      assert.equal((await baton(folder, "plugin", "types")).status, 0);
-      await Deno.writeTextFile(join(folder, "plugins", "queue.ts"), code.replaceAll(/^ {3}/gm, ""));
-      const checked = await deno(folder, "check", "plugins/");
+      assert.equal((await baton(directory, "plugin", "types")).status, 0);
+      await Deno.writeTextFile(join(directory, "plugins", "queue.ts"), code.replaceAll(/^ {3}/gm, ""));
+      const checked = await deno(directory, "check", "plugins/");
       assert.equal(checked.status, 0, checked.text);
       // The server of this test answers "on", which is no length.
-      const once = await baton(folder, "plugin", "test", "plugins/queue.ts", "--option", `url=${url}`);
+      const once = await baton(directory, "plugin", "test", "plugins/queue.ts", "--option", `url=${url}`);
       assert.match(once.out, /^check {2}\d+ ms {2}unknown \(1\) {2}no queue length in the answer$/m, once.text);
 
-      assert.equal((await baton(folder, "plugin", "new", "spool.sh")).status, 0);
-      const script = await baton(folder, "plugin", "test", "plugins/spool.sh", "--option", "path=.");
+      assert.equal((await baton(directory, "plugin", "new", "spool.sh")).status, 0);
+      const script = await baton(directory, "plugin", "test", "plugins/spool.sh", "--option", "path=.");
       assert.match(script.out, /^check {2}\d+ ms {2}normal {2}\. exists$/m, script.text);
-      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +.*\bscript\b/m);
+      assert.match((await baton(directory, "plugin", "list")).out, /^monitor +spool +.*\bscript\b/m);
 
       const lines = `monitors:\n${
         page.match(/(?<=^ *)\w+: \{ type: (?:spool|queue),.*\n/gm).map((line) => `  ${line}`).join("")
       }`;
       await Deno.writeTextFile(
-        join(folder, "cluster.yaml"),
+        join(directory, "cluster.yaml"),
         `cluster: c
 key: baton.key
 servers: { server1: { interconnect: 127.0.0.1 } }
 groups: { failover1: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
 ${lines}`,
       );
-      const right = await baton(folder, "check");
+      const right = await baton(directory, "check");
       assert.equal(right.status, 0, right.text);
       assert.match(right.out, /1\s+resource,\s+2\s+monitors\n/);
     })

@@ -1,7 +1,7 @@
 /** The helper functions of a plugin's context, used by a drop-in in its host. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { DropInAgent } from "./drop_in_agent.ts";
 import { SYSTEM_FILE } from "./system.ts";
 
@@ -40,7 +40,7 @@ Deno.test("helpers work in a host; a drop-in's stored state survives its process
     assert.equal(await Deno.readTextFile(join(stateDir, "monitors", "counter", "count.txt")), "4");
   } finally {
     await server.shutdown();
-    await removeFolder(stateDir);
+    await removeDirectory(stateDir);
   }
 });
 

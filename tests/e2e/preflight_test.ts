@@ -1,7 +1,7 @@
 /** `baton check --here` and `--all` on real processes, and the IAM policy compared with the EC2 calls of a run. */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { eventually } from "../unit/agent/helpers.ts";
 import { ensureActiveOn } from "./waiting.ts";
 
@@ -20,8 +20,8 @@ const json = (text: string): Found => JSON.parse(text.slice(text.indexOf("{")));
 
 for (const kind of ["vip", "eip"] as const) {
   Deno.test(`preflight on real servers (${kind}): before the agents run, while they run, and the IAM policy matches the EC2 calls`, async () => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-preflight-e2e-" });
-    const cluster = await DemoCluster.make(kind, folder);
+    const directory = await Deno.makeTempDir({ prefix: "baton-preflight-e2e-" });
+    const cluster = await DemoCluster.make(kind, directory);
     const [server1, server2] = cluster.machines;
     assert.ok(server1 && server2);
     try {
@@ -68,7 +68,7 @@ for (const kind of ["vip", "eip"] as const) {
       assert.deepEqual([...called].sort(), allowed.sort());
     } finally {
       await cluster.close();
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
   });
 }

@@ -24,8 +24,8 @@ const ATTEMPTS = 4;
 
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-function withService(example, folder, monitors) {
-  const sh = (line) => JSON.stringify(["sh", "-c", `F=${folder}/$BATON_SERVER; ${line}`]);
+function withService(example, directory, monitors) {
+  const sh = (line) => JSON.stringify(["sh", "-c", `F=${directory}/$BATON_SERVER; ${line}`]);
   const app = `app: { type: script, start: ${sh("echo >>$F.starts; touch $F.up")}, stop: ${sh("rm -f $F.up")} }`;
   const text = example.replace("timing: standard", "$&\nstate: state")
     .replaceAll(/interconnect: [\d.]+/g, () => `interconnect: 127.0.0.1:${freePort()}`)
@@ -149,7 +149,7 @@ async function playOnce({ monitors = "", play }, release, executable, readLogs) 
   const kit = await Cluster.on(loopback);
   const topology = vipTopology();
   const sandbox = await startSandbox(topology, { buckets: ["baton-votes-of-mine"] });
-  const text = withService(`${example.trimEnd()}\n`, kit.folder, monitors);
+  const text = withService(`${example.trimEnd()}\n`, kit.directory, monitors);
   const site = new Site(kit, topology, sandbox, text, executable);
   let outcome;
   await kit.run(async () => {

@@ -14,7 +14,13 @@ Deno.test("restart: no group stops; a group that can't be frozen, or an agent th
     for (const server of ["server1", "server2"] as const) pair.start(server);
     await until("all is well", async () => (await pair.ask("server1", "health")).status === 0, { everyMs: 500 });
     const clientOf = async (server: "server1" | "server2") => {
-      const where = ["-c", join(pair.folder, server, "cluster.yaml"), "--url", `http://${pair.at(server)}`, "--json"];
+      const where = [
+        "-c",
+        join(pair.directory, server, "cluster.yaml"),
+        "--url",
+        `http://${pair.at(server)}`,
+        "--json",
+      ];
       const options = readOptions("restart", where, { string: ["config", "url"] });
       return { options, client: await AgentClient.find(options), waitMs: 120_000 };
     };
@@ -38,14 +44,15 @@ Deno.test("restart: no group stops; a group that can't be frozen, or an agent th
       /No\.\nNothing was restarted/,
     );
 
-    await Deno.rename(join(pair.folder, activeServer, "baton.key"), join(pair.folder, "away"));
+    await Deno.rename(join(pair.directory, activeServer, "baton.key"), join(pair.directory, "away"));
     await Deno.writeTextFile(
-      join(pair.folder, activeServer, "other.yaml"),
-      (await Deno.readTextFile(join(pair.folder, activeServer, "cluster.yaml"))) + `status: ${pair.at(activeServer)}\n`,
+      join(pair.directory, activeServer, "other.yaml"),
+      (await Deno.readTextFile(join(pair.directory, activeServer, "cluster.yaml"))) +
+        `status: ${pair.at(activeServer)}\n`,
     );
-    const typed = await batonCommand(["restart", "-c", join(pair.folder, activeServer, "other.yaml")], {}).output();
+    const typed = await batonCommand(["restart", "-c", join(pair.directory, activeServer, "other.yaml")], {}).output();
     assert.match(new TextDecoder().decode(typed.stderr), /baton\.key/, "an agent without its key could not start");
-    await Deno.rename(join(pair.folder, "away"), join(pair.folder, activeServer, "baton.key"));
+    await Deno.rename(join(pair.directory, "away"), join(pair.directory, activeServer, "baton.key"));
 
     const fails = () => Promise.reject(new Error("It does not start."));
     await assert.rejects(

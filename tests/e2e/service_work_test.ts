@@ -7,19 +7,19 @@ import { until } from "./waiting.ts";
 const SERVERS = ["server1", "server2"] as const;
 
 Deno.test("service work: both servers report the wait, and a resource is suspended from the standby", async () => {
-  const pair = await Pair.open("", "{ detection: 6s }", (folder) =>
+  const pair = await Pair.open("", "{ detection: 6s }", (directory) =>
     `groups:
   orders:
     resources:
       db:
         type: service
         service: db
-        check: { type: script, command: [sh, -c, "grep -q running ${folder}/*/machine/services/db"], interval: 200ms }`);
+        check: { type: script, command: [sh, -c, "grep -q running ${directory}/*/machine/services/db"], interval: 200ms }`);
   const set = async (server: string, state: string): Promise<void> => {
-    const folder = `${pair.folder}/${server}/machine/services`;
-    await Deno.mkdir(folder, { recursive: true });
-    await Deno.writeTextFile(`${folder}/next`, state);
-    await Deno.rename(`${folder}/next`, `${folder}/db`);
+    const directory = `${pair.directory}/${server}/machine/services`;
+    await Deno.mkdir(directory, { recursive: true });
+    await Deno.writeTextFile(`${directory}/next`, state);
+    await Deno.rename(`${directory}/next`, `${directory}/db`);
   };
   const says = (server: typeof SERVERS[number], command: string, words: RegExp) =>
     until(`${server} says ${words}`, async () => words.test((await pair.ask(server, ...command.split(" "))).text));
@@ -35,7 +35,7 @@ Deno.test("service work: both servers report the wait, and a resource is suspend
     const standby = SERVERS.find((server) => server !== active)!;
 
     const operate = async (...words: string[]): Promise<string> =>
-      (await pair.ask(standby, ...words, "-c", `${pair.folder}/${standby}/cluster.yaml`)).text;
+      (await pair.ask(standby, ...words, "-c", `${pair.directory}/${standby}/cluster.yaml`)).text;
 
     await set(active, "starting");
     const waiting = { kind: "maintenance-wait", subject: { name: "db" }, why: /starting db/ };

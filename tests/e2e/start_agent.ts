@@ -31,11 +31,11 @@ export function startAgent(
   machine: Machine,
   { shell, program = [MAIN] }: Start,
 ): StartedAgent {
-  const run = ["run", "-c", join(machine.folder, "cluster.yaml"), "--server", machine.name];
+  const run = ["run", "-c", join(machine.directory, "cluster.yaml"), "--server", machine.name];
   const [first, ...rest] = shell === undefined ? [Deno.execPath()] : ["sh", "-c", shell, "sh", Deno.execPath()];
   const process = new Deno.Command(first, {
     args: [...rest, "run", "-A", "--no-check", "-q", ...program, ...run],
-    env: { ...cluster.sandbox.env(machine.name), BATON_SANDBOX: join(machine.folder, "machine"), NO_COLOR: "1" },
+    env: { ...cluster.sandbox.env(machine.name), BATON_SANDBOX: join(machine.directory, "machine"), NO_COLOR: "1" },
     stdin: "null",
     stdout: "piped",
     stderr: "piped",

@@ -21,8 +21,8 @@ Deno.test("status and health: a healthy pair, one server gone, no agent at all, 
     assert.equal(lines.at(-1)!.replace(/\(.*/, ""), lines[0]!.replace(/\(.*/, ""));
     assert.deepEqual(lines.filter((line) => line.length > 80), []);
     assert.equal(JSON.parse((await pair.ask("server2", "status", "--json")).text).schema, 1);
-    const file = join(pair.folder, "report.txt");
-    await pair.ask("server1", "report", "--out", file, "-c", join(pair.folder, "server1", "cluster.yaml"));
+    const file = join(pair.directory, "report.txt");
+    await pair.ask("server1", "report", "--out", file, "-c", join(pair.directory, "server1", "cluster.yaml"));
     const report = await Deno.readTextFile(file);
     assert.match(report, /\n== .+\n\n-- server2\n\nshop: /);
     assert.match(report, /\n== .+\n\nserver1 - server2, path 1, \S+: last heartbeat /);

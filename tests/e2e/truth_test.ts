@@ -14,7 +14,7 @@ async function opened(recovery: string, more = ""): Promise<Pair> {
   const pair = await Pair.open(
     more,
     "{ detection: 6s }",
-    (folder) =>
+    (directory) =>
       `groups:
   orders:
     resources:
@@ -23,14 +23,14 @@ async function opened(recovery: string, more = ""): Promise<Pair> {
 monitors:
   up:
     type: script
-    command: [sh, -c, "! test -e ${folder}/broken"]
+    command: [sh, -c, "! test -e ${directory}/broken"]
     interval: 500ms
     timing: active
     recovery: { target: app, reactivations: 0, failovers: 0, ${recovery} }`,
   );
   for (const server of SERVERS) {
-    await Deno.mkdir(`${pair.folder}/${server}/machine/services`, { recursive: true });
-    await Deno.writeTextFile(`${pair.folder}/${server}/machine/services/db`, "stopped");
+    await Deno.mkdir(`${pair.directory}/${server}/machine/services`, { recursive: true });
+    await Deno.writeTextFile(`${pair.directory}/${server}/machine/services/db`, "stopped");
     pair.start(server);
   }
   return pair;
@@ -57,13 +57,13 @@ Deno.test("truth: both servers report a broken service, its outage, and a unit t
     const metrics = async () => await (await get(pair, standby, "/metrics")).text();
     await until("its check has passed", async () => /up +normal/.test((await pair.ask(activeServer, "status")).text));
 
-    await Deno.writeTextFile(`${pair.folder}/broken`, "");
+    await Deno.writeTextFile(`${pair.directory}/broken`, "");
     await ready(pair, "monitor-error");
     assert.equal(await active(), false);
     assert.match((await pair.ask(standby, "status")).text, new RegExp(`orders +failing +${activeServer}`));
     assert.match(await metrics(), /^baton_group_serving{group="orders"} 0$/m);
 
-    await Deno.remove(`${pair.folder}/broken`);
+    await Deno.remove(`${pair.directory}/broken`);
     await ready(pair, "ready");
     assert.equal(await active(), true);
     await until("the standby counts it", async () => /^baton_group_outages_total\S+ 1$/m.test(await metrics()));
@@ -75,7 +75,7 @@ Deno.test("truth: both servers report a broken service, its outage, and a unit t
       to: { server: activeServer },
     });
 
-    await Deno.writeTextFile(`${pair.folder}/${standby}/machine/services/db`, "running");
+    await Deno.writeTextFile(`${pair.directory}/${standby}/machine/services/db`, "running");
     await ready(pair, "resource-stray");
     assert.equal(await active(), true);
     assert.match(
@@ -108,7 +108,7 @@ Deno.test("truth: a stopped agent is reported as a move, and the last server sen
     assert.deepEqual(alerts.map(({ what }) => what), [`orders has moved to ${last}`]);
     await until("its check has passed", async () => /up +normal/.test((await pair.ask(last, "status")).text));
 
-    await Deno.writeTextFile(`${pair.folder}/broken`, "");
+    await Deno.writeTextFile(`${pair.directory}/broken`, "");
     await until("the agent has ended", async () => (await pair.ask(last, "health")).status === 3);
     const [first, second] = alerts.filter(({ severity }) => severity === "critical");
     assertContains(first, { kind: "final-action", subject: { name: last }, why: /"stop-service"/ });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { startAgent } from "./start_agent.ts";
 import { ensureActiveOn, online, until } from "./waiting.ts";
 
@@ -18,8 +18,8 @@ for (const [name, shell] of WAYS) {
     name: `an agent whose output goes into ${name} runs its group, responds and shuts down gracefully`,
     ignore: Deno.build.os !== "linux",
     fn: async () => {
-      const folder = await Deno.makeTempDir({ prefix: "baton-unread-" });
-      const cluster = await DemoCluster.make("vip", folder);
+      const directory = await Deno.makeTempDir({ prefix: "baton-unread-" });
+      const cluster = await DemoCluster.make("vip", directory);
       const [one, two] = cluster.machines as [Machine, Machine];
       const agent = startAgent(cluster, one, { shell });
       try {
@@ -32,7 +32,7 @@ for (const [name, shell] of WAYS) {
       } finally {
         await agent.end();
         await cluster.close();
-        await removeFolder(folder);
+        await removeDirectory(directory);
       }
     },
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { ON_WINDOWS } from "./system.ts";
 import { ensureActiveOn, online, until } from "./waiting.ts";
 
@@ -25,13 +25,13 @@ function withDisk(file: string, [first, second]: readonly string[]): string {
 }
 
 async function hasMounted(machine: Machine): Promise<boolean> {
-  const mounts = join(machine.folder, "machine", "mounts", encodeURIComponent(PATH));
+  const mounts = join(machine.directory, "machine", "mounts", encodeURIComponent(PATH));
   return await Deno.stat(mounts).then(() => true, () => false);
 }
 
 Deno.test("an EBS volume and its file system follow the group after kill -9 and a graceful stop, and are never mounted twice", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("vip", folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const cluster = await DemoCluster.make("vip", directory);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const { region } = cluster.sandbox;
   for (const instance of region.instances) instance.zone = "ap-northeast-1a";
@@ -51,7 +51,7 @@ Deno.test("an EBS volume and its file system follow the group after kill -9 and 
   })();
   try {
     for (const machine of cluster.machines) {
-      const path = join(machine.folder, "cluster.yaml");
+      const path = join(machine.directory, "cluster.yaml");
       await Deno.writeTextFile(path, withDisk(await Deno.readTextFile(path), instances));
     }
     cluster.observer.start();
@@ -81,6 +81,6 @@ Deno.test("an EBS volume and its file system follow the group after kill -9 and 
     watching.abort();
     await watch;
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

@@ -47,7 +47,7 @@ export async function until(
 /** Describes a server for an error message: its groups, its last journal lines and the end of its log. */
 async function describe(machine: Machine): Promise<string> {
   const status = await machine.status();
-  const log = await Deno.readTextFile(join(machine.folder, "agent.log")).catch(() => "");
+  const log = await Deno.readTextFile(join(machine.directory, "agent.log")).catch(() => "");
   const groups = status?.view.groups.map(({ name, status, carrier: activeServer, waiting }) =>
     `${name} ${status}, carrier ${activeServer}, waits for: ${waiting?.text ?? "nothing"}`
   );

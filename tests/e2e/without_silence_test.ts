@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
 import { assertContains } from "./facts.ts";
 import { allReady, ensureActiveOn, online, until } from "./waiting.ts";
@@ -17,8 +17,8 @@ const MONITOR = `  events:
 const SPOT = { "spot/instance-action": '{"action": "terminate", "time": "2026-12-26T08:22:00Z"}' };
 
 Deno.test("a group moves at a Spot notice, and comes back at once when the agent there is killed", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-early-" });
-  const cluster = await DemoCluster.make("witness", folder, undefined, { ...SHORTEST, timing: "standard" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-early-" });
+  const cluster = await DemoCluster.make("witness", directory, undefined, { ...SHORTEST, timing: "standard" });
   const { observer } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const moves = async (what: string, to: Machine, strike: () => unknown) => {
@@ -34,7 +34,7 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
   };
   try {
     for (const machine of cluster.machines) {
-      const path = join(machine.folder, "cluster.yaml");
+      const path = join(machine.directory, "cluster.yaml");
       await Deno.writeTextFile(
         path,
         (await Deno.readTextFile(path)).replace("  failover1:\n", `$&${HEALTHY}`) + MONITOR,
@@ -55,6 +55,6 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
     assert.equal(observer.overlaps, 0);
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 
 const EXAMPLES = fileURLToPath(new URL("../../examples", import.meta.url));
@@ -14,38 +14,38 @@ quorum:
 groups: { witness: { resources: { s: { type: service, service: x } } } }
 `;
 
-async function inFolder(
+async function inDirectory(
   work: (
-    folder: string,
+    directory: string,
     baton: (...args: string[]) => Promise<{ status: number; out: string; err: string }>,
   ) => Promise<void>,
 ): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   const baton = async (...args: string[]) => {
     const { code, stdout, stderr } = await batonCommand(args, {
       env: { NO_COLOR: "1" },
-      cwd: folder,
+      cwd: directory,
       stdin: "null",
     }).output();
     const decoder = new TextDecoder();
     return { status: code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
   };
   try {
-    await work(folder, baton);
+    await work(directory, baton);
   } finally {
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 }
 
 Deno.test("baton witness: writes two configurations to apply one after the other, and prints what the witness needs", () =>
-  inFolder(async (folder, baton) => {
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), WEAK);
+  inDirectory(async (directory, baton) => {
+    await Deno.writeTextFile(join(directory, "cluster.yaml"), WEAK);
     const { status, out, err } = await baton("witness", "--bucket", "votes");
     assert.equal(status, 0, err);
-    const sound = await Deno.readTextFile(join(folder, "cluster.witness.yaml"));
+    const sound = await Deno.readTextFile(join(directory, "cluster.witness.yaml"));
     // A group already has the default name.
     assert.match(sound, /^ {2}witness1: \{ type: s3, bucket: votes, region: eu-west-1 \}$/m);
-    assert.doesNotMatch(await Deno.readTextFile(join(folder, "cluster.without-vote.yaml")), /quorum|nat/);
+    assert.doesNotMatch(await Deno.readTextFile(join(directory, "cluster.without-vote.yaml")), /quorum|nat/);
     assert.match(out, /baton cloudformation --witness -c cluster\.witness\.yaml/);
     assert.match(
       out,
@@ -61,9 +61,9 @@ Deno.test("baton witness: writes two configurations to apply one after the other
   }));
 
 Deno.test("baton witness: refuses a cluster that has a witness, one that needs none, and flow-style YAML", () =>
-  inFolder(async (folder, baton) => {
+  inDirectory(async (directory, baton) => {
     const refused = async (text: string, said: RegExp, status: number, ...more: string[]) => {
-      await Deno.writeTextFile(join(folder, "c.yaml"), text);
+      await Deno.writeTextFile(join(directory, "c.yaml"), text);
       const end = await baton("witness", "-c", "c.yaml", ...more);
       assert.equal(end.status, status, end.err);
       assert.match(end.err, said);
@@ -88,13 +88,13 @@ Deno.test("baton witness: refuses a cluster that has a witness, one that needs n
       "--bucket",
       "votes",
     );
-    assert.deepEqual((await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name), ["c.yaml"]);
+    assert.deepEqual((await Array.fromAsync(Deno.readDir(directory))).map(({ name }) => name), ["c.yaml"]);
   }));
 
 Deno.test("baton witness: replaces the tie-breaker of the guide's examples", () =>
-  inFolder(async (folder, baton) => {
-    await Deno.copyFile(join(EXAMPLES, "guide-vip.yaml"), join(folder, "vip.yaml"));
+  inDirectory(async (directory, baton) => {
+    await Deno.copyFile(join(EXAMPLES, "guide-vip.yaml"), join(directory, "vip.yaml"));
     const { status, err } = await baton("witness", "-c", "vip.yaml");
     assert.equal(status, 0, err);
-    assert.match(await Deno.readTextFile(join(folder, "vip.witness.yaml")), /bucket: baton-cluster-[0-9a-f]{10},/);
+    assert.match(await Deno.readTextFile(join(directory, "vip.witness.yaml")), /bucket: baton-cluster-[0-9a-f]{10},/);
   }));

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { contains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, answerOf, ensureActiveOn, until } from "./waiting.ts";
 
 Deno.test("witness: in a partition one server runs the group, none while the bucket is unreachable, and there is no split brain afterwards", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("witness", folder, undefined, STANDARD);
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const cluster = await DemoCluster.make("witness", directory, undefined, STANDARD);
   const { observer, sandbox } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
   /**
@@ -50,6 +50,6 @@ Deno.test("witness: in a partition one server runs the group, none while the buc
     }
   } finally {
     await cluster.close();
-    await removeFolder(folder);
+    await removeDirectory(directory);
   }
 });

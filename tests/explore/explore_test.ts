@@ -33,9 +33,9 @@ Deno.test("two workers visit the same states as one, and so does a search that i
   const together = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
   await explore(together, 2, () => true);
   assert.equal(together.seen.count(), alone.seen.count());
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
-    const path = `${folder}/search`;
+    const path = `${directory}/search`;
     let turns = 0;
     let part = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
     // Interrupt the search repeatedly.
@@ -49,7 +49,7 @@ Deno.test("two workers visit the same states as one, and so does a search that i
     assert.ok(turns > 1);
     assert.equal(part.seen.count(), alone.seen.count());
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -74,14 +74,14 @@ async function portsIn(file: string): Promise<Map<string, number>> {
 }
 
 /** Sends `packets` at the rate. Resolves with how many were sent. */
-async function flood(folder: string, port: number, packets: readonly Uint8Array[]): Promise<number> {
-  const file = join(folder, "packets");
+async function flood(directory: string, port: number, packets: readonly Uint8Array[]): Promise<number> {
+  const file = join(directory, "packets");
   using out = await Deno.open(file, { create: true, write: true, truncate: true });
   for (const packet of packets) {
     await out.write(Uint8Array.of(packet.length & 0xff, packet.length >> 8));
     await out.write(packet);
   }
-  const generator = new Deno.Command(join(folder, "generator"), {
+  const generator = new Deno.Command(join(directory, "generator"), {
     args: ["127.0.0.1", String(port), String(rate), String(seconds), file],
     stdin: "null",
     signal: AbortSignal.timeout(seconds * 1_000 + HANGS_MS),
@@ -91,20 +91,20 @@ async function flood(folder: string, port: number, packets: readonly Uint8Array[
   return Number(new TextDecoder().decode(stdout));
 }
 
-async function compile(folder: string): Promise<void> {
-  const args = ["-O2", "-Wall", "-Wextra", "-o", join(folder, "generator"), GENERATOR];
+async function compile(directory: string): Promise<void> {
+  const args = ["-O2", "-Wall", "-Wextra", "-o", join(directory, "generator"), GENERATOR];
   if (!await succeeds("cc", "--version")) throw new Error("there is no C compiler here: install gcc");
   const { success, stderr } = await new Deno.Command("cc", { args, stdin: "null" }).output();
   if (!success) throw new Error(new TextDecoder().decode(stderr));
 }
 
 /** Runs all floods, and returns whether all passed. */
-async function run(folder: string, cluster: DemoCluster, taps: Tap[]): Promise<boolean> {
-  await compile(folder);
+async function run(directory: string, cluster: DemoCluster, taps: Tap[]): Promise<boolean> {
+  await compile(directory);
   const [one, two] = cluster.machines as [Machine, Machine];
-  const own = (await portsIn(join(one.folder, "cluster.yaml"))).get("server1")!;
+  const own = (await portsIn(join(one.directory, "cluster.yaml"))).get("server1")!;
   // Route the traffic from server2 to server1 through a tap, which records it.
-  const file = join(two.folder, "cluster.yaml");
+  const file = join(two.directory, "cluster.yaml");
   const wire = (await portsIn(file)).get("server1")!;
   const tap = Tap.open(own);
   taps.push(tap);
@@ -149,7 +149,7 @@ async function run(folder: string, cluster: DemoCluster, taps: Tap[]): Promise<b
       if (packets.length === 0) throw new Error(`nothing was recorded: ${kind}`);
       held = await trial(kind, [one, two], async () => {
         const before = await droppedAt(own);
-        const sent = await flood(folder, own, packets);
+        const sent = await flood(directory, own, packets);
         const dropped = await droppedAt(own) - before;
         return `${Math.round(sent / seconds)}/s received, ${Math.round((sent - dropped) / seconds)}/s of them read, `;
       }) && held;
@@ -181,15 +181,15 @@ async function trial(kind: string, machines: readonly Machine[], work: () => Pro
 
 // The relays between the servers run in this process. They are not under test, so they get a higher priority.
 goAhead();
-const folder = await Deno.makeTempDir({ prefix: "baton-flood-" });
-const cluster = await DemoCluster.make("vip", folder);
+const directory = await Deno.makeTempDir({ prefix: "baton-flood-" });
+const cluster = await DemoCluster.make("vip", directory);
 const taps: Tap[] = [];
 let held = false;
 try {
-  held = await run(folder, cluster, taps);
+  held = await run(directory, cluster, taps);
 } finally {
   await cluster.close();
   for (const tap of taps) tap.close();
-  await Deno.remove(folder, { recursive: true });
+  await Deno.remove(directory, { recursive: true });
 }
 Deno.exit(held ? 0 : 1);

@@ -58,7 +58,7 @@ export class Watch {
 }
 
 async function journalOf(machine: Machine): Promise<{ code: string; text: string }[]> {
-  const text = await Deno.readTextFile(join(machine.folder, "state", "journal.jsonl")).catch(() => "");
+  const text = await Deno.readTextFile(join(machine.directory, "state", "journal.jsonl")).catch(() => "");
   return text.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
 }
 

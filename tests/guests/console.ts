@@ -19,7 +19,9 @@ end           ends the guests`;
 export async function consoleOfGuests(guests: Guests): Promise<void> {
   const executable = Deno.env.get("BATON_EXECUTABLE");
   if (executable !== undefined) await guests.bring(executable, "baton");
-  console.log(`${guests.all.length} guests are up; /host is ${guests.folder}, with the executable of Baton.\n${HELP}`);
+  console.log(
+    `${guests.all.length} guests are up; /host is ${guests.directory}, with the executable of Baton.\n${HELP}`,
+  );
   const lines = createInterface({ input: process.stdin });
   for await (const line of lines) {
     if (line.trim() === "end") break;

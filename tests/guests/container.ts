@@ -25,7 +25,7 @@ const GRACEFUL = "/graceful";
 export async function startContainers(count = 1): Promise<Guests<Container>> {
   const [image, cgroup] = [await containerImage(), Deno.env.get(CGROUP)];
   if (cgroup === undefined) throw new Error("containers need a writable cgroup v2, which the lab's task provides");
-  return await Guests.start(count, "own", (number, folder) => new Container(number, folder, image, cgroup));
+  return await Guests.start(count, "own", (number, directory) => new Container(number, directory, image, cgroup));
 }
 
 /** One container. */
@@ -35,10 +35,10 @@ export class Container extends Guest {
   readonly #home: string;
   #status: Promise<Deno.CommandStatus> | undefined;
 
-  constructor(number: number, folder: string, private readonly image: string, cgroups: string) {
-    super(number, folder);
+  constructor(number: number, directory: string, private readonly image: string, cgroups: string) {
+    super(number, directory);
     this.#cgroup = `${cgroups}/${this.name}`;
-    this.#home = `${folder}/../${this.name}`;
+    this.#home = `${directory}/../${this.name}`;
   }
 
   protected async boot(console: string): Promise<Deno.ChildProcess> {
@@ -62,7 +62,7 @@ export class Container extends Guest {
         clearEnv: true,
         env: {
           PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
-          ...{ console, image: this.image, home: this.#home, shared: this.folder, cgroup: this.#cgroup },
+          ...{ console, image: this.image, home: this.#home, shared: this.directory, cgroup: this.#cgroup },
           ...{ holder: String(holder.pid), owner: String(FIRST_ID), name: this.name, number: String(this.number) },
         },
         stdin: "null",

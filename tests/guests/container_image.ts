@@ -33,8 +33,8 @@ function recipeOf(release: Release): Recipe {
 /** Returns the directory with the image, and builds it if the cache doesn't have it. */
 export async function containerImage(release: Release = RELEASE): Promise<string> {
   const recipe = recipeOf(release);
-  return await builtOnce(`container-${await hashOf(release, recipe, FIRST_ID)}`, async (folder) => {
-    const root = join(folder, "root");
+  return await builtOnce(`container-${await hashOf(release, recipe, FIRST_ID)}`, async (directory) => {
+    const root = join(directory, "root");
     await installDebian(release, recipe, root);
     shiftOwners(root);
     return root;

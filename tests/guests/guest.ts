@@ -48,7 +48,7 @@ export abstract class Guest {
    * @param number 1 to 9. Guest 1 has the name `n1` and the address 10.77.0.1.
    * @param directory The directory of the lab, which the guest sees at `/host`.
    */
-  constructor(readonly number: number, protected readonly folder: string) {
+  constructor(readonly number: number, protected readonly directory: string) {
     this.name = `n${number}`;
     this.ip = addressOf(number);
   }
@@ -82,7 +82,7 @@ export abstract class Guest {
   /** Switches it on, and does not wait for the boot. */
   async switchOn(): Promise<void> {
     if (this.#process) throw new Error(`${this.name} is on already`);
-    this.#process = await this.boot(join(this.folder, `${this.name}.console`));
+    this.#process = await this.boot(join(this.directory, `${this.name}.console`));
     this.#ended = false;
     void this.#process.status.finally(() => this.#ended = true);
   }
@@ -175,7 +175,7 @@ export abstract class Guest {
 
   /** The last lines of its console since it was switched on. */
   async console(lines: number): Promise<string> {
-    const text = await Deno.readTextFile(join(this.folder, `${this.name}.console`)).catch(() => "no console");
+    const text = await Deno.readTextFile(join(this.directory, `${this.name}.console`)).catch(() => "no console");
     return text.trim().split("\n").slice(-lines).join("\n");
   }
 }

@@ -17,7 +17,7 @@ export class Guests<Kind extends Guest = Guest> {
 
   private constructor(
     /** The directory that the guests see at `/host`. */
-    readonly folder: string,
+    readonly directory: string,
     readonly network: GuestNetwork,
     readonly all: readonly Kind[],
     private readonly top: string,
@@ -29,14 +29,14 @@ export class Guests<Kind extends Guest = Guest> {
   static async start<Kind extends Guest>(
     count: number,
     ports: Ports,
-    make: (number: number, folder: string) => Kind,
+    make: (number: number, directory: string) => Kind,
   ): Promise<Guests<Kind>> {
     const numbers = Array.from({ length: count }, (_, index) => index + 1);
     const network = await GuestNetwork.make(numbers, ports);
     const top = await Deno.makeTempDir({ prefix: "guests-" });
-    const folder = `${top}/host`;
-    await Deno.mkdir(folder);
-    const made = new Guests(folder, network, numbers.map((number) => make(number, folder)), top);
+    const directory = `${top}/host`;
+    await Deno.mkdir(directory);
+    const made = new Guests(directory, network, numbers.map((number) => make(number, directory)), top);
     const boots = await Promise.allSettled(made.all.map((guest) => guest.start()));
     const failed = boots.find((boot) => boot.status === "rejected");
     if (failed === undefined) return made;
@@ -52,9 +52,9 @@ export class Guests<Kind extends Guest = Guest> {
   /** Copies a file of this machine to `/host/NAME`, once. It belongs to the guests' root. */
   async bring(path: string, name: string): Promise<void> {
     const copy = async () => {
-      const { uid, gid } = await Deno.stat(this.folder);
-      await Deno.copyFile(path, `${this.folder}/${name}`);
-      await Deno.chown(`${this.folder}/${name}`, uid, gid);
+      const { uid, gid } = await Deno.stat(this.directory);
+      await Deno.copyFile(path, `${this.directory}/${name}`);
+      await Deno.chown(`${this.directory}/${name}`, uid, gid);
     };
     if (!this.#brought.has(name)) this.#brought.set(name, copy());
     await this.#brought.get(name);
@@ -62,7 +62,7 @@ export class Guests<Kind extends Guest = Guest> {
 
   /** Returns a file that the guests have written to `/host`, or nothing. */
   read(name: string): Promise<string> {
-    return Deno.readTextFile(`${this.folder}/${name}`).catch(() => "");
+    return Deno.readTextFile(`${this.directory}/${name}`).catch(() => "");
   }
 
   /** Kills all guests and removes their files and network. */

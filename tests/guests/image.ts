@@ -97,10 +97,10 @@ export async function installDebian(release: Release, recipe: Recipe, root: stri
   await Deno.writeTextFile(join(root, "etc/machine-id"), `${"0123456789abcdef".repeat(2)}\n`);
 }
 
-async function filesBelow(folder: string): Promise<string[]> {
+async function filesBelow(directory: string): Promise<string[]> {
   const found: string[] = [];
-  for await (const { name, isDirectory } of Deno.readDir(folder)) {
-    const path = join(folder, name);
+  for await (const { name, isDirectory } of Deno.readDir(directory)) {
+    const path = join(directory, name);
     found.push(...isDirectory ? await filesBelow(path) : [path]);
   }
   return found.sort();

@@ -58,8 +58,8 @@ async function preloaded(): Promise<string> {
   const source = await Deno.readTextFile(new URL("./large_xstate.c", import.meta.url));
   return await builtOnce(
     `xstate-${createHash("sha256").update(source).digest("hex").slice(0, 16)}.so`,
-    async (folder) => {
-      const library = join(folder, "library");
+    async (directory) => {
+      const library = join(directory, "library");
       await run(["cc", "-O2", "-shared", "-fPIC", "-o", library, "-x", "c", "-"], source);
       return library;
     },
@@ -70,13 +70,13 @@ async function preloaded(): Promise<string> {
 export async function startKernels(wanted: Wanted): Promise<Guests<Kernel>> {
   const { guests = 1, init = "script", memoryMb = 512, disksMb = [], recipe } = wanted;
   const hardware = { init, memoryMb, disksMb, image: await kernelImage(recipe), preload: await preloaded() };
-  return await Guests.start(guests, "taps", (number, folder) => new Kernel(number, folder, hardware));
+  return await Guests.start(guests, "taps", (number, directory) => new Kernel(number, directory, hardware));
 }
 
 /** One such guest. */
 export class Kernel extends Guest {
-  constructor(number: number, folder: string, private readonly hardware: Hardware) {
-    super(number, folder);
+  constructor(number: number, directory: string, private readonly hardware: Hardware) {
+    super(number, directory);
     if (hardware.init === "script") this.booted = "true";
   }
 
@@ -132,7 +132,7 @@ export class Kernel extends Guest {
 
   /** The file of this machine that is disk `index` of the guest; 0 is `/dev/ubdb`. */
   diskFile(index: number): string {
-    return join(this.folder, `${this.name}.disk${index}`);
+    return join(this.directory, `${this.name}.disk${index}`);
   }
 
   /** Gives disk `index` one partition, or gives that another size. It keeps its id and its content. */
@@ -159,7 +159,7 @@ export class Kernel extends Guest {
   }
 
   async #kernelLine(): Promise<string[]> {
-    const { number, folder, hardware: { init, memoryMb, image, disksMb } } = this;
+    const { number, directory, hardware: { init, memoryMb, image, disksMb } } = this;
     const disks: string[] = [];
     for (const [index, sizeMb] of disksMb.entries()) {
       const path = this.diskFile(index);
@@ -173,13 +173,13 @@ export class Kernel extends Guest {
     return [
       `mem=${memoryMb}M`,
       `umid=${this.name}`,
-      `uml_dir=${folder}/`,
-      `ubd0=${join(folder, `${this.name}.root`)},${image}`,
+      `uml_dir=${directory}/`,
+      `ubd0=${join(directory, `${this.name}.root`)},${image}`,
       ...disks,
       ...["root=/dev/ubda", "rw", "quiet", "noreboot"],
       ...[card(0, "interconnect"), card(1, "mirror"), card(2, "shell")],
       ...["con=null", "con0=null,fd:1", "con1=null"],
-      ...[`lab.name=${this.name}`, `lab.number=${number}`, `lab.folder=${folder}`],
+      ...[`lab.name=${this.name}`, `lab.number=${number}`, `lab.folder=${directory}`],
       ...(init === "script" ? ["init=/opt/lab/init"] : ["systemd.show_status=0", "systemd.firstboot=no"]),
     ];
   }

@@ -33,8 +33,8 @@ export const WITH_SERVICES: Recipe = {
 /** Returns the path of the image, and builds it if the cache doesn't have it. */
 export async function kernelImage(recipe: Recipe = SMALL): Promise<string> {
   const kernels = (await Array.fromAsync(Deno.readDir(MODULES))).map(({ name }) => name);
-  return await builtOnce(`root-${await hashOf(12, recipe, [SIZE_MB, kernels])}.img`, async (folder) => {
-    const [root, image] = [join(folder, "root"), join(folder, "image")];
+  return await builtOnce(`root-${await hashOf(12, recipe, [SIZE_MB, kernels])}.img`, async (directory) => {
+    const [root, image] = [join(directory, "root"), join(directory, "image")];
     await installDebian(12, recipe, root);
     await run(["cp", "-a", MODULES, join(root, "lib/modules")], undefined, BUILD_MS);
     for (const kernel of kernels) await run(["chroot", root, "depmod", kernel]);

@@ -24,7 +24,7 @@ export async function inNamespace(
   made += 1;
   // The trailing dash keeps the name from being a prefix of another.
   const namespace = `${NAMESPACE}${Deno.pid}-${made}-`;
-  const folder = await Deno.makeTempDir({ prefix: "baton-guests-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-guests-" });
   const cgroup = await makeCgroup(`baton-${namespace}`);
   let child: Deno.ChildProcess | undefined;
   const end = () => {
@@ -37,7 +37,7 @@ export async function inNamespace(
     await run(["ip", "-n", namespace, "link", "set", "lo", "up"]);
     child = new Deno.Command("ip", {
       args: ["netns", "exec", namespace, Deno.execPath(), ...args],
-      env: { ...env, TMPDIR: folder, ...cgroup && { [CGROUP]: cgroup } },
+      env: { ...env, TMPDIR: directory, ...cgroup && { [CGROUP]: cgroup } },
       stdin: output === "piped" ? "null" : "inherit",
       stdout: output,
       stderr: output,
@@ -52,6 +52,6 @@ export async function inNamespace(
     for (const signal of ["SIGINT", "SIGTERM"] as const) Deno.removeSignalListener(signal, end);
     await removeNamespaces(namespace);
     if (cgroup) await removeCgroup(cgroup);
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }

@@ -13,17 +13,17 @@ export const VARIABLE = "BATON_GUEST_PROGRAMS";
 const BUNDLE_MS = 120_000;
 
 /** Makes the scripts. Needs the registry the first time, so it is done outside of the namespace of the guests. */
-export async function bundlePrograms(sources: readonly string[], folder: string): Promise<void> {
+export async function bundlePrograms(sources: readonly string[], directory: string): Promise<void> {
   for (const source of sources) {
-    const script = join(folder, basename(source).replace(/\.ts$/, ".js"));
+    const script = join(directory, basename(source).replace(/\.ts$/, ".js"));
     await run([Deno.execPath(), "bundle", "--quiet", "--output", script, source], undefined, BUNDLE_MS);
   }
 }
 
 /** Gives the guests `/host/deno` and `/host/NAME.js`. */
 export async function programs(guests: Guests): Promise<void> {
-  const folder = Deno.env.get(VARIABLE);
-  if (folder === undefined) throw new Error(`${VARIABLE} names no folder; the lab's task makes it`);
+  const directory = Deno.env.get(VARIABLE);
+  if (directory === undefined) throw new Error(`${VARIABLE} names no folder; the lab's task makes it`);
   await guests.bring(Deno.execPath(), "deno");
-  for await (const { name } of Deno.readDir(folder)) await guests.bring(join(folder, name), name);
+  for await (const { name } of Deno.readDir(directory)) await guests.bring(join(directory, name), name);
 }

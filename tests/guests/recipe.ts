@@ -5,10 +5,10 @@
 import type { Guest } from "./guest.ts";
 
 /** Runs, in `directory`, the commands below each comment that begins with `heading`. */
-export async function follow(recipe: string, heading: string, guest: Guest, folder = "/root"): Promise<void> {
+export async function follow(recipe: string, heading: string, guest: Guest, directory = "/root"): Promise<void> {
   const blocks = [...recipe.matchAll(new RegExp(`^# ${heading}.*\\n((?:# {3}.*\\n)+)`, "gm"))];
   for (const line of blocks.flatMap(([, lines]) => lines!.trim().split("\n")).map((one) => one.slice(4))) {
     const packages = /^apt-get install -y (.*)/.exec(line)?.[1]?.replace("postgresql", "postgresql-common");
-    await guest.run(`cd ${folder} && ${packages === undefined ? line : `dpkg -s ${packages} >/dev/null`}`, 180_000);
+    await guest.run(`cd ${directory} && ${packages === undefined ? line : `dpkg -s ${packages} >/dev/null`}`, 180_000);
   }
 }

@@ -16,9 +16,9 @@ Deno.test("the playbook applies a change to all servers once, and a bad file cha
 state: state
 timing: standard
 servers: { ${names.map((name) => `${name}: 127.0.0.1:${freePort()}`).join(", ")} }
-groups: { web: { resources: { app: { type: script, start: [sh, -c, "echo >>${kit.folder}/starts"], stop: ["true"] } } } }
+groups: { web: { resources: { app: { type: script, start: [sh, -c, "echo >>${kit.directory}/starts"], stop: ["true"] } } } }
 `;
-  const control = join(kit.folder, "control");
+  const control = join(kit.directory, "control");
   const play = async (text) => {
     await Deno.writeTextFile(join(control, "cluster.yaml"), text);
     // Extra variables win over those of the play. Each server has its own directory, and a `baton` for its own port.
@@ -52,13 +52,13 @@ groups: { web: { resources: { app: { type: script, start: [sh, -c, "echo >>${kit
       const machine = await kit.add(name, file);
       const command = `${Deno.execPath()} run -A -q ${source("main.ts")} "$@" --url ${machine.statusUrl}`;
       const wrapper =
-        `#!/bin/sh\nBATON_SANDBOX=${machine.folder}/machine AWS_EC2_METADATA_DISABLED=true exec ${command}\n`;
-      await Deno.writeTextFile(join(machine.folder, "baton"), wrapper, { mode: 0o755 });
+        `#!/bin/sh\nBATON_SANDBOX=${machine.directory}/machine AWS_EC2_METADATA_DISABLED=true exec ${command}\n`;
+      await Deno.writeTextFile(join(machine.directory, "baton"), wrapper, { mode: 0o755 });
       machine.start();
     }
     await Deno.writeTextFile(
       join(control, "inventory"),
-      `[baton]\n${kit.hosts.map(({ name, folder }) => `${name} home=${folder}\n`).join("")}`,
+      `[baton]\n${kit.hosts.map(({ name, directory }) => `${name} home=${directory}\n`).join("")}`,
     );
     await all(
       "the group is online",
@@ -78,6 +78,6 @@ groups: { web: { resources: { app: { type: script, start: [sh, -c, "echo >>${kit
     assert.notEqual(bad.code, 0);
     assert.match(bad.said, /cluster\.yaml:3:/);
     await all("nothing has changed", ({ file }) => file.generation === 1);
-    assert.equal(await Deno.readTextFile(join(kit.folder, "starts")), "\n");
+    assert.equal(await Deno.readTextFile(join(kit.directory, "starts")), "\n");
   }, () => Promise.all(kit.hosts.map((one) => one.stop())));
 });

@@ -29,7 +29,7 @@ async function run(command: string, args: readonly string[], cwd: string): Promi
   return text;
 }
 
-async function inFolder(work: (dir: string) => Promise<void>): Promise<void> {
+async function inDirectory(work: (dir: string) => Promise<void>): Promise<void> {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     await work(dir);
@@ -39,13 +39,13 @@ async function inFolder(work: (dir: string) => Promise<void>): Promise<void> {
 }
 
 Deno.test("a linter finds no error or warning in the document", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const text = await run("npx", ["-y", "@redocly/cli@2.83.0", "lint", "--extends=recommended", DOCUMENT], dir);
     assert.doesNotMatch(text, /You have \d+ warning/, text);
   }));
 
 Deno.test("the endpoint responds as the document specifies to all requests that schemathesis generates", () =>
-  inFolder(async (dir) => {
+  inDirectory(async (dir) => {
     const agent = agentOf({
       view: () => viewOf(),
       operations: operationsOf(() => undefined),
@@ -84,7 +84,7 @@ Deno.test("the endpoint responds as the document specifies to all requests that 
       names: [],
     });
     try {
-      const { folder } = await pythonEnv();
+      const { directory } = await pythonEnv();
       // The event stream never ends.
       const options = [
         "--exclude-path=/api/v1/events",
@@ -93,7 +93,7 @@ Deno.test("the endpoint responds as the document specifies to all requests that 
         "--seed=1",
       ];
       const token = ["-H", `Authorization: Bearer ${TOKEN}`];
-      await run(join(folder, "bin", "schemathesis"), ["run", DOCUMENT, "-u", server.url, ...token, ...options], dir);
+      await run(join(directory, "bin", "schemathesis"), ["run", DOCUMENT, "-u", server.url, ...token, ...options], dir);
     } finally {
       await server.close();
     }

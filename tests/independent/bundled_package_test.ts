@@ -19,12 +19,12 @@ export default {
 `;
 
 Deno.test("an import of a package is refused with a remedy, and the manual's bundle runs", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     const test = (file) =>
       run(
         [
           "env",
-          `BATON_SANDBOX=${folder}`,
+          `BATON_SANDBOX=${directory}`,
           Deno.execPath(),
           "run",
           "-A",
@@ -32,20 +32,20 @@ Deno.test("an import of a package is refused with a remedy, and the manual's bun
           source("main.ts"),
           "plugin",
           "test",
-          join(folder, file),
+          join(directory, file),
         ],
         undefined,
         SLOW_MS,
       );
     for (const specifier of ["npm:ms@2", "jsr:@std/fmt", "ms"]) {
-      await Deno.writeTextFile(join(folder, "queue.ts"), moduleWith(specifier));
+      await Deno.writeTextFile(join(directory, "queue.ts"), moduleWith(specifier));
       await assert.rejects(
         test("queue.ts"),
         new RegExp(`queue\\.ts:1\\s+imports\\s+${specifier},[^]*docs/plugins\\.md`),
       );
     }
     const [, commands] = /### Packages[^]*?```sh\n([^]*?)```/.exec(await Deno.readTextFile(source("docs/plugins.md")));
-    await run(["sh", "-ec", `cd "$1"; echo {} >package.json; ${commands}`, "sh", folder], undefined, SLOW_MS);
-    await Deno.remove(join(folder, "node_modules"), { recursive: true });
+    await run(["sh", "-ec", `cd "$1"; echo {} >package.json; ${commands}`, "sh", directory], undefined, SLOW_MS);
+    await Deno.remove(join(directory, "node_modules"), { recursive: true });
     assert.match(await test("plugins/queue.js"), /normal +an hour has 3600000 ms/);
   }));

@@ -93,15 +93,15 @@ Deno.test("aws cli: changes the sandbox, and gets the error for a refused change
 /** The latest log lines of the demo's agents. */
 async function logs(cluster: DemoCluster): Promise<string> {
   const texts = await Promise.all(
-    cluster.machines.map(({ folder }) => Deno.readTextFile(`${folder}/agent.log`).catch(() => "")),
+    cluster.machines.map(({ directory }) => Deno.readTextFile(`${directory}/agent.log`).catch(() => "")),
   );
   return texts.map((text) => text.split("\n").slice(-25).join("\n")).join("\n---\n");
 }
 
 /** Changes AWS with the CLI under a running cluster. The monitor detects the change and repairs it in place. */
 async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, noticed: RegExp): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-cli-" });
-  const cluster = await DemoCluster.make(kind, folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-cli-" });
+  const cluster = await DemoCluster.make(kind, directory);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   try {
     cluster.observer.start();
@@ -143,7 +143,7 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
     }
   } finally {
     await cluster.close();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

@@ -41,20 +41,20 @@ const INSTALLED = {
 /** The time limit of cfn-lint. In milliseconds. */
 const LINT_MS = 120_000;
 
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
-    await work(folder);
+    await work(directory);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
 async function lint(...paths: string[]): Promise<{ status: number; said: string }> {
-  const { folder } = await pythonEnv();
+  const { directory } = await pythonEnv();
   const command = Deno.build.os === "windows"
-    ? join(folder, "Scripts", "cfn-lint.exe")
-    : join(folder, "bin", "cfn-lint");
+    ? join(directory, "Scripts", "cfn-lint.exe")
+    : join(directory, "bin", "cfn-lint");
   const { code, stdout, stderr } = await new Deno.Command(command, {
     args: ["--regions", REGION, "--", ...paths],
     stdin: "null",
@@ -72,36 +72,36 @@ async function policy(cli: AwsCli, role: string): Promise<string> {
 }
 
 Deno.test("cloudformation: cfn-lint accepts all templates, and rejects a broken one", () =>
-  inFolder(async (folder) => {
+  inDirectory(async (directory) => {
     const paths = await Promise.all([
-      template(folder, "vip", VIP, "--instances"),
-      template(folder, "vip-existing", VIP, "--network", "existing", "--tables", "2"),
-      template(folder, "eip", EIP, "--instances"),
-      template(folder, "eip-existing", EIP, "--network", "existing", "--instances"),
-      template(folder, "gateways", GATEWAYS),
-      template(folder, "mirror", MIRRORED, "--instances"),
-      template(folder, "mirror-existing", MIRRORED, "--network", "existing", "--tables", "1"),
-      template(folder, "routed", ROUTED, "--instances"),
-      template(folder, "routed-existing", ROUTED, "--network", "existing", "--tables", "2"),
-      template(folder, "fenced", FENCED, "--instances"),
-      template(folder, "installing", RECIPES.nginx!, ...INSTALL),
-      template(folder, "installing-existing", RECIPES.nginx!, "--network", "existing", ...INSTALL),
-      template(folder, "debian", RECIPES.nginx!, "--os", "debian", ...INSTALL),
-      template(folder, "postgresql", RECIPES.postgresql!, "--instances"),
-      template(folder, "iis", RECIPES.iis!, ...INSTALL.with(1, "s3://my-votes/baton.exe")),
-      template(folder, "iis-eip", INSTALLED["iis-eip"], ...INSTALL.with(1, "s3://my-votes/baton.exe")),
-      template(folder, "sql-server", RECIPES["sql-server"]!, "--instances"),
-      template(folder, "fenced-existing", FENCED, "--network", "existing"),
-      template(folder, "eip-topic", eipFile(TOPIC)),
-      template(folder, "eip-hook", eipFile(HOOK, true), "--instances"),
-      template(folder, "witness", WITNESS),
-      template(folder, "witness-vip", witnessed(VIP), "--instances"),
-      template(folder, "witness-gateways", witnessed(GATEWAYS)),
-      template(folder, "witness-existing", witnessed(VIP), "--network", "existing", "--tables", "1"),
-      template(folder, "witness-alone", witnessed(VIP), "--witness"),
+      template(directory, "vip", VIP, "--instances"),
+      template(directory, "vip-existing", VIP, "--network", "existing", "--tables", "2"),
+      template(directory, "eip", EIP, "--instances"),
+      template(directory, "eip-existing", EIP, "--network", "existing", "--instances"),
+      template(directory, "gateways", GATEWAYS),
+      template(directory, "mirror", MIRRORED, "--instances"),
+      template(directory, "mirror-existing", MIRRORED, "--network", "existing", "--tables", "1"),
+      template(directory, "routed", ROUTED, "--instances"),
+      template(directory, "routed-existing", ROUTED, "--network", "existing", "--tables", "2"),
+      template(directory, "fenced", FENCED, "--instances"),
+      template(directory, "installing", RECIPES.nginx!, ...INSTALL),
+      template(directory, "installing-existing", RECIPES.nginx!, "--network", "existing", ...INSTALL),
+      template(directory, "debian", RECIPES.nginx!, "--os", "debian", ...INSTALL),
+      template(directory, "postgresql", RECIPES.postgresql!, "--instances"),
+      template(directory, "iis", RECIPES.iis!, ...INSTALL.with(1, "s3://my-votes/baton.exe")),
+      template(directory, "iis-eip", INSTALLED["iis-eip"], ...INSTALL.with(1, "s3://my-votes/baton.exe")),
+      template(directory, "sql-server", RECIPES["sql-server"]!, "--instances"),
+      template(directory, "fenced-existing", FENCED, "--network", "existing"),
+      template(directory, "eip-topic", eipFile(TOPIC)),
+      template(directory, "eip-hook", eipFile(HOOK, true), "--instances"),
+      template(directory, "witness", WITNESS),
+      template(directory, "witness-vip", witnessed(VIP), "--instances"),
+      template(directory, "witness-gateways", witnessed(GATEWAYS)),
+      template(directory, "witness-existing", witnessed(VIP), "--network", "existing", "--tables", "1"),
+      template(directory, "witness-alone", witnessed(VIP), "--witness"),
     ]);
     assert.deepEqual(await lint(...paths), { status: 0, said: "" });
-    const broken = join(folder, "broken.template.yaml");
+    const broken = join(directory, "broken.template.yaml");
     await Deno.writeTextFile(
       broken,
       (await Deno.readTextFile(paths[0]!)).replace("Ref: Server1Interface", "Ref: Nothing"),
@@ -112,8 +112,8 @@ Deno.test("cloudformation: cfn-lint accepts all templates, and rejects a broken 
   }));
 
 Deno.test("cloudformation: moto deploys the VIP cluster: a route in every table, source/destination checks off, only the rules that are needed", () =>
-  inFolder(async (folder) => {
-    const path = await template(folder, "vip", VIP);
+  inDirectory(async (directory) => {
+    const path = await template(directory, "vip", VIP);
     // Moto's CloudFormation ignores these properties, so they are checked in the template's text.
     const text = await Deno.readTextFile(path);
     assert.equal(text.match(/SourceDestCheck: false/g)?.length, 2 + 2, "2 servers, 2 NATs");
@@ -149,8 +149,8 @@ Deno.test("cloudformation: moto deploys the VIP cluster: a route in every table,
   }));
 
 Deno.test("cloudformation: moto deploys the EIP cluster: an unassociated address, and an endpoint for the standby", () =>
-  inFolder(async (folder) => {
-    const path = await template(folder, "eip", EIP);
+  inDirectory(async (directory) => {
+    const path = await template(directory, "eip", EIP);
     await deployed(path, ZONES, async (outputs, cli, id) => {
       const { Addresses } = await cli.ec2("describe-addresses", "--allocation-ids", outputs.Allocation1!);
       assert.equal(Addresses[0].PublicIp, outputs.Address1);
@@ -166,8 +166,8 @@ Deno.test("cloudformation: moto deploys the EIP cluster: an unassociated address
   }));
 
 Deno.test("cloudformation: moto adds the routes to the tables of an existing network", () =>
-  inFolder(async (folder) => {
-    const path = await template(folder, "existing", VIP, "--network", "existing", "--tables", "1");
+  inDirectory(async (directory) => {
+    const path = await template(directory, "existing", VIP, "--network", "existing", "--tables", "1");
     let table = "";
     await deployed(path, {}, async (outputs, cli) => {
       const { RouteTables: [found] } = await cli.ec2("describe-route-tables", "--route-table-ids", table);
@@ -203,8 +203,8 @@ async function witnessOf(cli: AwsCli): Promise<{ tables: string[] }> {
 }
 
 Deno.test("cloudformation: moto makes the witness of a new network, which each private subnet reaches without its NAT", () =>
-  inFolder(async (folder) => {
-    const path = await template(folder, "witness", witnessed(VIP));
+  inDirectory(async (directory) => {
+    const path = await template(directory, "witness", witnessed(VIP));
     // Moto's CloudFormation ignores these properties, so they are checked in the template's text.
     const text = await Deno.readTextFile(path);
     assert.match(
@@ -221,8 +221,8 @@ Deno.test("cloudformation: moto makes the witness of a new network, which each p
 
 for (const isThere of [false, true]) {
   Deno.test(`cloudformation: moto adds a witness to existing servers${isThere ? ", with an existing bucket" : ""}`, () =>
-    inFolder(async (folder) => {
-      const path = await template(folder, "alone", witnessed(VIP), "--witness");
+    inDirectory(async (directory) => {
+      const path = await template(directory, "alone", witnessed(VIP), "--witness");
       let table = "";
       await deployed(path, {}, async (outputs, cli) => {
         const { output } = await cli.run("iam", "list-attached-role-policies", "--role-name", "servers");
@@ -261,8 +261,8 @@ for (
   ]]
 ) {
   Deno.test(`cloudformation: moto deploys the recipe ${recipe}, whose instances install it`, () =>
-    inFolder(async (folder) => {
-      const path = await template(folder, recipe, INSTALLED[recipe], ...INSTALL.with(1, url));
+    inDirectory(async (directory) => {
+      const path = await template(directory, recipe, INSTALLED[recipe], ...INSTALL.with(1, url));
       // Moto creates no secret from a template. On AWS a reference to a secret is its ARN.
       const arn = "arn:aws:secretsmanager:us-east-1:123456789012:secret:ClusterKey-a1b2c3";
       await Deno.writeTextFile(path, (await Deno.readTextFile(path)).replace("Ref: ClusterKey", arn));
@@ -285,10 +285,14 @@ for (
 
 for (const recipe of ["postgresql", "sql-server"]) {
   Deno.test(`cloudformation: moto deploys the servers and volumes of the recipe ${recipe}`, () =>
-    inFolder(async (folder) => {
-      await deployed(await template(folder, recipe, RECIPES[recipe], "--instances"), {}, async (outputs, cli, id) => {
-        const { Volumes: [{ Attachments }] } = await cli.ec2("describe-volumes", "--volume-ids", id("Server2Data1"));
-        assert.equal(Attachments[0].InstanceId, outputs.Server2Instance);
-      });
+    inDirectory(async (directory) => {
+      await deployed(
+        await template(directory, recipe, RECIPES[recipe], "--instances"),
+        {},
+        async (outputs, cli, id) => {
+          const { Volumes: [{ Attachments }] } = await cli.ec2("describe-volumes", "--volume-ids", id("Server2Data1"));
+          assert.equal(Attachments[0].InstanceId, outputs.Server2Instance);
+        },
+      );
     }));
 }

@@ -15,18 +15,21 @@ Deno.test(
   name,
   { ignore: lacks(name, "drbd-utils", await succeeds("drbdadm", "--version")) },
   () =>
-    inFolder(async (folder) => {
-      const disks = ["data", "log"].map((disk) => join(folder, disk));
+    inFolder(async (directory) => {
+      const disks = ["data", "log"].map((disk) => join(directory, disk));
       const { mirror: home } = new Played({ dataPartition: disks, mountPoint: ["/data", "/log"] }).context();
       const parts = { hostname: "server1", version: 9, handler: "/bin/true", authenticates: true, nodeId: 1 };
-      await Deno.writeTextFile(join(folder, "md.res"), resourceFile({ name: "md", server: "server1", home, ...parts }));
+      await Deno.writeTextFile(
+        join(directory, "md.res"),
+        resourceFile({ name: "md", server: "server1", home, ...parts }),
+      );
       const run = async (program: string, ...args: string[]) => {
         const env = { __DRBD_NODE__: "server1", DRBD_DRIVER_VERSION_OVERRIDE: "9.2.4" };
         const { code, stdout, stderr } = await new Deno.Command(program, { args, env, stdin: "null" }).output();
         assert.equal(code, 0, `${args}: ${new TextDecoder().decode(stderr)}`);
         return new TextDecoder().decode(stdout);
       };
-      const would = (...args: string[]) => run("drbdadm", "--dry-run", "-c", join(folder, "md.res"), ...args);
+      const would = (...args: string[]) => run("drbdadm", "--dry-run", "-c", join(directory, "md.res"), ...args);
       assert.match(
         await would("up", "md"),
         /new-resource md 1 [^]*new-minor md 0 0[^]*new-minor md 1 1[^]*new-peer md 0 /,

@@ -26,7 +26,7 @@ export class Etcd implements AsyncDisposable {
   #process: Deno.ChildProcess;
 
   private constructor(
-    private readonly folder: string,
+    private readonly directory: string,
     readonly port: number,
     private readonly host: string,
     private readonly tls?: EtcdTls,
@@ -37,8 +37,8 @@ export class Etcd implements AsyncDisposable {
   /** Starts one and waits until it answers. Only a lab with a network of its own names another `host`. */
   static async start(tls?: EtcdTls, host = "127.0.0.1"): Promise<Etcd> {
     for (let start = 1;; start++) {
-      const folder = await Deno.makeTempDir({ prefix: "baton-etcd-" });
-      const etcd = new Etcd(folder, freePort(), host, tls);
+      const directory = await Deno.makeTempDir({ prefix: "baton-etcd-" });
+      const etcd = new Etcd(directory, freePort(), host, tls);
       if (await etcd.#answers()) return etcd;
       await etcd[Symbol.asyncDispose]();
       if (start === STARTS) throw new Error(`etcd did not start within ${START_MS / 1_000} s`);
@@ -87,7 +87,7 @@ export class Etcd implements AsyncDisposable {
     const clients = `${this.tls ? "https" : "http"}://${this.host}:${this.port}`;
     const peers = `http://127.0.0.1:${freePort()}`;
     const args = [
-      ...["--data-dir", join(this.folder, "data"), "--logger", "zap"],
+      ...["--data-dir", join(this.directory, "data"), "--logger", "zap"],
       ...["--listen-client-urls", clients, "--advertise-client-urls", clients],
       ...["--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers],
       ...["--initial-cluster", `default=${peers}`],
@@ -138,6 +138,6 @@ export class Etcd implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#kill();
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 }

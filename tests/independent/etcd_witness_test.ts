@@ -11,12 +11,12 @@ import { Etcd } from "./etcd.ts";
 
 const options = (written: Partial<EtcdOptions>) => parsed(etcd.options, written) as unknown as EtcdOptions;
 
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-etcd-files-" });
+async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-etcd-files-" });
   try {
-    await work(folder);
+    await work(directory);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -68,8 +68,8 @@ Deno.test("witness etcd: a write whose response was lost is not repeated", async
 Deno.test("witness etcd: a user logs in, and again when etcd has dropped its token", async () => {
   await using server = await Etcd.start();
   await server.lock({ root: "root's", baton: "sécret" }, "/baton/");
-  await inFolder(async (folder) => {
-    const passwordFile = join(folder, "password");
+  await inDirectory(async (directory) => {
+    const passwordFile = join(directory, "password");
     await Deno.writeTextFile(passwordFile, "sécret\n");
     await using bench = await createBench();
     const context = bench.context(options({ endpoints: [server.url], user: "baton", passwordFile }));
@@ -103,9 +103,9 @@ Deno.test("witness etcd: a user logs in, and again when etcd has dropped its tok
 });
 
 Deno.test("witness etcd: TLS with a CA and a certificate of our own", async () => {
-  await inFolder(async (folder) => {
-    await certificates(folder);
-    const [caFile, certFile, keyFile] = ["ca.pem", "server.pem", "server.key"].map((name) => join(folder, name)) as [
+  await inDirectory(async (directory) => {
+    await certificates(directory);
+    const [caFile, certFile, keyFile] = ["ca.pem", "server.pem", "server.key"].map((name) => join(directory, name)) as [
       string,
       string,
       string,

@@ -29,7 +29,7 @@ export class MotoCluster implements AsyncDisposable {
     readonly net: Network,
     private readonly kit: Cluster<Machine>,
     readonly machines = kit.hosts,
-    readonly folder = kit.folder,
+    readonly directory = kit.directory,
   ) {
     this.#timer = setInterval(() => {
       this.looks += 1;

@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 
 /** A virtual environment that is complete. */
 export interface PythonEnv {
-  folder: string;
+  directory: string;
   /** Its interpreter; modules are started with `-m`. */
   python: string;
 }
@@ -24,7 +24,7 @@ const INSTALL_MS = 600_000;
 const LOCK_PAUSE_MS = 500;
 
 /** `BATON_VENV`, or `baton/venv` in the user's cache directory. */
-function envFolder(): string {
+function envDirectory(): string {
   const chosen = Deno.env.get("BATON_VENV");
   if (chosen) return chosen;
   const home = Deno.env.get("HOME") ?? Deno.env.get("USERPROFILE");
@@ -37,14 +37,14 @@ function envFolder(): string {
 
 /** The environment, made now when it is missing or made for other requirements. */
 export async function pythonEnv(): Promise<PythonEnv> {
-  const folder = envFolder();
+  const directory = envDirectory();
   const windows = Deno.build.os === "windows";
-  const env = { folder, python: join(folder, windows ? "Scripts" : "bin", windows ? "python.exe" : "python") };
+  const env = { directory, python: join(directory, windows ? "Scripts" : "bin", windows ? "python.exe" : "python") };
   const wanted = await stampOf(REQUIREMENTS);
-  const stamp = join(folder, "baton.sha256");
+  const stamp = join(directory, "baton.sha256");
   if (await readIfThere(stamp) === wanted) return env;
-  await Deno.mkdir(folder, { recursive: true });
-  using lock = await locked(`${folder}.lock`);
+  await Deno.mkdir(directory, { recursive: true });
+  using lock = await locked(`${directory}.lock`);
   if (await readIfThere(stamp) !== wanted) {
     await install(env);
     await Deno.writeTextFile(stamp, wanted);
@@ -53,11 +53,11 @@ export async function pythonEnv(): Promise<PythonEnv> {
   return env;
 }
 
-async function install({ folder, python }: PythonEnv): Promise<void> {
+async function install({ directory, python }: PythonEnv): Promise<void> {
   const system = Deno.env.get("PYTHON") ?? (Deno.build.os === "windows" ? "python" : "python3");
   await run(
     system,
-    ["-m", "venv", "--clear", folder],
+    ["-m", "venv", "--clear", directory],
     "a virtual environment can't be made: install Python 3 with venv",
   );
   await run(

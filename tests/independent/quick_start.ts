@@ -20,10 +20,10 @@ import { deployed, template, ZONES } from "./stack.ts";
 const OF_MOTO = /^a long-term access key is in use|executed ReplaceRoute, although the request was a dry run/;
 
 const kind = Deno.args[0]!;
-const folder = await Deno.makeTempDir();
+const directory = await Deno.makeTempDir();
 // The drop-in contacts the regional endpoint, which only AWS has.
 const example = (await Deno.readTextFile(join(ROOT, "examples", `${kind}.yaml`))).replace(/ {2}genw1:[^]*$/, "");
-const path = await template(folder, kind, example, "--json");
+const path = await template(directory, kind, example, "--json");
 
 /** Applies the parts of the template that moto's CloudFormation ignores. */
 async function complete(cli: AwsCli, id: (logical: string) => string): Promise<void> {
@@ -60,9 +60,14 @@ await deployed(path, ZONES, async (outputs, cli, id, moto) => {
   const machines = await Promise.all(enis.map(async (eni, index) => {
     const { NetworkInterfaces: [made] } = await cli.ec2("describe-network-interfaces", "--network-interface-ids", eni);
     await run(["ip", "address", "add", `${made.PrivateIpAddress}/32`, "dev", "lo"]);
-    const home = join(folder, `server${index + 1}`);
+    const home = join(directory, `server${index + 1}`);
     const machine = await Machine.make({
-      ...{ name: `server${index + 1}`, folder: home, mac: made.MacAddress, reachable: ["10.0.10.100", "10.0.20.100"] },
+      ...{
+        name: `server${index + 1}`,
+        directory: home,
+        mac: made.MacAddress,
+        reachable: ["10.0.10.100", "10.0.20.100"],
+      },
       ...{ statusPort: ports[index]!, runOptions: ["--status", `127.0.0.1:${ports[index]}`] },
       env: { ...moto.env, AWS_ENDPOINT_URL_S3: moto.url, AWS_ENDPOINT_URL_EC2: endpoint },
     });

@@ -13,15 +13,15 @@ import { type Moto, startMoto } from "./moto.ts";
 export const ZONES = { Zone2: "ap-northeast-1c" };
 
 /** Writes the template for a `cluster.yaml`, and returns its path. */
-export async function template(folder: string, name: string, text: string, ...options: string[]): Promise<string> {
-  const file = join(folder, `${name}.yaml`);
+export async function template(directory: string, name: string, text: string, ...options: string[]): Promise<string> {
+  const file = join(directory, `${name}.yaml`);
   await Deno.writeTextFile(file, text);
   const { code, stdout, stderr } = await batonCommand(["cloudformation", "-c", file, ...options], {
     env: { NO_COLOR: "1" },
     stdin: "null",
   }).output();
   assert.equal(code, 0, new TextDecoder().decode(stderr));
-  const path = join(folder, `${name}.template.yaml`);
+  const path = join(directory, `${name}.template.yaml`);
   await Deno.writeFile(path, stdout);
   return path;
 }

@@ -54,9 +54,9 @@ Deno.test("ci: the table of paths names labs that exist", async () => {
 });
 
 Deno.test("ci: --touched sees commits, new files and removed ones, and an unknown path affects all", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     const commit = "git add -A && git -c user.name=test -c user.email=test@example.org commit -qm change";
-    const touchedAfter = (change: string) => listed(`${change} && .ci/labs --list --touched`, folder);
+    const touchedAfter = (change: string) => listed(`${change} && .ci/labs --list --touched`, directory);
     const begin = `cp -r "${ROOT}.ci" . && mkdir -p plugins/ocf tests/bgp && echo a >plugins/ocf/a.ts`;
     assert.deepEqual(await touchedAfter(`${begin} && git init -qb main && ${commit} && git checkout -qb work`), []);
     assert.deepEqual(await touchedAfter(`echo a >CHANGELOG.md && ${commit}`), []);

@@ -19,7 +19,7 @@ import { startKernels } from "../guests/kernel.ts";
 import { addressOf } from "../guests/network.ts";
 import { contextInGuest } from "./lab/plugin_in_guest.ts";
 
-const FOLDER = "/var/lib/baton/mirrors/md";
+const DIRECTORY = "/var/lib/baton/mirrors/md";
 /** A disk that a test can let hang. */
 const DISK = "/dev/mapper/disk";
 const WRITTEN = { dataPartition: DISK, mountPoint: "/data", initialCopy: false };
@@ -32,10 +32,10 @@ const POLL_INTERVAL_MS = 500;
 /** A fake agent: it resumes blocked writes unless the file `/root/no` exists. */
 const AGENT = `read -r line </proc/$$/stat
 set -- \${line##*) }
-echo "$$ \${20}" >${FOLDER}/agent
+echo "$$ \${20}" >${DIRECTORY}/agent
 while ${pauseIn(0.1)}; do
-  for asked in ${FOLDER}/asked.*; do
-    if [ -e "$asked" ] && [ ! -e /root/no ]; then : >"${FOLDER}/yes.\${asked##*.}"; fi
+  for asked in ${DIRECTORY}/asked.*; do
+    if [ -e "$asked" ] && [ ! -e /root/no ]; then : >"${DIRECTORY}/yes.\${asked##*.}"; fi
   done
 done
 `;
@@ -45,7 +45,7 @@ const MEMORIES: readonly PluginMemory[] = [new Map(), new Map()];
 
 function homeWith(options: Readonly<Record<string, unknown>>): MirrorHome {
   return {
-    folder: FOLDER,
+    folder: DIRECTORY,
     secret: "0123456789",
     timing: { detectionMs: 10_000, pauseMs: 1_000 },
     servers: [1, 2].map((number) => ({
@@ -97,7 +97,7 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
 
   await test.step("it is created on both servers, and moves", async () => {
     for (const guest of [one, two]) {
-      await guest.run(`mkdir -p ${FOLDER} /data; modprobe dm-mod
+      await guest.run(`mkdir -p ${DIRECTORY} /data; modprobe dm-mod
         DM_DISABLE_UDEV=1 dmsetup create disk --table "0 $(blockdev --getsz /dev/ubdb) linear /dev/ubdb 0"`);
       await createReplica(contextOf(guest));
     }
@@ -196,7 +196,7 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
     await mendDisk(one);
     await bringUp(contextOf(one));
     assert.equal((await look(contextOf(one))).state, "diskless", "its disk has no trust before an operator says so");
-    await one.run(`rm ${FOLDER}/disk-failed`);
+    await one.run(`rm ${DIRECTORY}/disk-failed`);
     await bringUp(contextOf(one));
     await together(two);
   });
@@ -244,7 +244,7 @@ Deno.test("mirror disk: the shutdown unit disconnects only a standby, and writes
   const [one, two] = [guests.guest(1), guests.guest(2)];
   for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();
   for (const guest of [one, two]) {
-    await guest.run(`mkdir -p ${FOLDER} /data /dev/mapper; ln -s /dev/ubdb ${DISK}`);
+    await guest.run(`mkdir -p ${DIRECTORY} /data /dev/mapper; ln -s /dev/ubdb ${DISK}`);
     await createReplica(contextOf(guest));
   }
   await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
@@ -275,7 +275,7 @@ Deno.test("mirror disk: without a file system it moves a raw device, also one th
     contextOf(guest, undefined, parseOptions(mirrorDisk.options, written, { baseDir: "/" }).values);
   assert.deepEqual(mirrorDisk.validate!(raw(one).options), []);
   for (const guest of [one, two]) {
-    await guest.run(`mkdir -p ${FOLDER}`);
+    await guest.run(`mkdir -p ${DIRECTORY}`);
     await createReplica(raw(guest));
   }
   await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");

@@ -36,19 +36,19 @@ async function written(): Promise<{ disk: Uint8Array; log: Logged[] }> {
 /** Returns the state directory from a disk that lost its power, after the file system's journal was replayed. */
 async function stateOn(disk: Uint8Array, scratch: string): Promise<string> {
   const image = join(scratch, "disk");
-  const folder = await Deno.makeTempDir({ dir: scratch, prefix: "found-" });
+  const directory = await Deno.makeTempDir({ dir: scratch, prefix: "found-" });
   await Deno.writeFile(image, disk);
   await run(["sh", "-c", 'e2fsck -fy -E journal_only "$0" || [ $? -eq 1 ]', image]);
-  await run(["debugfs", "-R", `rdump /state ${folder}`, image]);
-  await Deno.mkdir(join(folder, "state"), { recursive: true, mode: 0o700 });
-  return join(folder, "state");
+  await run(["debugfs", "-R", `rdump /state ${directory}`, image]);
+  await Deno.mkdir(join(directory, "state"), { recursive: true, mode: 0o700 });
+  return join(directory, "state");
 }
 
 /** Returns the content of a directory as one string. */
-async function contentOf(folder: string): Promise<string> {
+async function contentOf(directory: string): Promise<string> {
   const hash = createHash("sha256");
-  const names = [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
-  for (const name of names) hash.update(`${name}\0`).update(await Deno.readFile(join(folder, name)));
+  const names = [...Deno.readDirSync(directory)].map(({ name }) => name).sort();
+  for (const name of names) hash.update(`${name}\0`).update(await Deno.readFile(join(directory, name)));
   return hash.digest("hex");
 }
 
@@ -60,17 +60,17 @@ Deno.test("power loss: after every prefix of the writes, the state is the latest
   let checks = 0;
   const look = async (now: Uint8Array) => {
     checks += 1;
-    const folder = await stateOn(now, scratch);
-    const content = await contentOf(folder);
+    const directory = await stateOn(now, scratch);
+    const content = await contentOf(directory);
     if (!known.has(content)) {
-      const file = await StateFile.open(folder, WRITER);
+      const file = await StateFile.open(directory, WRITER);
       const { state, remembers } = await file.recall();
       await file.close();
       const number = numberOf(state);
       if (number > 0) assert.deepEqual(state, savedState(number));
       known.set(content, { number, remembers });
     }
-    await Deno.remove(join(folder, ".."), { recursive: true });
+    await Deno.remove(join(directory, ".."), { recursive: true });
     const { number, remembers } = known.get(content)!;
     const said = `write ${checks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
     assert.ok(number === confirmed || number === confirmed + 1, said);

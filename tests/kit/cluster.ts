@@ -5,19 +5,19 @@
  * @module
  */
 import { join } from "node:path";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 
 /** A server with an agent. */
 export interface Host {
   name: string;
   /** The directory with `cluster.yaml`, `baton.key` and `agent.log`. */
-  folder: string;
+  directory: string;
   start(): void;
   kill(): Promise<void>;
 }
 
 /** Creates a server in a new directory. `more` holds the options for this one. */
-export type Ground<One extends Host, More = object> = (name: string, folder: string, more?: More) => Promise<One>;
+export type Ground<One extends Host, More = object> = (name: string, directory: string, more?: More) => Promise<One>;
 
 /** Returns a new key of a cluster. */
 export function newKey(): string {
@@ -29,7 +29,7 @@ export class Cluster<One extends Host, More = object> {
   readonly hosts: One[] = [];
   readonly key = newKey();
 
-  constructor(readonly folder: string, private readonly ground: Ground<One, More>) {}
+  constructor(readonly directory: string, private readonly ground: Ground<One, More>) {}
 
   /** Makes a cluster without servers in a new directory. */
   static async on<One extends Host, More>(ground: Ground<One, More>): Promise<Cluster<One, More>> {
@@ -41,15 +41,15 @@ export class Cluster<One extends Host, More = object> {
    * server.
    */
   async add(name: string, file: string | ((host: One) => string), more?: More & { key?: string }): Promise<One> {
-    const folder = join(
-      this.folder,
+    const directory = join(
+      this.directory,
       this.hosts.some((one) => one.name === name) ? `${name}-${this.hosts.length}` : name,
     );
-    await Deno.mkdir(folder, { recursive: true });
-    const host = await this.ground(name, folder, more);
+    await Deno.mkdir(directory, { recursive: true });
+    const host = await this.ground(name, directory, more);
     this.hosts.push(host);
-    await Deno.writeTextFile(join(folder, "baton.key"), more?.key ?? this.key, { mode: 0o600 });
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), typeof file === "string" ? file : file(host));
+    await Deno.writeTextFile(join(directory, "baton.key"), more?.key ?? this.key, { mode: 0o600 });
+    await Deno.writeTextFile(join(directory, "cluster.yaml"), typeof file === "string" ? file : file(host));
     return host;
   }
 
@@ -60,8 +60,8 @@ export class Cluster<One extends Host, More = object> {
 
   /** Returns the last lines of all agents, for a failure. */
   async logs(lines = 25): Promise<string> {
-    const texts = await Promise.all(this.hosts.map(async ({ name, folder }) => {
-      const text = await Deno.readTextFile(join(folder, "agent.log")).catch(() => "no log");
+    const texts = await Promise.all(this.hosts.map(async ({ name, directory }) => {
+      const text = await Deno.readTextFile(join(directory, "agent.log")).catch(() => "no log");
       return `--- ${name}\n${text.trim().split("\n").slice(-lines).join("\n")}`;
     }));
     return texts.join("\n");
@@ -83,6 +83,6 @@ export class Cluster<One extends Host, More = object> {
   /** Kills the agents that still run, and removes the directory. */
   async close(): Promise<void> {
     await Promise.all(this.hosts.map((host) => host.kill()));
-    await removeFolder(this.folder);
+    await removeDirectory(this.directory);
   }
 }

@@ -3,12 +3,12 @@ import { freePort } from "../../sandbox/demo/ports.ts";
 import type { Ground } from "./cluster.ts";
 
 /** Creates a server whose machine is mocked by a directory, and whose agent is a process on loopback. */
-export const loopback: Ground<Machine, Partial<MachineParts>> = (name, folder, more) => {
+export const loopback: Ground<Machine, Partial<MachineParts>> = (name, directory, more) => {
   const statusPort = freePort();
   const runOptions = ["--status", `127.0.0.1:${statusPort}`];
   return Machine.make({
     name,
-    folder,
+    directory,
     mac: "02:00:00:00:00:01",
     reachable: [],
     env: {},

@@ -11,11 +11,11 @@ export class AgentApi {
   private constructor(private readonly token: string, private readonly client: Deno.HttpClient) {}
 
   /** Writes the certificate of all servers into `directory`, and the token into their state directories. */
-  static async make(folder: string, servers: readonly { name: string; privateIp: string }[]): Promise<AgentApi> {
-    const { ca } = await certificates(folder, ["lab", ...servers.map(({ privateIp }) => `IP:${privateIp}`)].join());
+  static async make(directory: string, servers: readonly { name: string; privateIp: string }[]): Promise<AgentApi> {
+    const { ca } = await certificates(directory, ["lab", ...servers.map(({ privateIp }) => `IP:${privateIp}`)].join());
     const token = newToken("operate");
     for (const { name } of servers) {
-      const state = join(folder, name, "state");
+      const state = join(directory, name, "state");
       await Deno.mkdir(state, { recursive: true });
       await Deno.writeTextFile(hashesPath(state), JSON.stringify({ operate: hashOf(token) }), { mode: 0o600 });
     }

@@ -17,7 +17,7 @@ const LEFT_OUT = ["/usr/share/man/*", "/usr/share/doc/*", "/usr/share/locale/*",
  * Returns the path of a file or directory in the cache. If it is missing, `build` makes it in an empty directory and
  * returns its path there.
  */
-export async function builtOnce(name: string, build: (folder: string) => Promise<string>): Promise<string> {
+export async function builtOnce(name: string, build: (directory: string) => Promise<string>): Promise<string> {
   const home = Deno.env.get("XDG_CACHE_HOME") ?? join(Deno.env.get("HOME") ?? "/root", ".cache");
   const cache = join(home, "baton-lab");
   await Deno.mkdir(cache, { recursive: true });
@@ -31,11 +31,11 @@ export async function builtOnce(name: string, build: (folder: string) => Promise
     const mtime = (await Deno.stat(join(cache, name)).catch(() => undefined))?.mtime;
     if (mtime && Date.now() - mtime.getTime() > FORGOTTEN_MS) await remove(join(cache, name));
   }
-  const folder = await Deno.makeTempDir({ dir: cache, prefix: "building-" });
+  const directory = await Deno.makeTempDir({ dir: cache, prefix: "building-" });
   try {
-    await Deno.rename(await build(folder), path);
+    await Deno.rename(await build(directory), path);
   } finally {
-    await remove(folder);
+    await remove(directory);
   }
   return path;
 }

@@ -42,7 +42,7 @@ export class LabCluster {
     readonly topology: Topology,
     private readonly sandbox: Sandbox,
     readonly servers: readonly LabServer[],
-    folder: string,
+    directory: string,
   ) {
     this.client = new Client(network, APP_PORT);
     this.observer = new Observer(
@@ -50,29 +50,29 @@ export class LabCluster {
       servers.map(({ name }) => name),
       VIP,
       APP_PORT,
-      (name) => appPidFile(join(folder, name)),
+      (name) => appPidFile(join(directory, name)),
     );
     this.mirror = new RouteMirror(network, sandbox, topology);
-    this.witness = kind === "witness" ? new LabWitness(network, folder) : undefined;
+    this.witness = kind === "witness" ? new LabWitness(network, directory) : undefined;
   }
 
   /** Sets the cluster up on a network whose "aws" namespace this process runs in. No agent runs yet. */
-  static async make(network: Network, kind: Kind, folder: string, executable?: string): Promise<LabCluster> {
+  static async make(network: Network, kind: Kind, directory: string, executable?: string): Promise<LabCluster> {
     const topology = topologyOf(kind);
     const sandbox = await startSandbox(topology, { host: AWS.ip });
     sandbox.faults.add({ kind: "latency", ms: EC2_LATENCY_MS });
-    const api = await AgentApi.make(folder, topology.servers);
-    const kit = new Cluster(folder, (name, folder) => {
+    const api = await AgentApi.make(directory, topology.servers);
+    const kit = new Cluster(directory, (name, directory) => {
       const ip = topology.servers.find((server) => server.name === name)!.privateIp;
       return LabServer.make(
-        { name, ip, folder, env: sandbox.env(name), api, ...executable && { executable } },
+        { name, ip, directory, env: sandbox.env(name), api, ...executable && { executable } },
         network,
       );
     });
     for (const { name } of topology.servers) {
-      await kit.add(name, ({ folder }) => clusterFile(kind, topology, name, folder));
+      await kit.add(name, ({ directory }) => clusterFile(kind, topology, name, directory));
     }
-    return new LabCluster(kind, network, topology, sandbox, kit.hosts, folder);
+    return new LabCluster(kind, network, topology, sandbox, kit.hosts, directory);
   }
 
   server(name: string): LabServer {

@@ -17,13 +17,13 @@ const QUORUM: Readonly<Record<Kind, string>> = {
 };
 
 /** The `cluster.yaml` of one server: the service first, the VIP last. */
-export function clusterFile(kind: Kind, topology: Topology, me: string, folder: string): string {
+export function clusterFile(kind: Kind, topology: Topology, me: string, directory: string): string {
   const own = topology.servers.find(({ name }) => name === me)!;
   const [first, ...others] = topology.servers;
   const enis = others.map(({ name, eniId }) => `${name}: { eni: ${eniId} }`).join(", ");
   return `cluster: lab
-state: ${join(folder, "state")}
-https: { listen: "${own.privateIp}:${API_PORT}", certificate: ${folder}/../server.pem, key: ${folder}/../server.key }
+state: ${join(directory, "state")}
+https: { listen: "${own.privateIp}:${API_PORT}", certificate: ${directory}/../server.pem, key: ${directory}/../server.key }
 timing: fast
 aws: { timeout: 2s }
 servers:
@@ -34,8 +34,8 @@ groups:
     resources:
       app1:
         type: script
-        start: ${JSON.stringify(appCommand("start", folder, me))}
-        stop: ${JSON.stringify(appCommand("stop", folder, me))}
+        start: ${JSON.stringify(appCommand("start", directory, me))}
+        stop: ${JSON.stringify(appCommand("stop", directory, me))}
       awsvip1:
         type: aws-vip
         ip: ${VIP}

@@ -32,11 +32,11 @@ export const KEEPALIVED_HOSTS: readonly Host[] = [
 /** Runs every fault `runs` times, and reports each row when it is measured. */
 export async function keepalived(
   network: Network,
-  folder: string,
+  directory: string,
   runs: number,
   onRow: (row: Row) => void,
 ): Promise<void> {
-  const pair = new Pair(network, folder);
+  const pair = new Pair(network, directory);
   try {
     await pair.begin();
     for (let round = 0; round < runs; round++) {
@@ -52,17 +52,17 @@ class Pair {
   readonly observer: Observer;
   readonly #daemons = new Map<string, Deno.ChildProcess>();
 
-  constructor(private readonly network: Network, private readonly folder: string) {
+  constructor(private readonly network: Network, private readonly directory: string) {
     this.client = new Client(network, APP_PORT);
-    const pidFile = (name: string) => appPidFile(join(folder, name));
+    const pidFile = (name: string) => appPidFile(join(directory, name));
     this.observer = new Observer(network, SERVERS.map(({ name }) => name), VIP, APP_PORT, pidFile);
   }
 
   async begin(): Promise<void> {
     await run(["ip", "-n", this.network.namespace("client"), "route", "add", `${VIP}/32`, "dev", "eth0"]);
     for (const { name } of SERVERS) {
-      await Deno.mkdir(join(this.folder, name), { recursive: true });
-      await this.network.run(name, appCommand("start", join(this.folder, name), name));
+      await Deno.mkdir(join(this.directory, name), { recursive: true });
+      await this.network.run(name, appCommand("start", join(this.directory, name), name));
       await this.#start(name);
     }
     this.client.start(VIP, SERVERS);
@@ -112,7 +112,7 @@ class Pair {
         this.observer.sees("server1").address && !this.observer.sees("server2").address &&
         this.client.latest(nowMs(), 300) === "server1",
     );
-    if (!came) throw new Error(`keepalived did not settle within ${SETTLE_MS} ms; see ${this.folder}`);
+    if (!came) throw new Error(`keepalived did not settle within ${SETTLE_MS} ms; see ${this.directory}`);
     await sleep(1_500);
   }
 
@@ -125,8 +125,8 @@ class Pair {
 
   async #start(name: string): Promise<void> {
     const { priority } = SERVERS.find((server) => server.name === name)!;
-    const folder = join(this.folder, name);
-    const config = join(folder, "keepalived.conf");
+    const directory = join(this.directory, name);
+    const config = join(directory, "keepalived.conf");
     await Deno.writeTextFile(
       config,
       `global_defs {
@@ -145,10 +145,10 @@ vrrp_instance lab {
 }
 `,
     );
-    const files = [`--pid=${join(folder, "pid")}`, `--vrrp_pid=${join(folder, "vrrp.pid")}`];
+    const files = [`--pid=${join(directory, "pid")}`, `--vrrp_pid=${join(directory, "vrrp.pid")}`];
     // A PID file left by a killed keepalived would keep the next from starting.
-    for (const file of ["pid", "vrrp.pid"]) await run(["rm", "-f", join(folder, file)]);
-    const log = await Deno.open(join(folder, "log"), { append: true, create: true });
+    for (const file of ["pid", "vrrp.pid"]) await run(["rm", "-f", join(directory, file)]);
+    const log = await Deno.open(join(directory, "log"), { append: true, create: true });
     const daemon = new Deno.Command("ip", {
       args: [
         ...["netns", "exec", this.network.namespace(name)],

@@ -27,7 +27,7 @@ export type Work =
 /** The input of a lane. */
 export interface LaneOrder {
   network: ReturnType<Network["plan"]>;
-  folder: string;
+  directory: string;
   work: Work;
   executable?: string;
 }
@@ -43,15 +43,15 @@ export function kindOf(work: Exclude<Work, { kind: "keepalived" }>): Kind {
 
 /** Does the lane's work, and reports each result. */
 async function runLane(network: Network, order: LaneOrder, tell: (news: LaneNews) => void): Promise<void> {
-  const { work, folder } = order;
+  const { work, directory } = order;
   if (work.kind === "keepalived") {
-    return await keepalived(network, folder, work.runs, (row) => tell({ row }));
+    return await keepalived(network, directory, work.runs, (row) => tell({ row }));
   }
-  const cluster = await LabCluster.make(network, kindOf(work), folder, order.executable);
+  const cluster = await LabCluster.make(network, kindOf(work), directory, order.executable);
   try {
     await cluster.start();
     if (work.kind === "faults") await faults(cluster, work, tell);
-    else if (work.kind === "drawn") await drawnFaults(cluster, folder, work, tell);
+    else if (work.kind === "drawn") await drawnFaults(cluster, directory, work, tell);
     else {
       const random = randomOf(work.seed);
       for (let count = 0; count < work.count; count++) tell({ kill: await killOnce(cluster, random) });
@@ -89,7 +89,7 @@ if (import.meta.main) {
     await runLane(Network.of(order.network), order, tell);
   } catch (error) {
     status = 1;
-    tell({ failure: `${join(order.folder)}: ${error instanceof Error ? error.message : String(error)}` });
+    tell({ failure: `${join(order.directory)}: ${error instanceof Error ? error.message : String(error)}` });
   }
   Deno.exit(status);
 }

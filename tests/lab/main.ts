@@ -82,7 +82,7 @@ class Lab {
   readonly #children = new Set<Deno.ChildProcess>();
   readonly #stop = new AbortController();
 
-  constructor(private readonly folder: string, private readonly runs: number, private readonly seed: number) {}
+  constructor(private readonly directory: string, private readonly runs: number, private readonly seed: number) {}
 
   async run(only: string | undefined, networks: number, kills: number): Promise<void> {
     const table = (cluster: Kind): Work[] => {
@@ -147,10 +147,10 @@ class Lab {
     if (this.#stop.signal.aborted) return;
     const hosts: readonly Host[] = work.kind === "keepalived" ? KEEPALIVED_HOSTS : hostsOf(kindOf(work));
     const network = await Network.make(`${prefix}${name}`, hosts);
-    const folder = join(this.folder, name);
-    await Deno.mkdir(folder);
+    const directory = join(this.directory, name);
+    await Deno.mkdir(directory);
     const executable = values.executable === undefined ? {} : { executable: await Deno.realPath(values.executable) };
-    const order: LaneOrder = { network: network.plan(), folder, work, ...executable };
+    const order: LaneOrder = { network: network.plan(), directory, work, ...executable };
     const where = work.kind === "keepalived" ? "client" : "aws";
     const child = new Deno.Command("ip", {
       args: [
@@ -236,8 +236,8 @@ async function main(): Promise<number> {
     return 2;
   }
   await ensureTools();
-  const folder = await Deno.makeTempDir({ prefix: "baton-lab-" });
-  const lab = new Lab(folder, runs, seed);
+  const directory = await Deno.makeTempDir({ prefix: "baton-lab-" });
+  const lab = new Lab(directory, runs, seed);
   let interrupted = false;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     Deno.addSignalListener(signal, () => {
@@ -286,8 +286,8 @@ async function main(): Promise<number> {
       `${JSON.stringify({ passed, failed, seed, looks, rows, kills, outages, episodes, failures }, null, 2)}\n`,
     );
   }
-  if (failed === 0 && !interrupted && !values.keep) await Deno.remove(folder, { recursive: true });
-  else console.log(`Files of the lab: ${folder}`);
+  if (failed === 0 && !interrupted && !values.keep) await Deno.remove(directory, { recursive: true });
+  else console.log(`Files of the lab: ${directory}`);
   console.log(`${passed} passed, ${failed} failed`);
   return failed > 0 || interrupted ? 1 : 0;
 }

@@ -42,7 +42,7 @@ export type LabStatus = SeenStatus & {
 export interface ServerParts {
   name: string;
   ip: string;
-  folder: string;
+  directory: string;
   env: Record<string, string>;
   api: AgentApi;
   /** The executable; left out: Baton from source. */
@@ -64,17 +64,17 @@ export class LabServer {
   }
 
   static async make(parts: ServerParts, network: Network): Promise<LabServer> {
-    const { folder } = parts;
-    await Deno.mkdir(join(folder, "bin"), { recursive: true });
+    const { directory } = parts;
+    await Deno.mkdir(join(directory, "bin"), { recursive: true });
     for (const program of POWER_PROGRAMS) {
-      const text = `#!/bin/sh\necho "${program} $*" >>${folder}/power\n`;
-      await Deno.writeTextFile(join(folder, "bin", program), text, { mode: 0o755 });
+      const text = `#!/bin/sh\necho "${program} $*" >>${directory}/power\n`;
+      await Deno.writeTextFile(join(directory, "bin", program), text, { mode: 0o755 });
     }
     return new LabServer(parts, network);
   }
 
-  get folder(): string {
-    return this.parts.folder;
+  get directory(): string {
+    return this.parts.directory;
   }
 
   /** The process id of its agent. */
@@ -85,7 +85,7 @@ export class LabServer {
   /** Starts the agent. */
   start(): void {
     if (this.#agent) throw new Error(`the agent of ${this.name} runs already`);
-    const log = Deno.openSync(join(this.parts.folder, "agent.log"), { append: true, create: true });
+    const log = Deno.openSync(join(this.parts.directory, "agent.log"), { append: true, create: true });
     const agent = this.#agent = this.#command(["run", "-c", this.#config, "--server", this.name], "piped").spawn();
     agent.stderr.pipeTo(log.writable).catch(() => {});
     this.#agentEnded = false;
@@ -196,7 +196,7 @@ export class LabServer {
 
   /** Returns the power actions that the agent has attempted as a last resort. */
   async power(): Promise<string> {
-    const path = join(this.parts.folder, "power");
+    const path = join(this.parts.directory, "power");
     const text = await Deno.readTextFile(path).catch(() => "");
     if (text !== "") await run(["rm", "-f", path]);
     return text.trim();
@@ -204,7 +204,7 @@ export class LabServer {
 
   /** The lines of its journal from `fromMs` to `toMs` (Unix time), a line each, with milliseconds since `sinceMs`. */
   async journal(fromMs: number, toMs: number, sinceMs: number): Promise<string[]> {
-    const text = await Deno.readTextFile(join(this.parts.folder, "state", "journal.jsonl")).catch(() => "");
+    const text = await Deno.readTextFile(join(this.parts.directory, "state", "journal.jsonl")).catch(() => "");
     return text.split("\n").flatMap((line) => {
       if (line === "") return [];
       const { time, code, text } = entryOf(line);
@@ -217,12 +217,12 @@ export class LabServer {
 
   /** The last lines of the agent's log. */
   async log(lines: number): Promise<string> {
-    const text = await Deno.readTextFile(join(this.parts.folder, "agent.log")).catch(() => "no log");
+    const text = await Deno.readTextFile(join(this.parts.directory, "agent.log")).catch(() => "no log");
     return text.trim().split("\n").slice(-lines).join("\n");
   }
 
   get #config(): string {
-    return join(this.parts.folder, "cluster.yaml");
+    return join(this.parts.directory, "cluster.yaml");
   }
 
   #command(args: string[], stderr: "piped" | "null"): Deno.Command {
@@ -234,7 +234,7 @@ export class LabServer {
       env: {
         ...this.parts.env,
         NO_COLOR: "1",
-        PATH: `${join(this.parts.folder, "bin")}:${Deno.env.get("PATH") ?? "/usr/sbin:/usr/bin:/sbin:/bin"}`,
+        PATH: `${join(this.parts.directory, "bin")}:${Deno.env.get("PATH") ?? "/usr/sbin:/usr/bin:/sbin:/bin"}`,
       },
       stdin: "null",
       stdout: "null",
@@ -253,11 +253,11 @@ function entryOf(line: string): { time: string; code?: string; text?: string } {
 }
 
 /** Where `app.pl` writes the process id of the service. */
-export function appPidFile(folder: string): string {
-  return join(folder, "app.pid");
+export function appPidFile(directory: string): string {
+  return join(directory, "app.pid");
 }
 
 /** The option of the service's `script` resource. */
-export function appCommand(action: "start" | "stop", folder: string, name: string): string[] {
-  return ["perl", APP, action, folder, name, String(APP_PORT)];
+export function appCommand(action: "start" | "stop", directory: string, name: string): string[] {
+  return ["perl", APP, action, directory, name, String(APP_PORT)];
 }

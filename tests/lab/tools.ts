@@ -44,9 +44,9 @@ export async function ensureTools(tools: Tools = TOOLS): Promise<void> {
 }
 
 function isThere(tool: string): boolean {
-  return ["/usr/sbin", "/usr/bin", "/sbin", "/bin"].some((folder) => {
+  return ["/usr/sbin", "/usr/bin", "/sbin", "/bin"].some((directory) => {
     try {
-      return Deno.statSync(`${folder}/${tool}`).isFile;
+      return Deno.statSync(`${directory}/${tool}`).isFile;
     } catch {
       return false;
     }

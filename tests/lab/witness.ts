@@ -24,7 +24,7 @@ export class LabWitness {
   /** Resolves when its exit has been recorded. */
   #status: Promise<void> = Promise.resolve();
 
-  constructor(private readonly network: Network, private readonly folder: string) {}
+  constructor(private readonly network: Network, private readonly directory: string) {}
 
   /** Starts it unless it runs, and waits until it answers. */
   async start(): Promise<void> {
@@ -71,7 +71,7 @@ export class LabWitness {
   }
 
   get #log(): string {
-    return join(this.folder, "etcd.log");
+    return join(this.directory, "etcd.log");
   }
 
   /** Returns whether it has exited, also through a power failure of its host. */
@@ -87,7 +87,7 @@ export class LabWitness {
     const etcd = this.#process = new Deno.Command("ip", {
       args: [
         ...["netns", "exec", this.network.namespace(WITNESS.name), "etcd"],
-        ...["--data-dir", join(this.folder, "etcd"), "--logger", "zap"],
+        ...["--data-dir", join(this.directory, "etcd"), "--logger", "zap"],
         ...["--listen-client-urls", WITNESS_URL, "--advertise-client-urls", WITNESS_URL],
         ...["--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers],
         ...["--initial-cluster", `default=${peers}`],

@@ -48,10 +48,10 @@ function isEquivalent({ file, from, to }: Mutant): boolean {
   return EQUIVALENT.some((one) => one.file === file && one.from === from.trim() && one.to === to.trim());
 }
 
-async function* sourcesOf(root: string, folder: string): AsyncGenerator<string> {
-  const entries = await Array.fromAsync(Deno.readDir(join(root, folder)));
+async function* sourcesOf(root: string, directory: string): AsyncGenerator<string> {
+  const entries = await Array.fromAsync(Deno.readDir(join(root, directory)));
   for (const { name, isDirectory } of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
-    const path = `${folder}/${name}`;
+    const path = `${directory}/${name}`;
     if (isDirectory) yield* sourcesOf(root, path);
     else if (name.endsWith(".ts")) yield path;
   }

@@ -61,23 +61,23 @@ const SIZES = [1, 2, 6, MOST.judges] as const;
 /** A copy of the files of a repository. */
 export class Trial {
   private constructor(
-    private readonly folder: string,
+    private readonly directory: string,
     private readonly judges: Judges,
     private readonly known: Known,
   ) {}
 
   /** Copies `files` of `root`. `known` is shared by all copies. */
   static async open(root: string, files: readonly string[], judges: Judges, known: Known): Promise<Trial> {
-    const folder = await Deno.makeTempDir({ prefix: "baton-mutation-" });
+    const directory = await Deno.makeTempDir({ prefix: "baton-mutation-" });
     for (const file of files) {
-      await Deno.mkdir(join(folder, dirname(file)), { recursive: true });
-      await Deno.copyFile(join(root, file), join(folder, file));
+      await Deno.mkdir(join(directory, dirname(file)), { recursive: true });
+      await Deno.copyFile(join(root, file), join(directory, file));
     }
-    return new Trial(folder, judges, known);
+    return new Trial(directory, judges, known);
   }
 
   async close(): Promise<void> {
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 
   /**
@@ -109,7 +109,7 @@ export class Trial {
 
   /** Runs `work` with the mutant applied. */
   async #with<T>(mutant: Mutant, work: () => Promise<T>): Promise<T> {
-    const path = join(this.folder, mutant.file);
+    const path = join(this.directory, mutant.file);
     const source = await Deno.readTextFile(path);
     await Deno.writeTextFile(path, withFault(source, mutant));
     try {
@@ -163,32 +163,32 @@ export class Trial {
 
   /** Runs a test file without a mutant. */
   async #baseline(test: string): Promise<Green | undefined> {
-    const folder = await Deno.makeTempDir({ prefix: "baton-coverage-" });
+    const directory = await Deno.makeTempDir({ prefix: "baton-coverage-" });
     let red: string | undefined;
     try {
       for (let attempt = 0; attempt < BASELINE_ATTEMPTS; attempt++) {
         const from = performance.now();
-        red = await this.#firstRed([test], GREEN_MS, [`--coverage=${folder}`, "--coverage-raw-data-only"]);
-        if (red === undefined) return { tookMs: performance.now() - from, lines: await this.#linesOf(folder) };
+        red = await this.#firstRed([test], GREEN_MS, [`--coverage=${directory}`, "--coverage-raw-data-only"]);
+        if (red === undefined) return { tookMs: performance.now() - from, lines: await this.#linesOf(directory) };
       }
     } catch (error) {
       red = (error as Error).message;
     } finally {
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     }
     console.log(`JUDGES NOTHING ${test}, which is red without any fault: ${red}`);
     return undefined;
   }
 
-  async #linesOf(folder: string): Promise<LinesRun> {
+  async #linesOf(directory: string): Promise<LinesRun> {
     const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["coverage", "--lcov", "--include=/(?:core|plugins)/", folder],
-      cwd: this.folder,
+      args: ["coverage", "--lcov", "--include=/(?:core|plugins)/", directory],
+      cwd: this.directory,
       env: { NO_COLOR: "1" },
     }).output();
     if (!success) throw new Error(`deno coverage: ${new TextDecoder().decode(stderr).trim()}`);
-    const textOf = (file: string) => Deno.readTextFileSync(join(this.folder, file));
-    return new LinesRun(new TextDecoder().decode(stdout), this.folder, textOf);
+    const textOf = (file: string) => Deno.readTextFileSync(join(this.directory, file));
+    return new LinesRun(new TextDecoder().decode(stdout), this.directory, textOf);
   }
 
   /** Returns the first test that fails; undefined if all pass. */
@@ -201,7 +201,7 @@ export class Trial {
     const run = [Deno.execPath(), "test", "--no-check", "-A", "--quiet", "--fail-fast", ...options, ...tests];
     const child = new Deno.Command(program, {
       args: [...args, ...run],
-      cwd: this.folder,
+      cwd: this.directory,
       env: { NO_COLOR: "1" },
       stdin: "null",
       stdout: "piped",

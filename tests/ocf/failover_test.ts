@@ -11,12 +11,12 @@ const AGENTS: Readonly<Record<string, (file: string) => string>> = {
   symlink: (file) => `link: ${file}, target: /etc/hostname`,
 };
 
-const fileOf = (machine: Machine) => join(machine.folder, "effect");
+const fileOf = (machine: Machine) => join(machine.directory, "effect");
 const runs = (machine: Machine) => Deno.lstat(fileOf(machine)).then(() => true, () => false);
 
 /** Puts `ocf:heartbeat:AGENT` in the place of the service, with a file for each server. */
 async function useAgent(agent: string, machine: Machine): Promise<void> {
-  const path = join(machine.folder, "cluster.yaml");
+  const path = join(machine.directory, "cluster.yaml");
   const yaml = await Deno.readTextFile(path);
   const parameters = AGENTS[agent]!(fileOf(machine));
   const resource = `app1: { type: "ocf:heartbeat:${agent}", ${parameters}, monitor: { interval: 500ms, retries: 0 } }`;
@@ -27,8 +27,8 @@ async function useAgent(agent: string, machine: Machine): Promise<void> {
 
 for (const agent of Object.keys(AGENTS)) {
   Deno.test(`${agent} of resource-agents: started, watched, recovered, failed over and stopped by two agents`, async () => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-ocf-" });
-    const cluster = await DemoCluster.make("vip", folder);
+    const directory = await Deno.makeTempDir({ prefix: "baton-ocf-" });
+    const cluster = await DemoCluster.make("vip", directory);
     const [one, two] = cluster.machines as [Machine, Machine];
     try {
       for (const machine of [one, two]) await useAgent(agent, machine);
@@ -60,7 +60,7 @@ for (const agent of Object.keys(AGENTS)) {
       assert.equal(await runs(two), false);
     } finally {
       await cluster.close();
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     }
   });
 }

@@ -79,12 +79,12 @@ Deno.test("every agent that is installed has meta-data that can be used", async 
 });
 
 Deno.test("Dummy: start, monitor, stop and the dead man's switch", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-ocf-" });
-  const state = join(folder, "state");
+  const directory = await Deno.makeTempDir({ prefix: "baton-ocf-" });
+  const state = join(directory, "state");
   try {
     await drive("ocf:heartbeat:Dummy", { state }, () => Deno.stat(state).then(() => true, () => false));
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -44,7 +44,7 @@ const load = Number(args.load ?? 25);
 const seconds = Number(args.seconds ?? 60);
 const names = Array.from({ length: groups }, (_, index) => `g${index + 1}`);
 
-const folder = await Deno.makeTempDir({ prefix: "baton-overload-" });
+const directory = await Deno.makeTempDir({ prefix: "baton-overload-" });
 const topology = vipTopology({ servers: ["server1", "server2"] });
 const sandbox = await startSandbox(topology);
 const key = crypto.getRandomValues(new Uint8Array(32)).toHex();
@@ -52,7 +52,7 @@ const ports = topology.servers.map(() => freePort());
 const busy: Deno.ChildProcess[] = [];
 
 /** The file that is there while a group is up on a server. */
-const flag = (server: string, group: string) => join(folder, server, "up", group);
+const flag = (server: string, group: string) => join(directory, server, "up", group);
 const isUp = (server: string, group: string) => {
   try {
     Deno.statSync(flag(server, group));
@@ -86,16 +86,16 @@ const machines = await Promise.all(topology.servers.map(async ({ name, mac }) =>
   const statusPort = freePort();
   const machine = await Machine.make({
     name,
-    folder: join(folder, name),
+    directory: join(directory, name),
     mac,
     reachable: [TIE_BREAKER],
     statusPort,
     env: sandbox.env(name),
     runOptions: ["--status", `127.0.0.1:${statusPort}`],
   });
-  await Deno.mkdir(join(machine.folder, "up"));
-  await Deno.writeTextFile(join(machine.folder, "baton.key"), key, { mode: 0o600 });
-  await Deno.writeTextFile(join(machine.folder, "cluster.yaml"), fileOf(name));
+  await Deno.mkdir(join(machine.directory, "up"));
+  await Deno.writeTextFile(join(machine.directory, "baton.key"), key, { mode: 0o600 });
+  await Deno.writeTextFile(join(machine.directory, "cluster.yaml"), fileOf(name));
   return machine;
 }));
 
@@ -109,7 +109,7 @@ let nowhereSinceMs: number | null = null;
  * Simulates a machine's power action: clears the state that it loses with its power, and restarts it after a reboot.
  */
 function follow(machine: Machine): void {
-  const path = join(machine.folder, "machine", "power");
+  const path = join(machine.directory, "machine", "power");
   let action: string;
   try {
     ({ action } = JSON.parse(Deno.readTextFileSync(path)));
@@ -147,7 +147,7 @@ function sample(counts: boolean): void {
 }
 
 async function journal(machine: Machine): Promise<Record<string, number>> {
-  const text = await Deno.readTextFile(join(machine.folder, "state", "journal.jsonl")).catch(() => "");
+  const text = await Deno.readTextFile(join(machine.directory, "state", "journal.jsonl")).catch(() => "");
   const counts: Record<string, number> = {};
   for (const line of text.split("\n").filter((each) => each !== "")) {
     const { code } = JSON.parse(line);
@@ -195,5 +195,5 @@ try {
   await Promise.all(busy.map((child) => child.status));
   await Promise.all(machines.map((machine) => off.has(machine.name) ? machine.kill() : machine.stop()));
   await sandbox.close();
-  await Deno.remove(folder, { recursive: true });
+  await Deno.remove(directory, { recursive: true });
 }

@@ -28,10 +28,10 @@ export class ServerBench<Options> implements AsyncDisposable {
   private constructor(
     private readonly plugin: MonitorPlugin<Options>,
     private readonly bench: TestBench,
-    readonly folder: string,
+    readonly directory: string,
   ) {
     this.#parts.use(bench);
-    this.#parts.defer(() => Deno.remove(folder, { recursive: true }));
+    this.#parts.defer(() => Deno.remove(directory, { recursive: true }));
     this.#parts.defer(() => this.stop());
   }
 
@@ -41,7 +41,7 @@ export class ServerBench<Options> implements AsyncDisposable {
 
   /** Runs a command in the server's directory, and returns its output. */
   async run(...[program, ...args]: string[]): Promise<string> {
-    const { success, stdout, stderr } = await new Deno.Command(program!, { args, cwd: this.folder }).output();
+    const { success, stdout, stderr } = await new Deno.Command(program!, { args, cwd: this.directory }).output();
     assert.ok(success, new TextDecoder().decode(stderr));
     return new TextDecoder().decode(stdout).trim();
   }
@@ -52,7 +52,7 @@ export class ServerBench<Options> implements AsyncDisposable {
     await this.run(
       ...`openssl req -x509 ${key} -out tls.crt -subj /CN=lab -addext subjectAltName=IP:127.0.0.1`.split(" "),
     );
-    return join(this.folder, "tls.crt");
+    return join(this.directory, "tls.crt");
   }
 
   /** Writes a password file, and returns the value of the option. */
@@ -63,7 +63,7 @@ export class ServerBench<Options> implements AsyncDisposable {
 
   start(...command: string[]): void {
     const args = ["-c", 'exec "$@" >>log 2>&1', "sh", ...command];
-    this.#server = new Deno.Command("sh", { args, cwd: this.folder, stdin: "null" }).spawn();
+    this.#server = new Deno.Command("sh", { args, cwd: this.directory, stdin: "null" }).spawn();
   }
 
   async stop(): Promise<void> {
@@ -79,7 +79,7 @@ export class ServerBench<Options> implements AsyncDisposable {
 
   /** Returns the lines that the server logs during 20 checks, which all have this outcome. */
   async loggedBy(outcome: string, written: Written = {}): Promise<string[]> {
-    const log = (): Promise<string> => Deno.readTextFile(join(this.folder, "log"));
+    const log = (): Promise<string> => Deno.readTextFile(join(this.directory, "log"));
     const { length } = await log();
     for (let count = 0; count < 20; count++) await this.expect(outcome, written);
     return (await log()).slice(length).split("\n").filter(Boolean);
@@ -112,7 +112,7 @@ export class ServerBench<Options> implements AsyncDisposable {
 
   /** Runs an agent, from `BATON_EXECUTABLE` if that is set, until this monitor passes. */
   async passesInAgent(monitor: Written): Promise<void> {
-    const { folder } = this.bench;
+    const { folder: directory } = this.bench;
     const [heartbeats, http] = freePorts(2);
     const file = {
       cluster: "lab",
@@ -125,8 +125,8 @@ export class ServerBench<Options> implements AsyncDisposable {
     await this.secret("baton.key", "ab".repeat(32));
     await this.secret("cluster.yaml", JSON.stringify(file));
     await using agent = batonCommand(["run", "--no-power", "--server", "a"], {
-      cwd: folder,
-      env: { BATON_SANDBOX: folder, AWS_EC2_METADATA_DISABLED: "true" },
+      cwd: directory,
+      env: { BATON_SANDBOX: directory, AWS_EC2_METADATA_DISABLED: "true" },
       stdout: "null",
     }).spawn();
     const status = (): Promise<string> =>

@@ -5,18 +5,18 @@ import { ServerBench } from "./bench.ts";
 
 Deno.test("http: nginx with a P-256 certificate over TLS 1.2, its statuses, and a hang", async () => {
   await using nginx = await ServerBench.create(http);
-  const { folder, port } = nginx;
+  const { directory, port } = nginx;
   const caFile = await nginx.certificate();
   const pages = [200, 301, 401, 403, 404, 407, 502].map((status) => `location /${status} { return ${status} /; }`);
   await Deno.writeTextFile(
-    `${folder}/nginx.conf`,
+    `${directory}/nginx.conf`,
     `daemon off; master_process off; pid pid; events {}
     http { access_log off; server {
       listen 127.0.0.1:${port} ssl; ssl_protocols TLSv1.2; ssl_prefer_server_ciphers off;
       ssl_certificate tls.crt; ssl_certificate_key tls.key; ${pages.join(" ")}
     } }`,
   );
-  nginx.start("/usr/sbin/nginx", "-e", "stderr", "-p", folder, "-c", "nginx.conf");
+  nginx.start("/usr/sbin/nginx", "-e", "stderr", "-p", directory, "-c", "nginx.conf");
   const page = (status: number): { url: string; caFile: string } => ({
     url: `https://127.0.0.1:${port}/${status}`,
     caFile,

@@ -8,10 +8,10 @@ const MAX_CONNECTIONS = 10;
 
 Deno.test("mysql: MariaDB", async (t) => {
   await using db = await ServerBench.create(mysql);
-  const { folder, port } = db;
+  const { directory, port } = db;
   const caFile = await db.certificate();
-  const socket = `${folder}/socket`;
-  const common = ["--no-defaults", `--datadir=${folder}/data`, "--innodb-log-file-size=4M"];
+  const socket = `${directory}/socket`;
+  const common = ["--no-defaults", `--datadir=${directory}/data`, "--innodb-log-file-size=4M"];
   const sql = (text: string): Promise<string> =>
     db.run("mariadb", "--no-defaults", "-S", socket, "-uroot", "-Ne", text);
   const login = { user: "checker", password: await db.secret("password", PASSWORD) };
@@ -30,7 +30,7 @@ Deno.test("mysql: MariaDB", async (t) => {
     "--max-connect-errors=3",
     "--performance-schema",
     `--ssl-cert=${caFile}`,
-    `--ssl-key=${folder}/tls.key`,
+    `--ssl-key=${directory}/tls.key`,
   );
   await db.until("normal");
   await sql(`CREATE USER checker IDENTIFIED BY '${PASSWORD}'`);

@@ -10,14 +10,14 @@ Deno.test("mysql: MySQL", async (t) => {
   const bin = Deno.env.get("BATON_TEST_MYSQL");
   assert.ok(bin, "set BATON_TEST_MYSQL to the directory with MySQL's mysqld and mysql, or run `.ci/labs protocols`");
   await using db = await ServerBench.create(monitor);
-  const { folder, port } = db;
+  const { directory, port } = db;
   const caFile = await db.certificate();
-  const socket = join(folder, "socket");
+  const socket = join(directory, "socket");
   const server = [
     ...AS_NOBODY,
     `${bin}/mysqld`,
     "--no-defaults",
-    `--datadir=${folder}/data`,
+    `--datadir=${directory}/data`,
     "--innodb-redo-log-capacity=8M",
   ];
   const sql = (text: string) => db.run(`${bin}/mysql`, "--no-defaults", "-S", socket, "-uroot", "-Ne", text);
@@ -31,7 +31,7 @@ Deno.test("mysql: MySQL", async (t) => {
       "--mysqlx=off",
       "--max-connect-errors=3",
       `--ssl-cert=${caFile}`,
-      `--ssl-key=${folder}/tls.key`,
+      `--ssl-key=${directory}/tls.key`,
     );
     await db.until("normal");
   };

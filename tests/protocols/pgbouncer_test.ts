@@ -12,19 +12,19 @@ Deno.test("postgresql: PgBouncer", async (t) => {
   await using pooler = await ServerBench.create(postgresql);
   const bin = `/usr/lib/postgresql/${[...Deno.readDirSync("/usr/lib/postgresql")][0]!.name}/bin`;
   const sql = (text: string) =>
-    db.run(`${bin}/psql`, "-XAt", "-h", db.folder, "-p", `${db.port}`, "-U", "postgres", "-c", text);
+    db.run(`${bin}/psql`, "-XAt", "-h", db.directory, "-p", `${db.port}`, "-U", "postgres", "-c", text);
   await db.run("chown", "-R", "nobody", ".");
   await db.run(...AS_NOBODY, `${bin}/initdb`, "-D", "data", "-U", "postgres", "--no-sync", "--no-locale");
-  await Deno.writeTextFile(`${db.folder}/data/pg_hba.conf`, "local all all trust\nhost all all all scram-sha-256\n");
-  db.start(...AS_NOBODY, `${bin}/postgres`, "-D", "data", "-F", "-p", `${db.port}`, "-k", db.folder);
+  await Deno.writeTextFile(`${db.directory}/data/pg_hba.conf`, "local all all trust\nhost all all all scram-sha-256\n");
+  db.start(...AS_NOBODY, `${bin}/postgres`, "-D", "data", "-F", "-p", `${db.port}`, "-k", db.directory);
   await db.until("normal");
   await sql(`CREATE USER lookup SUPERUSER PASSWORD '${PASSWORD}'; CREATE USER checker PASSWORD '${PASSWORD}'`);
   await sql(`CREATE USER expired PASSWORD '${PASSWORD}' VALID UNTIL '2000-01-01'`);
   await sql(`CREATE USER listed PASSWORD '${PASSWORD}' VALID UNTIL '2000-01-01'`);
 
-  await Deno.writeTextFile(`${pooler.folder}/users`, `"lookup" "${PASSWORD}"\n"listed" "${PASSWORD}"\n`);
+  await Deno.writeTextFile(`${pooler.directory}/users`, `"lookup" "${PASSWORD}"\n"listed" "${PASSWORD}"\n`);
   await Deno.writeTextFile(
-    `${pooler.folder}/pgbouncer.ini`,
+    `${pooler.directory}/pgbouncer.ini`,
     `[databases]
 postgres = host=127.0.0.1 port=${db.port} auth_user=lookup
 [pgbouncer]

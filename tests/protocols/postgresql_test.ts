@@ -8,28 +8,28 @@ const MAX_CONNECTIONS = 8;
 
 Deno.test("postgresql", async (t) => {
   await using db = await ServerBench.create(postgresql);
-  const { folder, port } = db;
+  const { directory, port } = db;
   const bin = `/usr/lib/postgresql/${[...Deno.readDirSync("/usr/lib/postgresql")][0]!.name}/bin`;
   const caFile = await db.certificate();
   await db.run("chown", "-R", "nobody", ".");
   await db.run(...AS_NOBODY, `${bin}/initdb`, "-D", "data", "-U", "postgres", "--no-sync", "--no-locale");
   await Deno.writeTextFile(
-    `${folder}/data/pg_hba.conf`,
+    `${directory}/data/pg_hba.conf`,
     "local all all trust\nhost all kerberos all gss\nhost all all all scram-sha-256\n",
   );
   const settings = [
     `--port=${port}`,
-    `--unix_socket_directories=${folder}`,
+    `--unix_socket_directories=${directory}`,
     `--max_connections=${MAX_CONNECTIONS}`,
     "--fsync=off",
     "--ssl=on",
     `--ssl_cert_file=${caFile}`,
-    `--ssl_key_file=${folder}/tls.key`,
+    `--ssl_key_file=${directory}/tls.key`,
   ];
   const start = (...more: string[]): void =>
     db.start(...AS_NOBODY, `${bin}/postgres`, "-D", "data", ...settings, ...more);
   const sql = (text: string): Promise<string> =>
-    db.run(`${bin}/psql`, "-XAt", "-h", folder, "-p", `${port}`, "-U", "postgres", "-c", text);
+    db.run(`${bin}/psql`, "-XAt", "-h", directory, "-p", `${port}`, "-U", "postgres", "-c", text);
   const login = { user: "checker", password: await db.secret("password", PASSWORD) };
 
   await db.expect("error connection-refused");
@@ -41,7 +41,7 @@ Deno.test("postgresql", async (t) => {
     db,
     login,
     caFile,
-    socket: folder,
+    socket: directory,
     slowQuery: "SELECT pg_sleep(60)",
     forbiddenQuery: "SELECT * FROM pg_authid",
     connections: () => sql("SELECT count(*) FROM pg_stat_activity WHERE usename = 'checker'"),
@@ -54,13 +54,14 @@ Deno.test("postgresql", async (t) => {
     await db.expect("error role-wrong", { ...login, role: "replica" });
     await using clients = new AsyncDisposableStack();
     for (let count = 0; count < MAX_CONNECTIONS; count++) {
-      await clients.adopt(new pg.Client({ host: folder, port, user: "postgres" }), (client) => client.end()).connect();
+      await clients.adopt(new pg.Client({ host: directory, port, user: "postgres" }), (client) => client.end())
+        .connect();
     }
     for (const written of [{}, login]) await db.expect("warning overloaded", written);
     await db.expect("error role-wrong", { ...login, role: "replica" });
   });
   await t.step("a shutdown is not a start", async () => {
-    const client = new pg.Client({ host: folder, port, user: "postgres" });
+    const client = new pg.Client({ host: directory, port, user: "postgres" });
     await client.connect();
     await Promise.all([db.stop(), db.until("error connection-refused").finally(() => client.end())]);
   });

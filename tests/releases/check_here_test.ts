@@ -31,8 +31,8 @@ groups: { ${group("first")}, ${group("second")} }
 `,
     );
     await Deno.writeTextFile(join(cwd, "baton.key"), "k".repeat(64), { mode: 0o600 });
-    for (const folder of ["plugins", "state", "machine/nics"]) {
-      await Deno.mkdir(join(cwd, folder), { recursive: true, mode: 0o700 });
+    for (const directory of ["plugins", "state", "machine/nics"]) {
+      await Deno.mkdir(join(cwd, directory), { recursive: true, mode: 0o700 });
     }
     await Deno.writeTextFile(join(cwd, "plugins/later.js"), WITNESS, { mode: 0o600 });
     const env = { BATON_SANDBOX: join(cwd, "machine"), AWS_EC2_METADATA_DISABLED: "true" };

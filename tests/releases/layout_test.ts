@@ -12,9 +12,9 @@ import { RELEASES, unpack } from "./releases.ts";
 const layoutOf = (schema: z.ZodMiniType) => z.toJSONSchema(schema, { unrepresentable: "any", io: "input" });
 
 Deno.test("releases: the stored state has the layout of 0.2.0, also with a suspended resource", () =>
-  inFolder(async (folder) => {
-    await unpack(RELEASES.find(({ name }) => name === "0.2.0")!, folder);
-    const former = (path: string) => import(pathToFileURL(join(folder, "core/agent", path)).href);
+  inFolder(async (directory) => {
+    await unpack(RELEASES.find(({ name }) => name === "0.2.0")!, directory);
+    const former = (path: string) => import(pathToFileURL(join(directory, "core/agent", path)).href);
     assert.deepEqual(layoutOf(durableSchema), layoutOf((await former("schemas.ts")).durableSchema));
 
     const owner = { cluster: "c", server: "a" };

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import manifest from "../../deno.json" with { type: "json" };
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
-import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { buildExecutable } from "../build/executable.ts";
 import { countRequests, serveHttp } from "../e2e/counted_requests.ts";
 import { STANDARD } from "../e2e/times.ts";
@@ -158,8 +158,10 @@ class MixedCluster {
     await this.replaceFrozen(carrier, today, standby);
     assert.match(await done(carrier.baton("status")), /baton\s+raise-version/);
     await done(carrier.batonOf(released.path, "status"));
-    const format = async ({ folder }) => {
-      const texts = ["state.json", "state.before.json"].map((name) => Deno.readTextFile(join(folder, "state", name)));
+    const format = async ({ folder: directory }) => {
+      const texts = ["state.json", "state.before.json"].map((name) =>
+        Deno.readTextFile(join(directory, "state", name))
+      );
       return Math.max(...(await Promise.all(texts)).map((text) => Number(/"format":(\d+)/.exec(text)?.[1])));
     };
     assert.match(await done(standby.baton("raise-version", "--dry-run")), /can be raised to cluster version 2/);
@@ -212,8 +214,8 @@ for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.
     released = { path: await executableOf(release), version: release.name };
     // The latest release has the same cluster version as today's code.
     const canRise = release === FIRST;
-    const folder = await Deno.makeTempDir({ prefix: "baton-mixed-" });
-    const cluster = await DemoCluster.make(kind, folder, released.path, STANDARD);
+    const directory = await Deno.makeTempDir({ prefix: "baton-mixed-" });
+    const cluster = await DemoCluster.make(kind, directory, released.path, STANDARD);
     const mixed = new MixedCluster(cluster);
     const [one, two, three] = cluster.machines;
     // Each step needs the ones before it.
@@ -259,7 +261,7 @@ for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.
       }
     } finally {
       await cluster.close();
-      await removeFolder(folder);
+      await removeDirectory(directory);
     }
     assert.equal(cluster.observer.overlaps, 0);
   });

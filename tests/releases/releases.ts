@@ -36,22 +36,31 @@ export function isSince(release: Release, first: Release): boolean {
 }
 
 /** Writes the source of a release into a directory. A shallow clone does not have it. */
-export async function unpack(release: Release, folder: string): Promise<void> {
-  const archive = join(folder, "source.tar");
+export async function unpack(release: Release, directory: string): Promise<void> {
+  const archive = join(directory, "source.tar");
   await run(["git", "-C", ROOT, "archive", "--output", archive, release.commit]);
-  await run(["tar", "-xf", archive, "-C", folder]);
+  await run(["tar", "-xf", archive, "-C", directory]);
   await Deno.remove(archive);
 }
 
 /** Returns the path of the executable of a release. A machine builds it once. */
 export function executableOf(release: Release): Promise<string> {
-  return builtOnce(`baton-${release.commit}`, async (folder) => {
-    await unpack(release, folder);
+  return builtOnce(`baton-${release.commit}`, async (directory) => {
+    await unpack(release, directory);
     await run(
-      [Deno.execPath(), "task", "--cwd", folder, "--config", join(folder, "deno.json"), "build", ...release.build],
+      [
+        Deno.execPath(),
+        "task",
+        "--cwd",
+        directory,
+        "--config",
+        join(directory, "deno.json"),
+        "build",
+        ...release.build,
+      ],
       undefined,
       BUILD_MS,
     );
-    return join(folder, "dist", "baton-linux-x64");
+    return join(directory, "dist", "baton-linux-x64");
   });
 }

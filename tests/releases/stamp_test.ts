@@ -10,9 +10,9 @@ import { inFolder } from "../unit/agent/helpers.ts";
 import { FIRST, unpack } from "./releases.ts";
 
 Deno.test("0.1.0 reads a record with the mark of its cluster, and refuses one with the stamp of a later configuration", () =>
-  inFolder(async (folder) => {
-    await unpack(FIRST, folder);
-    const { readRecord } = await import(pathToFileURL(join(folder, "core/agent/votes/witness_record.ts")).href);
+  inFolder(async (directory) => {
+    await unpack(FIRST, directory);
+    const { readRecord } = await import(pathToFileURL(join(directory, "core/agent/votes/witness_record.ts")).href);
     const record = { epoch: 3, holder: "a", won: true, released: false, detectionMs: 3_000, writer: "w", write: 1 };
     assert.equal(readRecord(recordText(record, "0123456789abcdef")).record.holder, "a");
     const stamp = { generation: 1, changed: 1, servers: ["a"], asked: ["a"] };

@@ -21,7 +21,7 @@ export async function logsOf(guests: Guests): Promise<Record<string, string>> {
 }
 
 /** Writes logs into a new directory. */
-export async function saveLogs(folder: string, logs: Readonly<Record<string, string>>): Promise<void> {
-  await Deno.mkdir(folder, { recursive: true });
-  for (const [name, text] of Object.entries(logs)) await Deno.writeTextFile(join(folder, name), text);
+export async function saveLogs(directory: string, logs: Readonly<Record<string, string>>): Promise<void> {
+  await Deno.mkdir(directory, { recursive: true });
+  for (const [name, text] of Object.entries(logs)) await Deno.writeTextFile(join(directory, name), text);
 }

@@ -4,7 +4,7 @@ import { inLanes } from "../lab/lanes.ts";
 import { EVENTS } from "./events.ts";
 import { backEndOf, type Cell, exists, find, judge, nameOf, type Result } from "./judge.ts";
 import { COLUMNS } from "./manager.ts";
-import { chosen, executableOf, list, logFolder, needRoot, refuse, releaseOf, whole } from "./options.ts";
+import { chosen, executableOf, list, logDirectory, needRoot, refuse, releaseOf, whole } from "./options.ts";
 import { playCluster, prepare } from "./run.ts";
 import { SERVICES } from "./services.ts";
 import { tables } from "./summary.ts";
@@ -74,7 +74,7 @@ async function main(): Promise<number> {
   needRoot();
   await prepare(cells, release);
   await using parts = new AsyncDisposableStack();
-  const [executable, logs] = [await executableOf(options.executable, parts), await logFolder(options.logs, parts)];
+  const [executable, logs] = [await executableOf(options.executable, parts), await logDirectory(options.logs, parts)];
   const run = { executable, release, logs, keepsAllLogs: options.logs !== undefined };
   const clusters = [...Map.groupBy(cells, ({ service, column }) => `${service} ${column}`).values()].flatMap((its) => [
     ...Map.groupBy(its, (_, index) => Math.floor(index / CELLS_PER_CLUSTER)).values(),

@@ -47,7 +47,7 @@ export async function executableOf(given: string | undefined, parts: AsyncDispos
 }
 
 /** Returns the directory for logs: the given one, or a new one that `parts` removes if it stays empty. */
-export async function logFolder(given: string | undefined, parts: AsyncDisposableStack): Promise<string> {
+export async function logDirectory(given: string | undefined, parts: AsyncDisposableStack): Promise<string> {
   if (given) return resolve(given);
   return parts.adopt(await Deno.makeTempDir({ prefix: "baton-logs-" }), (path) => Deno.remove(path).catch(() => {}));
 }

@@ -59,7 +59,7 @@ export class Power implements AsyncDisposable {
       await guest.pullPower();
       this.#ordered.delete(guest);
       const lastWords = await guest.console(200);
-      await Deno.writeTextFile(`${this.guests.folder}/${guest.name}.consoles`, `${lastWords}\n`, { append: true });
+      await Deno.writeTextFile(`${this.guests.directory}/${guest.name}.consoles`, `${lastWords}\n`, { append: true });
       // The helpers of a kernel hold its disks and network cards for a moment.
       do await sleep(1_000); while (this.#off.has(guest) && !this.#ended);
       if (this.#ended) return;

@@ -14,14 +14,14 @@ const COMMANDS_MS = 200;
 /** Returns how a container has to go off, if Baton has ordered a power action since `sinceMs` that is now overdue. */
 export async function overdueAction(guest: Guest, sinceMs: number): Promise<Ending | undefined> {
   if (!(guest instanceof Container)) return undefined;
-  const folder = guest.pathOf(STATE);
+  const directory = guest.pathOf(STATE);
   try {
-    for await (const { name } of Deno.readDir(folder)) {
+    for await (const { name } of Deno.readDir(directory)) {
       // The agent and the dead man's switch write such a file just before the action.
       if (!name.endsWith(".reason")) continue;
-      const writtenMs = (await Deno.stat(`${folder}/${name}`)).mtime!.getTime();
+      const writtenMs = (await Deno.stat(`${directory}/${name}`)).mtime!.getTime();
       if (writtenMs < sinceMs || writtenMs > Date.now() - COMMANDS_MS) continue;
-      return { reboots: /action\W+reboot/.test(await Deno.readTextFile(`${folder}/${name}`)), forced: true };
+      return { reboots: /action\W+reboot/.test(await Deno.readTextFile(`${directory}/${name}`)), forced: true };
     }
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;

@@ -24,9 +24,9 @@ for await (const { cell, figures, logs } of play(job.cells, job.endsWhenServed))
     hasFailed = failed.length > 0;
   }
   if (!hasFailed && !job.keepsAllLogs) continue;
-  const folder = join(job.logs, nameOf(cell));
-  await saveLogs(folder, logs);
-  if (hasFailed) console.log(`Logs, journals and timeline: ${folder}`);
+  const directory = join(job.logs, nameOf(cell));
+  await saveLogs(directory, logs);
+  if (hasFailed) console.log(`Logs, journals and timeline: ${directory}`);
 }
 // A request of a client may still be waiting for a server that is gone.
 Deno.exit(0);

@@ -45,10 +45,10 @@ export async function hunt(
  * printed. Fails when the fault does not fit the source, and when the program does.
  */
 export async function runBroken(fault: Fault | null, run: string[]): Promise<string> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-mutant-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-mutant-" });
   try {
-    const importMap = join(folder, "imports.json");
-    await Deno.writeTextFile(importMap, JSON.stringify({ imports: fault ? await apply(fault, folder) : {} }));
+    const importMap = join(directory, "imports.json");
+    await Deno.writeTextFile(importMap, JSON.stringify({ imports: fault ? await apply(fault, directory) : {} }));
     const deadline = AbortSignal.timeout(DEADLINE_MS);
     const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "--no-config", "--no-lock", "--no-prompt", "--quiet", `--import-map=${importMap}`, ...run],
@@ -62,7 +62,7 @@ export async function runBroken(fault: Fault | null, run: string[]): Promise<str
     }
     return new TextDecoder().decode(stdout);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -75,13 +75,13 @@ async function planOf(history: string): Promise<string> {
  * Writes the mutated file to `directory`. Returns the import map that substitutes it for the original. All other files
  * stay where they are, so that they are compiled only once.
  */
-async function apply({ name, file, from, to }: Fault, folder: string): Promise<Record<string, string>> {
-  const [sound, broken] = [join(ROOT, "core/cluster", file), join(folder, "core/cluster", file)];
+async function apply({ name, file, from, to }: Fault, directory: string): Promise<Record<string, string>> {
+  const [sound, broken] = [join(ROOT, "core/cluster", file), join(directory, "core/cluster", file)];
   const source = await Deno.readTextFile(sound);
   const places = source.split(from).length - 1;
   if (places !== 1) throw new Error(`"${name}" fits ${file} in ${places} places; it must fit in exactly one`);
   await Deno.mkdir(dirname(broken), { recursive: true });
   await Deno.writeTextFile(broken, source.replace(from, () => to));
   const url = (path: string) => pathToFileURL(path).href;
-  return { [url(sound)]: url(broken), [url(`${folder}/`)]: url(ROOT) };
+  return { [url(sound)]: url(broken), [url(`${directory}/`)]: url(ROOT) };
 }

@@ -12,11 +12,11 @@ export function loadPreviousEngine(): Promise<typeof Engine> {
 }
 
 async function load(): Promise<typeof Engine> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-engine-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-engine-" });
   try {
-    await unpack(RELEASES.find(({ name }) => name === "0.2.0")!, folder);
-    return (await import(pathToFileURL(join(folder, "core/cluster/engine.ts")).href)).Engine;
+    await unpack(RELEASES.find(({ name }) => name === "0.2.0")!, directory);
+    return (await import(pathToFileURL(join(directory, "core/cluster/engine.ts")).href)).Engine;
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }

@@ -8,8 +8,8 @@ import { STANDARD } from "../e2e/times.ts";
 import { allReady, ensureActiveOn, online, until } from "../e2e/waiting.ts";
 
 Deno.test("two agents: after kill -9 of the active server the other one takes over, and the group never runs on both", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const cluster = await DemoCluster.make("vip", directory, undefined, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   try {
     cluster.observer.start();
@@ -25,6 +25,6 @@ Deno.test("two agents: after kill -9 of the active server the other one takes ov
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

@@ -60,7 +60,7 @@ Deno.test("container: it can't change this machine or another container", async 
   });
 
   await test.step("it has no capability over a file of this machine's root", async () => {
-    const path = `${guests.folder}/guarded`;
+    const path = `${guests.directory}/guarded`;
     await Deno.writeTextFile(path, "as it was", { mode: 0o600 });
     for (const attempt of ["cat", "echo changed >>", "chmod 666", "chown 0"]) {
       assert.match((await one.try(`${attempt} /host/guarded`)).err, /Permission denied|not permitted/, attempt);

@@ -13,21 +13,21 @@ const BATON = `HOME=/nowhere /host/deno ${
   PACKAGE_FLAGS.join(" ")
 } ${LAZY_IMPORTS} --env-file=/host/npm/runtime.env /host/npm/main.js`;
 
-async function buildPackage(folder: string): Promise<void> {
+async function buildPackage(directory: string): Promise<void> {
   const builder = `${ROOT}/packaging/npm/main.ts`;
   // The runs for two releases of Debian would otherwise write `dist/npm` at once.
   using turn = await Deno.open(builder);
   await turn.lock(true);
   await run([Deno.execPath(), "run", "-A", builder], undefined, SLOW_MS);
-  await cp(`${ROOT}/dist/npm`, folder, { recursive: true });
-  shiftOwners(folder);
+  await cp(`${ROOT}/dist/npm`, directory, { recursive: true });
+  shiftOwners(directory);
 }
 
 Deno.test("npm: baton install makes a service of the package, and baton restart keeps its group running", async () => {
   await using guests = await startContainers();
   const guest = guests.guest(1);
   await guests.bring(Deno.execPath(), "deno");
-  await buildPackage(`${guests.folder}/npm`);
+  await buildPackage(`${guests.directory}/npm`);
   await installService(guest, "app");
   await guest.write(
     "/root/cluster.yaml",

@@ -157,7 +157,7 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     await guest.write("/opt/agent", `/host/deno run -A /host/service_calls.js '${words.join("' '")}' >/host/said`);
     await guest.run("systemd-run -q -p After=db.service -p KillSignal=SIGCONT -E HOME=/root sh /opt/agent");
     await guest.off(180_000);
-    assert.match(await Deno.readTextFile(`${guests.folder}/said`), /shutting down\ntrue\n$/);
-    assert.equal(await Deno.readTextFile(`${guests.folder}/answers`), "");
+    assert.match(await Deno.readTextFile(`${guests.directory}/said`), /shutting down\ntrue\n$/);
+    assert.equal(await Deno.readTextFile(`${guests.directory}/answers`), "");
   });
 });

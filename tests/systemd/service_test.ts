@@ -98,7 +98,7 @@ Deno.test("systemd: however the agent exits, its services stop, and the unit res
 
   await step("a package: its unit starts, an upgrade restarts only the agent, and a purge stops all", async () => {
     const installed = async (version: string) => {
-      const name = await packed(packDeb, guests.folder, version, 'exec /host/baton-executable "$@"');
+      const name = await packed(packDeb, guests.directory, version, 'exec /host/baton-executable "$@"');
       return await guest.run(`dpkg --install /host/${name} 2>&1`, SLOW_MS);
     };
     await guest.run("rm /run/broken /usr/local/bin/baton && sed -i '/^monitors:/,$d' /etc/baton/cluster.yaml");

@@ -171,7 +171,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
 };
 
 /** The top-level directories to which the rules apply. */
-export const FOLDERS: readonly string[] = [
+export const DIRECTORIES: readonly string[] = [
   ...new Set([...Object.keys(ARROWS).map((pkg) => pkg.split("/")[0] ?? ""), "tests"]),
 ];
 

@@ -3,17 +3,17 @@ import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { circles } from "./house_circles.ts";
 import { deadExports } from "./house_exports.ts";
-import { FOLDERS, packageOfFile, violations } from "./house_rules.ts";
+import { DIRECTORIES, packageOfFile, violations } from "./house_rules.ts";
 import { bareCode, importsOf } from "./house_source.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 const packageOf = (path: string) => packageOfFile(path).split("/", 2).join("/");
 
-async function sources(folder: string): Promise<string[]> {
+async function sources(directory: string): Promise<string[]> {
   const found: string[] = [];
-  for await (const entry of Deno.readDir(join(ROOT, folder))) {
-    const path = folder === "" ? entry.name : `${folder}/${entry.name}`;
+  for await (const entry of Deno.readDir(join(ROOT, directory))) {
+    const path = directory === "" ? entry.name : `${directory}/${entry.name}`;
     if (entry.isDirectory && !entry.name.startsWith(".")) found.push(...await sources(path));
     else if (entry.isFile && /\.(?:tsx?|js|mjs)$/.test(entry.name)) found.push(path);
   }
@@ -24,7 +24,7 @@ async function allSources(): Promise<string[]> {
   const found: string[] = [];
   for await (const entry of Deno.readDir(ROOT)) {
     if (entry.isFile && entry.name === "main.ts") found.push(entry.name);
-    if (entry.isDirectory && FOLDERS.includes(entry.name)) {
+    if (entry.isDirectory && DIRECTORIES.includes(entry.name)) {
       found.push(...await sources(entry.name));
     }
   }

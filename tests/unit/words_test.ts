@@ -46,12 +46,12 @@ function pattern(word: string): RegExp {
 
 async function tracked(): Promise<string[]> {
   const found: string[] = [];
-  const folders = ["."];
-  for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
-    for await (const { name, isDirectory, isFile } of Deno.readDir(join(ROOT, folder))) {
+  const directories = ["."];
+  for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
+    for await (const { name, isDirectory, isFile } of Deno.readDir(join(ROOT, directory))) {
       if (/^(?:\.git|node_modules|dist|my|coverage)$/.test(name)) continue;
-      const path = folder === "." ? name : `${folder}/${name}`;
-      if (isDirectory) folders.push(path);
+      const path = directory === "." ? name : `${directory}/${name}`;
+      if (isDirectory) directories.push(path);
       else if (isFile && /\.(?:ts|md|txt|ya?ml|json)$/.test(name)) found.push(path);
     }
   }

@@ -12,11 +12,11 @@ import { boot, built, SLOW_MS, WINE_ENV } from "./lab/windows.ts";
 await boot();
 
 /** Puts `baton.exe` and its service in the place of those for Linux. */
-async function makeWindows(folder: string): Promise<void> {
+async function makeWindows(directory: string): Promise<void> {
   const variables = Object.entries(WINE_ENV).map((pair) => pair.join("=")).join(" ");
   const line = `exec env ${variables} wine ${built("baton-windows-x64.exe")} "$@" >>agent.log 2>&1`;
-  await Deno.writeTextFile(`${folder}/baton`, `#!/bin/sh\n${line}\n`);
-  const file = `${folder}/cluster.yaml`;
+  await Deno.writeTextFile(`${directory}/baton`, `#!/bin/sh\n${line}\n`);
+  const file = `${directory}/cluster.yaml`;
   await Deno.writeTextFile(file, (await Deno.readTextFile(file)).replace(/"sh","[^"]*"/g, '"tool.exe","app"'));
 }
 
@@ -24,11 +24,12 @@ for (const kind of ["vip", "eip"] as const) {
   Deno.test(`${kind}: clients follow to Windows and back, by moves and after a kill`, async () => {
     const cluster = await DemoCluster.make(kind, `${WORK}/${kind}`, built("baton-linux-x64"), STANDARD);
     const [linux, windows] = [cluster.machine("server1"), cluster.machine("server2")];
-    const log = () => cluster.machines.map(({ folder }) => Deno.readTextFileSync(`${folder}/agent.log`)).join("\n");
+    const log = () =>
+      cluster.machines.map(({ directory }) => Deno.readTextFileSync(`${directory}/agent.log`)).join("\n");
     const answers = async (name: string) =>
       assert.ok(await until(SLOW_MS, () => cluster.observer.answering() === name), log());
     try {
-      await makeWindows(windows.folder);
+      await makeWindows(windows.directory);
       cluster.observer.start();
       for (const machine of cluster.machines) machine.start();
       for (const { name } of [windows, linux, windows]) {

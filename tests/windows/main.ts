@@ -55,7 +55,7 @@ async function runFiles(files: readonly string[], programs: string): Promise<num
   const root = await wineRoot();
   await Deno.copyFile(await cached(DENO_EXE, console.log), join(programs, "deno.exe"));
   const { denoDir } = JSON.parse(await run([Deno.execPath(), "info", "--json"]));
-  const folders = [REPOSITORY, programs, denoDir, dirname(Deno.execPath())];
+  const directories = [REPOSITORY, programs, denoDir, dirname(Deno.execPath())];
   const env = {
     PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
     DENO_DIR: denoDir,
@@ -72,7 +72,7 @@ async function runFiles(files: readonly string[], programs: string): Promise<num
     const test = ["env", "-C", REPOSITORY, Deno.execPath(), ...how];
     const limit = ["--foreground", "--signal=KILL", String(FILE_MS / 1_000)];
     const ran = await new Deno.Command("timeout", {
-      args: [...limit, ...inRoot(root, folders, test)],
+      args: [...limit, ...inRoot(root, directories, test)],
       env,
       clearEnv: true,
     }).output();

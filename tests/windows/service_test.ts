@@ -57,7 +57,7 @@ Deno.test("the service", async (test) => {
     const text = await Deno.readTextFile(`${HOME_HERE}/cluster.yaml`);
     await Deno.writeTextFile(`${HOME_HERE}/new.yaml`, text.replace(/spins: \w+/, `spins: ${spins}`));
     await succeed(EXE, "apply", `${HOME}\\new.yaml`);
-    assert.ok((await Deno.readTextFile(`${pair.linux.folder}/cluster.yaml`)).includes(`spins: ${spins}`));
+    assert.ok((await Deno.readTextFile(`${pair.linux.directory}/cluster.yaml`)).includes(`spins: ${spins}`));
   };
 
   await step("is checked, installed and started", async () => {

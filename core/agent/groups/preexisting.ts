@@ -10,7 +10,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { makePrivateFolder, writePrivate } from "../../base/private_files.ts";
+import { makePrivateDirectory, writePrivate } from "../../base/private_files.ts";
 import type { Preexisting } from "../../cluster/groups/adoption.ts";
 import type { VoteRecord } from "../../cluster/votes/vote_record.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
@@ -37,7 +37,7 @@ const notePath = ({ stateDir }: Config): string => join(stateDir, "installed.jso
 /** Notes a first installation. Returns false, and writes nothing, if an agent has run here before. */
 export async function noteInstallation(config: Config): Promise<boolean> {
   if (existsSync(join(config.stateDir, "state.json"))) return false;
-  await makePrivateFolder(config.stateDir);
+  await makePrivateDirectory(config.stateDir);
   await writePrivate(notePath(config), JSON.stringify({ format: 1, groups: config.groups.map(({ name }) => name) }));
   return true;
 }

@@ -37,11 +37,11 @@ export function dropInStop(
     options: { ...origin.addedOptions(), ...discovery.fill(options, server) },
     timeoutMs: deactivateTimeoutMs,
   };
-  return { stop: [deactivateCommand], input: JSON.stringify(order), env: secretEnvironment(), ...workingFolder() };
+  return { stop: [deactivateCommand], input: JSON.stringify(order), env: secretEnvironment(), ...workingDirectory() };
 }
 
 /** The drop-in's file, permissions and options may have relative paths. */
-function workingFolder(): { cwd?: string } {
+function workingDirectory(): { cwd?: string } {
   try {
     return { cwd: Deno.cwd() };
   } catch {

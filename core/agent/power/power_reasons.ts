@@ -9,7 +9,7 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import { syncFolder } from "../../base/synced_files.ts";
+import { syncDirectory } from "../../base/synced_files.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
 import type { FailedCommand } from "../../cluster/reasons/failed_stop.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
@@ -32,7 +32,7 @@ export class PowerReasons {
   /** Resolves once the reason would survive the action. */
   async save(action: "shutdown" | "reboot", why: Why): Promise<void> {
     await writePrivate(join(this.dir, AGENT_FILE), JSON.stringify({ format: 1, action, why }));
-    await syncFolder(this.dir);
+    await syncDirectory(this.dir);
   }
 
   /** Records the reasons that were left, and removes their files unless the agent stops first. Never rejects. */

@@ -36,7 +36,7 @@ export class StandbyFaults implements ObstacleSource, Watcher {
   obstacles(): readonly Obstacle[] {
     const message = this.parts.stateProblem();
     if (message === null) return this.#found;
-    const facts = { kind: "preflight", name: "state directory", code: FAULT_CODES.stateFolder, message } as const;
+    const facts = { kind: "preflight", name: "state directory", code: FAULT_CODES.stateDirectory, message } as const;
     return [facts, ...this.parts.config().groups.map(({ name }) => ({ ...facts, group: name, blocks: true as const }))];
   }
 

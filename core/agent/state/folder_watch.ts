@@ -18,7 +18,7 @@ const PROBE_BYTES = 8_192;
 const GONE = "the directory or its contents were deleted or moved";
 
 /** Watches one state directory. */
-export class FolderWatch {
+export class DirectoryWatch {
   /** The problem with the directory, as a message without a final period; null while there is none. */
   problem: string | null = null;
   #identity: string | null = null;

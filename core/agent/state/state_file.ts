@@ -29,12 +29,12 @@ import { join } from "node:path";
 import { later } from "../../base/callbacks.ts";
 import { atMost } from "../../base/deadline.ts";
 import { rename, whenFree } from "../../base/held_files.ts";
-import { makePrivateFolder } from "../../base/private_files.ts";
+import { makePrivateDirectory } from "../../base/private_files.ts";
 import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import { type DurableState, emptyDurableState } from "../../cluster/votes/durable.ts";
 import type { MachineFacts } from "../../os/os.ts";
 import { type Found, type Owner, stateIn, textOf, type Unusable } from "./envelope.ts";
-import { FolderWatch } from "./folder_watch.ts";
+import { DirectoryWatch } from "./folder_watch.ts";
 import { lockFile, StateError, strangersIn } from "./state_folder.ts";
 
 /** The result of loading the state at startup. */
@@ -61,7 +61,7 @@ const FILES = ["state.json", "state.before.json"] as const;
 /** The persistent state of one agent, in a directory that it has locked. */
 export class StateFile {
   /** Checks that the directory still exists and is writable. */
-  readonly folder: FolderWatch;
+  readonly directory: DirectoryWatch;
   readonly #paths: readonly [string, string];
   /** The sequence number of the latest state, and which of the two files holds it; null before the first read. */
   #latest: { number: number; file: 0 | 1; preview?: boolean } | null = null;
@@ -80,7 +80,7 @@ export class StateFile {
     readonly version: string | undefined,
     private readonly lock: Deno.FsFile,
   ) {
-    this.folder = new FolderWatch(dir);
+    this.directory = new DirectoryWatch(dir);
     this.#paths = [join(dir, FILES[0]), join(dir, FILES[1])];
   }
 
@@ -96,7 +96,7 @@ export class StateFile {
     version?: string,
   ): Promise<StateFile> {
     try {
-      await makePrivateFolder(dir);
+      await makePrivateDirectory(dir);
     } catch (error) {
       throw new StateError(
         `the state directory ${dir} can't be created: ${(error as Error).message}; set \`state\` in cluster.yaml`,
@@ -159,7 +159,7 @@ export class StateFile {
   async #keep(path: string, { text }: Found): Promise<void> {
     try {
       await this.#put(path, new TextEncoder().encode(text), true);
-      await this.#syncFolder();
+      await this.#syncDirectory();
     } catch (error) {
       throw new StateError(
         `${path} was read, but can't be synced to disk (${(error as Error).message}), so it may not survive a ` +
@@ -192,7 +192,7 @@ export class StateFile {
     const file = preview || full === 1 ? 0 : 1;
     const bytes = new TextEncoder().encode(textOf(state, number, this));
     if (preview) await this.#replace(this.#paths[file], bytes);
-    else if (await this.#put(this.#paths[file], bytes, true)) await this.#syncFolder();
+    else if (await this.#put(this.#paths[file], bytes, true)) await this.#syncDirectory();
     this.#latest = { number, file };
     if (this.#closed) return;
     this.#evenTimer = later("the second copy of the state", EVEN_MS, () => {
@@ -216,7 +216,7 @@ export class StateFile {
   async #replace(path: string, bytes: Uint8Array): Promise<void> {
     await this.#put(`${path}.next`, bytes, true);
     await rename(`${path}.next`, path);
-    await this.#syncFolder();
+    await this.#syncDirectory();
   }
 
   /** Writes one file. Returns true if it is new. */
@@ -230,10 +230,10 @@ export class StateFile {
   }
 
   /** Syncs the directory, because a new file's name must survive too. Windows has no directory handle to sync. */
-  async #syncFolder(): Promise<void> {
+  async #syncDirectory(): Promise<void> {
     if (Deno.build.os === "windows") return;
-    using folder = await Deno.open(this.dir);
-    await folder.sync();
+    using directory = await Deno.open(this.dir);
+    await directory.sync();
   }
 
   #ended(): void {

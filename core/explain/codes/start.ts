@@ -78,7 +78,7 @@ export const IDENTITY: CodeEntry = {
 };
 
 /** Code 308, specific to Baton. */
-export const STATE_FOLDER: CodeEntry = {
+export const STATE_DIRECTORY: CodeEntry = {
   code: 308,
   title: "the state directory can't be used",
   meaning: "The state directory holds the server's journal and the votes that it has cast on which server runs each " +

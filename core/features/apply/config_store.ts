@@ -27,7 +27,7 @@ import { count, failedChange, revision, undoBar } from "../../agent/schemas.ts";
 import { rename } from "../../base/held_files.ts";
 import { exposed } from "../../base/ownership.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import { digestOf, replaceSynced, sameRights, syncFolder } from "../../base/synced_files.ts";
+import { digestOf, replaceSynced, sameRights, syncDirectory } from "../../base/synced_files.ts";
 import {
   type DropInFiles,
   dropInFilesSchema,
@@ -183,7 +183,7 @@ export class ConfigStore {
   keep(committed: Committed): Promise<void> {
     return this.#inTurn(async () => {
       await replaceSynced(this.committedPath, this.#textOf(committed));
-      await syncFolder(this.stateDir);
+      await syncDirectory(this.stateDir);
       await this.#follow(committed);
     });
   }
@@ -258,7 +258,7 @@ export class ConfigStore {
       await writePrivate(`${this.#appliedPath}.next`, JSON.stringify(applied));
       await installDropIns(this.path);
       await rename(`${this.#appliedPath}.next`, this.#appliedPath);
-      await syncFolder(this.stateDir);
+      await syncDirectory(this.stateDir);
       await this.#install(committed);
       return { committed, isSetAside };
     });
@@ -307,10 +307,10 @@ export class ConfigStore {
   async #install(committed: Committed): Promise<void> {
     if (existsSync(`${this.path}.next`)) {
       await rename(`${this.path}.next`, this.path);
-      await syncFolder(dirname(this.path));
+      await syncDirectory(dirname(this.path));
     }
     await rename(this.#preparedPath, this.committedPath);
-    await syncFolder(this.stateDir);
+    await syncDirectory(this.stateDir);
     await this.#follow(committed);
   }
 

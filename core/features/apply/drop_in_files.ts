@@ -14,7 +14,7 @@ import { assertSyntax } from "../../cli/script_syntax.ts";
 import { dropInFiles } from "../../plugin/loader.ts";
 import { isScriptFile, SCRIPT_EXTENSIONS } from "../../plugin/script_types.ts";
 import { importedFiles } from "../../plugin/stripped_copy.ts";
-import { digestOf, replaceSynced, syncFolder } from "../../base/synced_files.ts";
+import { digestOf, replaceSynced, syncDirectory } from "../../base/synced_files.ts";
 
 /** The path below `plugins`, with slashes -> the text. */
 export type DropInFiles = Record<string, string>;
@@ -29,13 +29,13 @@ const PATH = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/;
 /** The schema of the files. */
 export const dropInFilesSchema: z.ZodMiniType<DropInFiles> = z.record(z.string().check(z.regex(PATH)), z.string());
 
-function folderOf(configPath: string): string {
+function pluginsDirOf(configPath: string): string {
   return join(dirname(configPath), "plugins");
 }
 
 /** Returns the directory in which the drop-ins of a prepared version are staged. */
 export function stagedDropIns(configPath: string): string {
-  return `${folderOf(configPath)}.next`;
+  return `${pluginsDirOf(configPath)}.next`;
 }
 
 /** Returns a short digest of each file, in the order of their paths. */
@@ -56,16 +56,16 @@ export async function differingTypes(configPath: string, dir: string, files: Dro
 
 /** Returns the drop-in files of a configuration. `left`: the plugins that can't be sent, and must be copied by hand. */
 export async function dropInsOf(config: ClusterConfig): Promise<{ files: DropInFiles; left: string[] }> {
-  const folder = folderOf(config.path);
+  const directory = pluginsDirOf(config.path);
   const [files, left]: [DropInFiles, string[]] = [{}, []];
   let size = 0;
   for (const [type, file] of dropInsIn(config)) {
     // Another server may need the variant of the script for its operating system.
-    const found = await dropInFiles(type, [folder], isScriptFile(file) ? SCRIPT_EXTENSIONS : undefined);
+    const found = await dropInFiles(type, [directory], isScriptFile(file) ? SCRIPT_EXTENSIONS : undefined);
     const [main] = found;
     const read = await Promise.all(
       (main && !isScriptFile(main) ? await importedFiles(main) : found).map(async (path) => {
-        const below = relative(folder, path).replaceAll(sep, "/");
+        const below = relative(directory, path).replaceAll(sep, "/");
         if (below.startsWith("../") || isAbsolute(below)) return [];
         // The import scan may report files that don't exist.
         const bytes = await Deno.readFile(path).catch(() => undefined);
@@ -99,7 +99,7 @@ function textOf(bytes: Uint8Array): string | undefined {
 
 /** Returns the paths of the files that differ from those beside the `cluster.yaml` at `configPath`. */
 export async function changedDropIns(configPath: string, files: DropInFiles): Promise<string[]> {
-  const present = (below: string) => Deno.readFile(join(folderOf(configPath), below)).then(textOf, () => undefined);
+  const present = (below: string) => Deno.readFile(join(pluginsDirOf(configPath), below)).then(textOf, () => undefined);
   const same = await Promise.all(Object.entries(files).map(async ([below, text]) => await present(below) === text));
   return Object.keys(files).filter((_, index) => !same[index]);
 }
@@ -107,15 +107,15 @@ export async function changedDropIns(configPath: string, files: DropInFiles): Pr
 /** Backs up into `dir` the installed drop-ins that `files` is about to overwrite with different content. */
 export async function setDropInsAside(configPath: string, files: DropInFiles, dir: string): Promise<void> {
   for (const below of await changedDropIns(configPath, files)) {
-    const text = await Deno.readTextFile(join(folderOf(configPath), below)).catch(() => undefined);
+    const text = await Deno.readTextFile(join(pluginsDirOf(configPath), below)).catch(() => undefined);
     if (text !== undefined) await write(join(dir, below), text);
   }
 }
 
 /** Writes the files that are missing from `plugins`. Returns their relative paths. */
 export async function addMissingDropIns(configPath: string, files: DropInFiles): Promise<string[]> {
-  const missing = Object.entries(files).filter(([below]) => !existsSync(join(folderOf(configPath), below)));
-  await writeDropIns(folderOf(configPath), Object.fromEntries(missing));
+  const missing = Object.entries(files).filter(([below]) => !existsSync(join(pluginsDirOf(configPath), below)));
+  await writeDropIns(pluginsDirOf(configPath), Object.fromEntries(missing));
   return missing.map(([below]) => below);
 }
 
@@ -141,7 +141,7 @@ export async function installDropIns(configPath: string, below = ""): Promise<vo
   const entries = await Array.fromAsync(Deno.readDir(from)).catch(() => []);
   for (const { name, isDirectory } of entries) {
     if (isDirectory) await installDropIns(configPath, join(below, name));
-    else await write(join(folderOf(configPath), below, name), await Deno.readTextFile(join(from, name)));
+    else await write(join(pluginsDirOf(configPath), below, name), await Deno.readTextFile(join(from, name)));
   }
   if (below === "") await Deno.remove(from, { recursive: true }).catch(() => {});
 }
@@ -152,5 +152,5 @@ async function write(path: string, text: string): Promise<void> {
   await Deno.mkdir(dirname(path), { recursive: true, mode: 0o755 });
   await replaceSynced(path, text);
   if (Deno.build.os !== "windows") await Deno.chmod(path, 0o644);
-  await syncFolder(dirname(path));
+  await syncDirectory(dirname(path));
 }

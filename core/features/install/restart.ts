@@ -110,7 +110,9 @@ async function checkStart(path: string | undefined, { server, version, configDig
   }
   await readKeys(config.keyFile);
   const wrong = (await stateFindings(config, server, VERSION)).find(({ status }) => status !== "warning");
-  if (wrong) throw new WorkError(`${wrong.message}; ${wrong.remedy}. Nothing was restarted.`, FAULT_CODES.stateFolder);
+  if (wrong) {
+    throw new WorkError(`${wrong.message}; ${wrong.remedy}. Nothing was restarted.`, FAULT_CODES.stateDirectory);
+  }
 }
 
 /**

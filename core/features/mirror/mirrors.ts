@@ -76,7 +76,7 @@ export class Mirrors implements Replicas {
   async #clear(): Promise<void> {
     const { config: { stateDir }, contexts, record, signal } = this.parts;
     await clearRemoved({
-      folder: join(stateDir, "mirrors"),
+      directory: join(stateDir, "mirrors"),
       isNamed: (name) => contexts.mirrors.has(name),
       exec: (command, within) => contexts.os.exec(command, { signal: within }),
       record,
@@ -120,7 +120,7 @@ const REMOVE_MS = 60_000;
 /** What {@linkcode clearRemoved} needs. */
 export interface RemovedMirrors {
   /** The directory that has a subdirectory for each mirror. */
-  folder: string;
+  directory: string;
   /** Returns whether the current configuration has a mirror of this name on this server. */
   isNamed(name: string): boolean;
   exec(command: [string, ...string[]], signal: AbortSignal): Promise<ExecResult>;
@@ -154,8 +154,8 @@ export async function clearRemoved(parts: RemovedMirrors): Promise<void> {
   } while (await elapsed(AGAIN_MS, signal));
 }
 
-async function remove(name: string, { folder, exec }: RemovedMirrors, signal: AbortSignal): Promise<void> {
-  const program = join(folder, name, REMOVAL);
+async function remove(name: string, { directory, exec }: RemovedMirrors, signal: AbortSignal): Promise<void> {
+  const program = join(directory, name, REMOVAL);
   const { status, stderr } = await exec(REMOVAL === REMOVAL_BATCH ? [program] : ["/bin/sh", program], signal);
   if (status === 0) return;
   throw new Fault(
@@ -168,12 +168,12 @@ async function remove(name: string, { folder, exec }: RemovedMirrors, signal: Ab
   );
 }
 
-async function formerIn({ folder, isNamed }: RemovedMirrors): Promise<string[]> {
+async function formerIn({ directory, isNamed }: RemovedMirrors): Promise<string[]> {
   const names: string[] = [];
   try {
-    for await (const { name } of Deno.readDir(folder)) {
+    for await (const { name } of Deno.readDir(directory)) {
       if (isNamed(name)) continue;
-      const left = await Deno.stat(join(folder, name, REMOVAL)).catch(() => null);
+      const left = await Deno.stat(join(directory, name, REMOVAL)).catch(() => null);
       if (left?.isFile) names.push(name);
     }
   } catch {

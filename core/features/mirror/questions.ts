@@ -20,25 +20,25 @@ const UNWATCHED_MS = 200;
 
 /** The requests of one mirror's handlers to resume writes. */
 export class ResumeRequests {
-  constructor(readonly folder: string) {}
+  constructor(readonly directory: string) {}
 
   /** Registers this process as the one that responds, and removes the files of an earlier agent's handlers. */
   async open(): Promise<void> {
-    await Deno.mkdir(this.folder, { recursive: true, mode: 0o700 });
-    for await (const { name } of Deno.readDir(this.folder)) {
+    await Deno.mkdir(this.directory, { recursive: true, mode: 0o700 });
+    for await (const { name } of Deno.readDir(this.directory)) {
       if (/^(?:asked|yes|no)\./.test(name)) await this.#remove(name);
     }
     const stat = await Deno.readTextFile("/proc/self/stat").catch(() => "");
     // The process name, in parentheses, may contain spaces. The start time is the 20th field after it.
     const began = stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19] ?? "";
-    await Deno.writeTextFile(join(this.folder, "agent"), `${Deno.pid} ${began}\n`, { mode: 0o600 });
+    await Deno.writeTextFile(join(this.directory, "agent"), `${Deno.pid} ${began}\n`, { mode: 0o600 });
   }
 
   /** Returns the ids of the waiting handlers. Empty if the directory can't be read: they will give up. */
   async pending(): Promise<string[]> {
     const ids: string[] = [];
     try {
-      for await (const { name } of Deno.readDir(this.folder)) {
+      for await (const { name } of Deno.readDir(this.directory)) {
         if (name.startsWith(ASKED)) ids.push(name.slice(ASKED.length));
       }
     } catch {
@@ -51,7 +51,7 @@ export class ResumeRequests {
   async allow(ids: readonly string[], withinMs: number, signal: AbortSignal): Promise<void> {
     for (const id of ids) {
       // On a full disk the response can't be written. The runner then resumes writes on the mirror directly.
-      await Deno.writeTextFile(join(this.folder, YES + id), "", { mode: 0o600 }).catch(() => {});
+      await Deno.writeTextFile(join(this.directory, YES + id), "", { mode: 0o600 }).catch(() => {});
     }
     const untilMs = performance.now() + withinMs;
     while (performance.now() < untilMs && (await this.pending()).some((id) => ids.includes(id))) {
@@ -65,7 +65,7 @@ export class ResumeRequests {
   async watch(changed: () => void, signal: AbortSignal): Promise<void> {
     let watcher: Deno.FsWatcher;
     try {
-      watcher = Deno.watchFs(this.folder, { recursive: false });
+      watcher = Deno.watchFs(this.directory, { recursive: false });
     } catch {
       // The system limits the number of watches, so fall back to polling.
       while (await elapsed(UNWATCHED_MS, signal)) if ((await this.pending()).length > 0) changed();
@@ -86,6 +86,6 @@ export class ResumeRequests {
   }
 
   async #remove(name: string): Promise<void> {
-    await Deno.remove(join(this.folder, name)).catch(() => {});
+    await Deno.remove(join(this.directory, name)).catch(() => {});
   }
 }

@@ -17,11 +17,11 @@ import { printToStderr } from "../../cli/command.ts";
 const LIMIT_MS = 600_000;
 
 /** Runs the command. Returns the exit status. */
-export async function main([folder = "", event = "", argument]: readonly string[]): Promise<number> {
+export async function main([directory = "", event = "", argument]: readonly string[]): Promise<number> {
   const signal = AbortSignal.timeout(LIMIT_MS);
   const parts: HelperParts = {
-    folder,
-    name: basename(folder),
+    directory,
+    name: basename(directory),
     signal,
     files: filesOf(signal),
     memory: new Map(),

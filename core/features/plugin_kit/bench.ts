@@ -28,7 +28,7 @@ export class PluginBench {
   plugin!: Plugin;
   readonly #dropIns: DropIns;
   readonly #contexts: Contexts;
-  #folder = "";
+  #directory = "";
 
   constructor(private readonly server: string, os: Os) {
     const line = (level: string) => (text: string) => {
@@ -44,11 +44,11 @@ export class PluginBench {
 
   /** Loads the plugin. Its state is in a temporary directory, which `close` removes. */
   async load(file: string, allow: PluginSettings["allow"]): Promise<void> {
-    this.#folder = await Deno.makeTempDir({ prefix: "baton-plugin-" });
+    this.#directory = await Deno.makeTempDir({ prefix: "baton-plugin-" });
     this.plugin = await loadFile(this.#dropIns, file, {
       ...DEFAULT_SETTINGS,
       allow,
-      stateDir: join(this.#folder, "plugins"),
+      stateDir: join(this.#directory, "plugins"),
     });
   }
 
@@ -80,6 +80,6 @@ export class PluginBench {
   async close(): Promise<void> {
     await this.#dropIns.close();
     this.#contexts.close();
-    if (this.#folder !== "") await Deno.remove(this.#folder, { recursive: true });
+    if (this.#directory !== "") await Deno.remove(this.#directory, { recursive: true });
   }
 }

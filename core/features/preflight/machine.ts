@@ -12,7 +12,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { exposed } from "../../base/ownership.ts";
 import { FAULT_CODES, type FaultCode } from "../../base/fault.ts";
 import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
-import { hidingCommand, makePrivateFolder } from "../../base/private_files.ts";
+import { hidingCommand, makePrivateDirectory } from "../../base/private_files.ts";
 
 /** With less free space than this, the journal may be truncated. It keeps its current file and four old ones. */
 const WANTED_BYTES = 64 * 1024 * 1024;
@@ -48,15 +48,15 @@ async function ownedFindings(path: string): Promise<Finding[]> {
     await exposedFinding(path, path, FAULT_CODES.fileText) ??
       fine(path, "the configuration file has safe permissions: only its owner can modify it"),
   ];
-  const folder = join(dirname(path), "plugins");
+  const directory = join(dirname(path), "plugins");
   const names: string[] = [];
   try {
-    for await (const { name } of Deno.readDir(folder)) if (names.length < MAX_DROP_INS) names.push(name);
+    for await (const { name } of Deno.readDir(directory)) if (names.length < MAX_DROP_INS) names.push(name);
   } catch {
     // Most clusters have no such directory.
   }
   for (const name of names.sort()) {
-    const file = join(folder, name);
+    const file = join(directory, name);
     const finding = await exposedFinding(file, file, FAULT_CODES.fileType);
     if (finding !== undefined) findings.push(finding);
   }
@@ -72,25 +72,25 @@ async function exposedFinding(what: string, path: string, code: FaultCode): Prom
   }
 }
 
-async function stateFindings(folder: string, limitMs: number, running: boolean): Promise<Finding[]> {
-  const makes = !running && await Deno.lstat(folder).then(() => false, () => true);
+async function stateFindings(directory: string, limitMs: number, running: boolean): Promise<Finding[]> {
+  const makes = !running && await Deno.lstat(directory).then(() => false, () => true);
   try {
-    return await writtenFindings(folder, limitMs, makes);
+    return await writtenFindings(directory, limitMs, makes);
   } finally {
     // Remove the test directory, so that the agent creates it under its own account.
-    if (makes) await Deno.remove(folder).catch(() => {});
+    if (makes) await Deno.remove(directory).catch(() => {});
   }
 }
 
-async function writtenFindings(folder: string, limitMs: number, makes: boolean): Promise<Finding[]> {
-  const open = await exposedFinding(`state ${folder}`, folder, FAULT_CODES.stateFolder);
+async function writtenFindings(directory: string, limitMs: number, makes: boolean): Promise<Finding[]> {
+  const open = await exposedFinding(`state ${directory}`, directory, FAULT_CODES.stateDirectory);
   if (open !== undefined) return [open];
-  const probe = join(folder, `.preflight-${crypto.randomUUID()}`);
-  const what = `state ${folder}`;
+  const probe = join(directory, `.preflight-${crypto.randomUUID()}`);
+  const what = `state ${directory}`;
   const startedMs = performance.now();
   let tookMs = 0;
   try {
-    if (makes) await makePrivateFolder(folder);
+    if (makes) await makePrivateDirectory(directory);
     using file = await Deno.open(probe, { write: true, createNew: true, mode: 0o600 });
     await file.write(new TextEncoder().encode("preflight\n"));
     await file.syncData();
@@ -98,7 +98,7 @@ async function writtenFindings(folder: string, limitMs: number, makes: boolean):
   } catch (error) {
     return [broken(
       what,
-      FAULT_CODES.stateFolder,
+      FAULT_CODES.stateDirectory,
       `the state directory is not writable (${(error as Error).message}); a server that can't persist its state ` +
         "can't vote",
       "grant the agent's user write access, or set `state` in cluster.yaml to another directory",
@@ -106,7 +106,7 @@ async function writtenFindings(folder: string, limitMs: number, makes: boolean):
   } finally {
     await Deno.remove(probe).catch(() => {});
   }
-  return [await spaceFinding(what, folder), ...speedFindings(what, tookMs, limitMs)];
+  return [await spaceFinding(what, directory), ...speedFindings(what, tookMs, limitMs)];
 }
 
 /** Reports a slow disk: a vote is written to disk before it is sent. */
@@ -114,26 +114,26 @@ export function speedFindings(what: string, tookMs: number, limitMs: number): Fi
   if (tookMs <= limitMs) return [];
   return [doubtful(
     what,
-    FAULT_CODES.stateFolder,
+    FAULT_CODES.stateDirectory,
     `a synced disk write took ${measured(tookMs)}, above the limit of ${measured(limitMs)} for the configured ` +
       "timing; this delays the server's quorum votes, so groups are placed on other servers where possible",
     "find out what keeps the disk busy, or set `state` in cluster.yaml to a directory on another disk",
   )];
 }
 
-async function spaceFinding(what: string, folder: string): Promise<Finding> {
+async function spaceFinding(what: string, directory: string): Promise<Finding> {
   try {
-    const { bavail, bsize } = await promisify(statfs)(folder);
+    const { bavail, bsize } = await promisify(statfs)(directory);
     const free = Number(bavail) * Number(bsize);
     const shown = `the file system has ${Math.floor(free / 1024 / 1024)} MiB free`;
     const remedy = "free up space, or set `state` in cluster.yaml to a directory on another file system";
-    if (free < NEEDED_BYTES) return broken(what, FAULT_CODES.stateFolder, shown, remedy);
-    if (free < WANTED_BYTES) return doubtful(what, FAULT_CODES.stateFolder, shown, remedy);
+    if (free < NEEDED_BYTES) return broken(what, FAULT_CODES.stateDirectory, shown, remedy);
+    if (free < WANTED_BYTES) return doubtful(what, FAULT_CODES.stateDirectory, shown, remedy);
     return fine(what, `the state directory is writable, and ${shown}`);
   } catch (error) {
     return unclear(
       what,
-      FAULT_CODES.stateFolder,
+      FAULT_CODES.stateDirectory,
       `can't determine the free space in the state directory: ${(error as Error).message}`,
     );
   }

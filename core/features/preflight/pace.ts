@@ -28,15 +28,15 @@ const MARGIN = 2;
  * Measures the timers for half a second. Then times writes to a temporary file in the first of `directories` that is
  * writable.
  */
-export async function measurePace(folders: readonly string[]): Promise<Pace> {
+export async function measurePace(directories: readonly string[]): Promise<Pace> {
   let lateMs = 0;
   for (const endMs = performance.now() + MEASURE_MS; performance.now() < endMs;) {
     const dueMs = performance.now() + TICK_MS;
     await elapsed(TICK_MS, new AbortController().signal);
     lateMs = Math.max(lateMs, performance.now() - dueMs);
   }
-  for (const folder of folders) {
-    const writing = slowestWrite(join(folder, `.preflight-${crypto.randomUUID()}`));
+  for (const directory of directories) {
+    const writing = slowestWrite(join(directory, `.preflight-${crypto.randomUUID()}`));
     if (!await atMost(WRITES_MS, writing)) return { lateMs, writeMs: WRITES_MS / WRITES };
     const writeMs = await writing.catch(() => undefined);
     if (writeMs !== undefined) return { lateMs, writeMs };

@@ -54,10 +54,10 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
     const remedy =
       "at its next start, the agent would set the damaged file aside and recover the lost state from the " +
       "other servers";
-    return damage.map((problem) => doubtful(subject, FAULT_CODES.stateFolder, problem, remedy));
+    return damage.map((problem) => doubtful(subject, FAULT_CODES.stateDirectory, problem, remedy));
   } catch (thrown) {
     if (!(thrown instanceof StateError)) return unread(subject, thrown, version);
-    return [broken(subject, FAULT_CODES.stateFolder, thrown.what, thrown.remedy)];
+    return [broken(subject, FAULT_CODES.stateDirectory, thrown.what, thrown.remedy)];
   }
 }
 
@@ -69,7 +69,7 @@ function historyFindings(stateDir: string, version: string): Finding[] {
     if (strange === undefined) return [];
     const remedy = "rename or move this history file, so that this version of Baton can create a new one. Until " +
       "then, this version can't record any history";
-    return [doubtful(subject, FAULT_CODES.stateFolder, strange, remedy)];
+    return [doubtful(subject, FAULT_CODES.stateDirectory, strange, remedy)];
   } catch (thrown) {
     return unread(subject, thrown, version);
   }
@@ -86,7 +86,7 @@ function unread(subject: string, thrown: unknown, version: string): Finding[] {
   return [
     unclear(
       subject,
-      FAULT_CODES.stateFolder,
+      FAULT_CODES.stateDirectory,
       message,
       "to check these files, run the command again as the user that runs the agent",
     ),

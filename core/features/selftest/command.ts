@@ -8,7 +8,7 @@ import { bounded } from "../../base/deadline.ts";
 import { measured } from "../../base/durations.ts";
 import { Fault } from "../../base/fault.ts";
 import { plainText } from "../../base/plain_text.ts";
-import { makePrivateFolder } from "../../base/private_files.ts";
+import { makePrivateDirectory } from "../../base/private_files.ts";
 import { type Command, print } from "../../cli/command.ts";
 import { JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printWhole } from "../../cli/result.ts";
@@ -55,7 +55,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
     const os = await createOs();
     const dir = options.string("dir");
     const scratch = await Deno.makeTempDir({ prefix: "baton-selftest-", ...dir !== undefined && { dir } });
-    const place = { os, folder: `${scratch}/work`, name: `baton-selftest-${crypto.randomUUID().slice(0, 8)}` };
+    const place = { os, directory: `${scratch}/work`, name: `baton-selftest-${crypto.randomUUID().slice(0, 8)}` };
     const aws = options.boolean("aws") ? (await import("./aws.ts")).awsTrials() : undefined;
     // Ctrl-C aborts the current test, which then undoes its changes.
     const interrupt = new AbortController();
@@ -65,7 +65,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
     say(`${system}\n\n| test | result | time | details |\n| --- | --- | --- | --- |`);
     const rows: Row[] = [];
     try {
-      await makePrivateFolder(place.folder);
+      await makePrivateDirectory(place.directory);
       for (const [name, trial] of Object.entries({ ...MACHINE_TRIALS, ...aws?.trials })) {
         const row = await attempt(name, trial, place, interrupt.signal);
         rows.push(row);

@@ -17,14 +17,14 @@ const LIFE_MS = 120_000;
 const STEP_MS = 20_000;
 
 /** Runs the helper that the first argument names. Returns the exit status. */
-export async function main([role, folder = ""]: string[]): Promise<number> {
+export async function main([role, directory = ""]: string[]): Promise<number> {
   const stop = new AbortController();
   if (role === "wait") await elapsed(LIFE_MS, stop.signal);
-  else if (role === "fired") await Deno.writeTextFile(join(folder, "fired"), "fired");
+  else if (role === "fired") await Deno.writeTextFile(join(directory, "fired"), "fired");
   else if (role === "fork") {
     const [program, ...args] = ownCommand([SELFTEST_COMMAND, "wait"]);
     spawn(program, args, { detached: true, stdio: "ignore" }).unref();
-  } else if (role === "die") await dieArmed(folder);
+  } else if (role === "die") await dieArmed(directory);
   else if (role === "service") {
     const manager = await (await import("../../os/windows/service_host.ts")).joinServiceManager(() => stop.abort());
     manager?.ready();
@@ -38,10 +38,10 @@ export async function main([role, folder = ""]: string[]): Promise<number> {
  * Arms a dead man's switch (the separate process that stops a group if the agent dies) that can't reboot or shut down
  * the machine, and then kills this process to trigger it.
  */
-async function dieArmed(folder: string): Promise<void> {
+async function dieArmed(directory: string): Promise<void> {
   const os = await createOs();
-  await os.prepareSwitches?.(folder);
-  const stop = [ownCommand([SELFTEST_COMMAND, "fired", folder])];
+  await os.prepareSwitches?.(directory);
+  const stop = [ownCommand([SELFTEST_COMMAND, "fired", directory])];
   const { tied } = await os.deadMansSwitch({
     group: "selftest",
     resources: [{ name: "selftest", fencedBy: "stop", address: false, timeoutMs: STEP_MS, stop, kill: [] }],

@@ -18,7 +18,7 @@ import { bornMs, measurePace } from "../preflight/pace.ts";
 /** What all tests share. `name` is unique to this run. */
 export interface Place {
   os: Os;
-  folder: string;
+  directory: string;
   name: string;
 }
 
@@ -114,13 +114,13 @@ async function processes({ os, signal, undo }: Context): Promise<string> {
   return `process tracking works: a detached test process was found through ${by}, and killed`;
 }
 
-async function deadMan({ os, folder, signal }: Context): Promise<string> {
+async function deadMan({ os, directory, signal }: Context): Promise<string> {
   const sandbox = Deno.env.get(SANDBOX_VARIABLE);
   const env: Record<string, string> = sandbox === undefined ? {} : { [SANDBOX_VARIABLE]: sandbox };
-  const { stdout, stderr } = await os.exec(helper("die", folder), { env, signal });
+  const { stdout, stderr } = await os.exec(helper("die", directory), { env, signal });
   expect(stdout.startsWith("armed"), `the dead man's switch could not be armed: ${stderr}`);
   const diedMs = performance.now();
-  while (await readIfThere(join(folder, "fired")) === undefined) await pause(POLL_INTERVAL_MS, signal);
+  while (await readIfThere(join(directory, "fired")) === undefined) await pause(POLL_INTERVAL_MS, signal);
   const tied = stdout.slice("armed".length).trim();
   return "the dead man's switch reacted " +
     `${measured(performance.now() - diedMs)} after a test process died` +
@@ -128,8 +128,8 @@ async function deadMan({ os, folder, signal }: Context): Promise<string> {
         `the helper out of the service's cgroup or job object. Details: ${tied}`);
 }
 
-async function pace({ folder }: Context): Promise<string> {
-  const found = await measurePace([folder]);
+async function pace({ directory }: Context): Promise<string> {
+  const found = await measurePace([directory]);
   const seen = `a synced disk write took up to ${measured(found.writeMs)}, and timers fired up to ` +
     `${measured(found.lateMs)} late; this machine needs a detection time of at least ${duration(bornMs(found))}`;
   expect(bornMs(found) <= STANDARD_MS, `${seen}, so it is too slow for the setting \`timing: standard\``);

@@ -38,8 +38,8 @@ export interface Login {
 }
 
 /** Returns the sessions of the machine. Reads only files in memory. `processesOf` lists a scope. */
-export function readLogins(processesOf: (scope: string) => number[], folder = SESSIONS_DIR): Login[] {
-  return recordsIn(folder).flatMap((record) => {
+export function readLogins(processesOf: (scope: string) => number[], directory = SESSIONS_DIR): Login[] {
+  return recordsIn(directory).flatMap((record) => {
     const field = (name: string, value: string): string | undefined =>
       new RegExp(`^${name}="?(${value})"?$`, "m").exec(record)?.[1];
     const [uid, name] = [field("UID", "\\d+"), field("SCOPE", "session-\\w+\\.scope")];
@@ -58,10 +58,12 @@ export function marksIn(mark: string): string[] {
   return group === undefined ? [] : [group, mark];
 }
 
-function recordsIn(folder: string): string[] {
+function recordsIn(directory: string): string[] {
   try {
     // The directory also has FIFOs, and reading one would block.
-    return [...Deno.readDirSync(folder)].filter(({ isFile }) => isFile).map(({ name }) => read(join(folder, name)));
+    return [...Deno.readDirSync(directory)].filter(({ isFile }) => isFile).map(({ name }) =>
+      read(join(directory, name))
+    );
   } catch {
     // There is no logind.
     return [];

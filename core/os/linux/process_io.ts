@@ -25,8 +25,8 @@ const THREADS_FIELD = 17;
 
 /** Returns the states of the threads of a process. `D` waits for a disk, and `R` runs or waits for a processor. */
 export async function threadStates(pid: number, signal: AbortSignal): Promise<string[]> {
-  const fieldsIn = async (folder: string): Promise<string[]> => {
-    const stat = await Deno.readTextFile(`${folder}/stat`).catch(() => "");
+  const fieldsIn = async (directory: string): Promise<string[]> => {
+    const stat = await Deno.readTextFile(`${directory}/stat`).catch(() => "");
     return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   };
   // A database has hundreds of processes with one thread each, for which one read is enough.

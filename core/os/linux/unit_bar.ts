@@ -98,11 +98,11 @@ export async function writeDropIns(services: readonly Unit[]): Promise<boolean> 
 export async function removeBars(): Promise<void> {
   await Deno.remove(FENCING_DIR, { recursive: true }).catch(ignoreGone);
   for (const entry of (await entryNames(RUNTIME_UNITS)).filter((name) => name.endsWith(".service.d"))) {
-    const folder = join(RUNTIME_UNITS, entry);
-    for (const name of await entryNames(folder)) {
-      if (name.startsWith("zz-baton-")) await removeIfThere(join(folder, name));
+    const directory = join(RUNTIME_UNITS, entry);
+    for (const name of await entryNames(directory)) {
+      if (name.startsWith("zz-baton-")) await removeIfThere(join(directory, name));
     }
-    if ((await entryNames(folder)).length === 0) await removeIfThere(folder);
+    if ((await entryNames(directory)).length === 0) await removeIfThere(directory);
   }
 }
 

@@ -217,9 +217,9 @@ export const CGROUP_MOUNTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/
 
 /** Returns the processes in the cgroups of these units, and below them. */
 export async function processesInUnitCgroups(units: readonly Unit[]): Promise<number[]> {
-  const folders = units.flatMap((unit) => cgroupOf(unit) ?? [])
+  const directories = units.flatMap((unit) => cgroupOf(unit) ?? [])
     .flatMap((path) => CGROUP_MOUNTS.map((mount) => join(mount, path)));
-  return [...new Set((await Promise.all(folders.map(processesBelow))).flat())];
+  return [...new Set((await Promise.all(directories.map(processesBelow))).flat())];
 }
 
 /** Returns those of these processes that still run, each as `NAME (process PID)`. */
@@ -237,14 +237,14 @@ export function cgroupOf({ Id, ControlGroup, Slice }: Unit): string | undefined 
   return join("/", ...words.map((_, at) => `${words.slice(0, at + 1).join("-")}.slice`), Id);
 }
 
-async function processesBelow(folder: string): Promise<number[]> {
+async function processesBelow(directory: string): Promise<number[]> {
   // Reading a cgroup that is being removed fails with ENODEV, and a threaded one with EOPNOTSUPP.
-  const text = await readIfThere(join(folder, "cgroup.procs")).catch((error) => {
+  const text = await readIfThere(join(directory, "cgroup.procs")).catch((error) => {
     if (/os error (?:19|95)\b/.test(String(error))) return undefined;
     throw error;
   });
   if (text === undefined) return [];
-  const below = await Promise.all((await entryNames(folder)).map((name) => processesBelow(join(folder, name))));
+  const below = await Promise.all((await entryNames(directory)).map((name) => processesBelow(join(directory, name))));
   // 0 stands for a process of another namespace.
   return [...text.split("\n").map(Number).filter((pid) => pid > 0), ...below.flat()];
 }

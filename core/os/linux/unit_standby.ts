@@ -72,7 +72,7 @@ export class StandbyBars {
 }
 
 function removeFlag(name: string): void {
-  for (const folder of [STANDBY_DIR, LIFTED_DIR]) unlessGone(() => Deno.removeSync(join(folder, name)));
+  for (const directory of [STANDBY_DIR, LIFTED_DIR]) unlessGone(() => Deno.removeSync(join(directory, name)));
 }
 
 /** A link to /proc/PID alone would become valid again when the process id is reused. */

@@ -59,11 +59,13 @@ export class LinuxVolumes implements Volumes {
     // The list grows during the loop: partitions are subdirectories of their disk, and stacked devices are in
     // `holders`.
     for (const one of names) {
-      const folder = join(this.root, "sys/class/block", one);
-      const number = await readIfThere(join(folder, "dev"));
+      const directory = join(this.root, "sys/class/block", one);
+      const number = await readIfThere(join(directory, "dev"));
       if (number !== undefined) numbers.add(number.trim());
-      const parts = (await entryNames(folder)).filter((entry) => entry.startsWith(one));
-      names.push(...[...parts, ...await entryNames(join(folder, "holders"))].filter((next) => !names.includes(next)));
+      const parts = (await entryNames(directory)).filter((entry) => entry.startsWith(one));
+      names.push(
+        ...[...parts, ...await entryNames(join(directory, "holders"))].filter((next) => !names.includes(next)),
+      );
     }
     return (await this.mounts(signal)).filter((mount) => numbers.has(mount.number));
   }
@@ -133,7 +135,7 @@ export class LinuxVolumes implements Volumes {
   async #isAtWork(device: string): Promise<boolean> {
     const types = join(this.root, "sys/fs");
     const disks = (await entryNames(join(types, "btrfs"))).map((id) => join("btrfs", id, "devices"));
-    const places = [...ONE_DISK, ...disks].map((folder) => isThere(join(types, folder, device)));
+    const places = [...ONE_DISK, ...disks].map((directory) => isThere(join(types, directory, device)));
     return (await Promise.all(places)).includes(true);
   }
 
@@ -201,8 +203,8 @@ export class LinuxVolumes implements Volumes {
   async #pathOf(device: string): Promise<string | undefined | null> {
     if (device.startsWith("/dev/")) return device;
     const [word = "", ...value] = device.split("=");
-    const folder = Object.hasOwn(LINKS, word) ? LINKS[word] : undefined;
-    if (folder !== undefined) return join("/dev/disk", folder, linkName(value.join("=").replaceAll('"', "")));
+    const directory = Object.hasOwn(LINKS, word) ? LINKS[word] : undefined;
+    if (directory !== undefined) return join("/dev/disk", directory, linkName(value.join("=").replaceAll('"', "")));
     if (!/^vol-[0-9a-f]+$/.test(device)) return null;
     // NVMe disks of EC2 have the id of their volume as the serial number, without the hyphen.
     for (const name of await entryNames(join(this.root, "sys/class/block"))) {

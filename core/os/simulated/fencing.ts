@@ -55,9 +55,9 @@ export class SimulatedFence implements ServiceFence {
 }
 
 /** Removes an address from the interfaces in `directory`. */
-export function dropAddress(folder: string, ip: string): DroppedAddress {
-  const fileOn = (nic: string) => join(folder, nic, "addresses", ip);
-  const nics = [...Deno.readDirSync(folder)].map(({ name }) => name).filter((nic) => existsSync(fileOn(nic)));
+export function dropAddress(directory: string, ip: string): DroppedAddress {
+  const fileOn = (nic: string) => join(directory, nic, "addresses", ip);
+  const nics = [...Deno.readDirSync(directory)].map(({ name }) => name).filter((nic) => existsSync(fileOn(nic)));
   for (const nic of nics) Deno.removeSync(fileOn(nic));
   return { nics, restore: () => nics.forEach((nic) => Deno.writeTextFileSync(fileOn(nic), "")) };
 }

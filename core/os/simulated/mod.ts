@@ -111,9 +111,9 @@ export class SimulatedOs implements Os {
         remedy: `remove ${ip} from that machine, or choose another address`,
       });
     }
-    const folder = join(this.#machine, "nics", nic, "addresses");
-    await Deno.mkdir(folder, { recursive: true });
-    await Deno.writeTextFile(join(folder, fileName(ip)), "");
+    const directory = join(this.#machine, "nics", nic, "addresses");
+    await Deno.mkdir(directory, { recursive: true });
+    await Deno.writeTextFile(join(directory, fileName(ip)), "");
   }
 
   async removeAddress(ip: string, signal: AbortSignal): Promise<void> {

@@ -97,12 +97,12 @@ export class SimulatedVolumes implements Volumes {
     return [removeCommand(this.#file("copies", name))];
   }
 
-  async #lines(folder: string, name: string, signal: AbortSignal): Promise<string[]> {
+  async #lines(directory: string, name: string, signal: AbortSignal): Promise<string[]> {
     signal.throwIfAborted();
-    return ((await readIfThere(this.#file(folder, name))) ?? "").split("\n").filter((line) => line !== "");
+    return ((await readIfThere(this.#file(directory, name))) ?? "").split("\n").filter((line) => line !== "");
   }
 
-  #file(folder: string, name: string): string {
-    return join(this.machine, folder, encodeURIComponent(name));
+  #file(directory: string, name: string): string {
+    return join(this.machine, directory, encodeURIComponent(name));
   }
 }

@@ -113,13 +113,13 @@ const SYSTEM_TIME_OF_DAY = 3;
 /**
  * Returns the facts of the machine, and of the disk that holds a directory: on EC2 its serial number names the volume.
  */
-export async function machineFacts(folder: string): Promise<MachineFacts> {
+export async function machineFacts(directory: string): Promise<MachineFacts> {
   const tables = new Uint8Array(1 << 17);
   const length = await kernel32().GetSystemFirmwareTable(SMBIOS, 0, tables, tables.length);
   // Windows puts 8 bytes before them.
   const uuid = uuidIn(tables.subarray(8, length));
   const installation = await readValue("SOFTWARE\\Microsoft\\Cryptography", "MachineGuid");
-  const serial = await serialUnder(folder);
+  const serial = await serialUnder(directory);
   return {
     ...(isUuid(uuid) ? { uuid: fingerprint(uuid) } : {}),
     ...(installation ? { installation: fingerprint(fromWide(installation)) } : {}),
@@ -145,10 +145,10 @@ export function bootId(): string | undefined {
   return String(bootTime - bootTimeBias);
 }
 
-async function serialUnder(folder: string): Promise<string> {
+async function serialUnder(directory: string): Promise<string> {
   const api = kernel32();
   const [place, name, answer] = [new Uint8Array(4_096), new Uint8Array(256), new Uint8Array(4_096)];
-  if (!await api.GetVolumePathNameW(longPath(folder), place, place.length / 2)) return "";
+  if (!await api.GetVolumePathNameW(longPath(directory), place, place.length / 2)) return "";
   if (!await api.GetVolumeNameForVolumeMountPointW(place, name, name.length / 2)) return "";
   // With its trailing backslash, the name would refer to the root directory instead of the volume.
   const volume = await api.CreateFileW(wide(fromWide(name).slice(0, -1)), 0, SHARE_ALL, null, OPEN_EXISTING, 0, 0n);

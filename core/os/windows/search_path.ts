@@ -15,11 +15,11 @@ const [HWND_BROADCAST, WM_SETTINGCHANGE, SMTO_ABORTIFHUNG] = [0xffffn, 0x1a, 2];
 const TELL_MS = 1_000;
 
 /** Adds a directory to the end of PATH, or removes it. The other entries stay as they are written. */
-export async function setInPath(folder: string, isWanted: boolean): Promise<void> {
+export async function setInPath(directory: string, isWanted: boolean): Promise<void> {
   const entries = (await readUnexpanded(ENVIRONMENT_KEY, "Path"))?.split(";");
-  const isIt = (entry: string) => entry.replace(/\\$/, "").toLowerCase() === folder.toLowerCase();
+  const isIt = (entry: string) => entry.replace(/\\$/, "").toLowerCase() === directory.toLowerCase();
   if (entries === undefined || entries.some(isIt) === isWanted) return;
-  const path = isWanted ? [...entries.filter(Boolean), folder] : entries.filter((entry) => !isIt(entry));
+  const path = isWanted ? [...entries.filter(Boolean), directory] : entries.filter((entry) => !isIt(entry));
   const error = await writeValue(ENVIRONMENT_KEY, "Path", path.join(";"));
   if (error !== 0) throw windowsFault("change PATH", error);
   // Otherwise new windows get the old PATH until the next log-on.

@@ -6,14 +6,14 @@ import { rename } from "../../base/held_files.ts";
  * the copies of other versions, unless they are still running. A hard link would keep an update from replacing the
  * original.
  */
-export async function secondName(folder: string, name: string): Promise<string> {
+export async function secondName(directory: string, name: string): Promise<string> {
   const { size, mtime } = await Deno.stat(Deno.execPath());
   const wanted = `${name}-${size.toString(36)}-${mtime?.getTime().toString(36)}.exe`;
-  const present = (await Array.fromAsync(Deno.readDir(folder))).map((entry) => entry.name);
+  const present = (await Array.fromAsync(Deno.readDir(directory))).map((entry) => entry.name);
   for (const other of present.filter((one) => one.startsWith(`${name}-`) && one !== wanted)) {
-    await Deno.remove(join(folder, other)).catch(() => {});
+    await Deno.remove(join(directory, other)).catch(() => {});
   }
-  const path = join(folder, wanted);
+  const path = join(directory, wanted);
   if (present.includes(wanted)) return path;
   await Deno.copyFile(Deno.execPath(), `${path}.new`);
   {

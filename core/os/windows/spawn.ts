@@ -123,10 +123,10 @@ async function createSuspended(
     lpAttributeList: list,
   });
   const made = new Struct(PROCESS_INFORMATION);
-  const [path, folder] = [longPath(interpreter ? systemFile(interpreter) : file), cwd ? wide(cwd) : null];
+  const [path, directory] = [longPath(interpreter ? systemFile(interpreter) : file), cwd ? wide(cwd) : null];
   const flags = ALWAYS | (apart ? DETACHED_PROCESS : CREATE_NO_WINDOW);
   const create = (more: number) =>
-    api.CreateProcessW(path, wide(line), null, null, 1, flags | more, block, folder, startup.bytes, made.bytes);
+    api.CreateProcessW(path, wide(line), null, null, 1, flags | more, block, directory, startup.bytes, made.bytes);
   // It leaves the job of this process, if that job allows it.
   const exists = await create(CREATE_BREAKAWAY_FROM_JOB) || await create(0);
   api.DeleteProcThreadAttributeList(list);

@@ -42,8 +42,8 @@ let program: string | undefined;
 let spare: Promise<Pipes | undefined> | undefined;
 
 /** Copies the executable into `directory`, and starts the first spare switch. Throws if that fails. */
-export async function prepareSwitches(folder: string): Promise<void> {
-  program ??= await secondName(folder, SWITCH_NAME);
+export async function prepareSwitches(directory: string): Promise<void> {
+  program ??= await secondName(directory, SWITCH_NAME);
   spare ??= Promise.resolve(await launch());
 }
 

@@ -126,7 +126,7 @@ if ($namesDisk -and $disks.Count -eq 1) {
 export const REPAIR_VOLUME = "Repair-Volume -Path $given.name -OfflineScanAndFix | Out-Null";
 
 /** Reads the directory `path`. */
-export const READ_FOLDER = "Get-ChildItem -LiteralPath $given.path -Force | Select-Object -First 1 | Out-Null";
+export const READ_DIRECTORY = "Get-ChildItem -LiteralPath $given.path -Force | Select-Object -First 1 | Out-Null";
 
 // A persistent PowerShell process, because a start takes up to a second, and loading the storage module as long again.
 // It runs fixed scripts. Values are passed as data (`$given.device`), so PowerShell never parses them.

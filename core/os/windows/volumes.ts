@@ -15,7 +15,7 @@ import {
   FORMAT_DISK,
   LIST_MOUNTS,
   PowerShell,
-  READ_FOLDER,
+  READ_DIRECTORY,
   REPAIR_VOLUME,
   SET_OFFLINE,
   SET_ONLINE,
@@ -125,7 +125,7 @@ export class WindowsVolumes implements Volumes {
   }
 
   async ask({ path }: Mount, signal: AbortSignal): Promise<void> {
-    await this.shell.run(READ_FOLDER, { path }, signal).catch(failed(`read ${path}`, signal, "disk-failed"));
+    await this.shell.run(READ_DIRECTORY, { path }, signal).catch(failed(`read ${path}`, signal, "disk-failed"));
   }
 
   unmountCommand(path: string): CommandLine {

@@ -58,10 +58,14 @@ export function abandonScript(mirror: Mirror): string {
   return `# Written by Baton.\nset -- '${name}' '${devices}' "\${0%/*}/${LEAVING_FILE}" ${rest.join(" ")}\n${SCRIPT}`;
 }
 
-function argumentsOf([name, options, { folder, timing }]: Mirror, reason: DeactivationReason, mode: Mode): string[] {
+function argumentsOf(
+  [name, options, { folder: directory, timing }]: Mirror,
+  reason: DeactivationReason,
+  mode: Mode,
+): string[] {
   const own = leavingTimes(timing, reason);
   const { patienceMs, closingMs } = mode === "fenced" ? leavingTimes(timing, "stop") : own;
   const tenths = [own.patienceMs, closingMs, patienceMs + REST_MS].map((ms) => String(Math.ceil(ms / 100)));
   const devices = volumesIn(options).map(({ device }) => device).join(" ");
-  return [name, devices, `${folder}/${LEAVING_FILE}`, ...tenths, mode, ...isRaw(options) ? ["raw"] : []];
+  return [name, devices, `${directory}/${LEAVING_FILE}`, ...tenths, mode, ...isRaw(options) ? ["raw"] : []];
 }

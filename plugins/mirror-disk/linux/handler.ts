@@ -20,10 +20,10 @@ export const ABANDON_FILE = "abandon";
 /**
  * Returns the handler command for DRBD's resource file. Throws a `RangeError` if the directory's path can't be quoted.
  */
-export function handlerIn(folder: string): string {
+export function handlerIn(directory: string): string {
   // The path is quoted twice: for DRBD's parser, and then for a shell.
-  if (/^\/[^'"\\\p{Cc}]*$/u.test(folder)) return `/bin/sh '${folder}/${HANDLER_FILE}'`;
-  throw new RangeError(`the path of the mirror's directory, ${folder}, must not contain a quote or a backslash`);
+  if (/^\/[^'"\\\p{Cc}]*$/u.test(directory)) return `/bin/sh '${directory}/${HANDLER_FILE}'`;
+  throw new RangeError(`the path of the mirror's directory, ${directory}, must not contain a quote or a backslash`);
 }
 
 /** The script. Its arguments are the name of the event, and for `fence-peer` the seconds that a promotion waits. */

@@ -109,7 +109,7 @@ async function install(context: MirrorContext): Promise<Installation> {
     });
   }
   return {
-    path: `${RESOURCE_FOLDER}/baton-${name}.res`,
+    path: `${RESOURCE_DIRECTORY}/baton-${name}.res`,
     hostname: (await files.read("/proc/sys/kernel/hostname") ?? (await exec(["uname", "-n"])).stdout).trim(),
     version: Number(version) >= 9 ? 9 : 8,
     handler: handlerIn(homeOf(context).folder),
@@ -144,7 +144,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     found.push([
       "drbdadm rejects its configuration files, so this server could not take over the mirror: " +
       `${parsed.stderr.trim().slice(0, 200)}`,
-      `fix the file that drbdadm reports, or remove it from ${RESOURCE_FOLDER}`,
+      `fix the file that drbdadm reports, or remove it from ${RESOURCE_DIRECTORY}`,
     ]);
   }
   const loaded = /^version: (\d+)/.exec(await files.read("/proc/drbd") ?? "")?.[1];
@@ -179,7 +179,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
 export { REMOVAL_FILE };
 
 /** The directory of DRBD's resource files. */
-export const RESOURCE_FOLDER = "/etc/drbd.d";
+export const RESOURCE_DIRECTORY = "/etc/drbd.d";
 
 /**
  * The removal script. It calls `drbdsetup`, because `drbdadm` refuses every command while two files name the same
@@ -189,7 +189,7 @@ export const REMOVAL = `#!/bin/sh
 # Written by Baton. Takes the mirror from this server when cluster.yaml does not name it here any more.
 folder=\${0%/*}
 name=\${folder##*/}
-file=${RESOURCE_FOLDER}/baton-$name.res
+file=${RESOURCE_DIRECTORY}/baton-$name.res
 # Another agent on this server may have a mirror of the same name.
 if IFS= read -r first 2>/dev/null <"$file" && [ "$first" = '${WRITTEN_BY_BATON}' ] &&
   grep -qF "'$folder/${HANDLER_FILE}'" "$file"; then

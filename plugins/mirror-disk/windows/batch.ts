@@ -19,10 +19,10 @@ export const GO_ON = 204;
  * Returns the handler command for DRBD's resource file. Throws a `RangeError` if the path would not survive Cygwin and
  * `cmd`.
  */
-export function handlerIn(folder: string): string {
-  if (/^[a-z]:[\w\\.~-]+$/i.test(folder)) return `${folder}\\${HANDLER_BATCH}`.replaceAll("\\", "\\\\");
+export function handlerIn(directory: string): string {
+  if (/^[a-z]:[\w\\.~-]+$/i.test(directory)) return `${directory}\\${HANDLER_BATCH}`.replaceAll("\\", "\\\\");
   throw new RangeError(
-    `WinDRBD can't run Baton's handler script from the path ${folder}: set the state directory (key \`state\`) ` +
+    `WinDRBD can't run Baton's handler script from the path ${directory}: set the state directory (key \`state\`) ` +
       "to a path that contains only letters, digits and ._-",
   );
 }

@@ -11,7 +11,7 @@ import { LEAVING_FILE, volumeFile } from "../metadata.ts";
 
 /** A mirror and its directory. */
 export interface Mirror extends Running {
-  folder: string;
+  directory: string;
 }
 
 interface Volume {
@@ -36,11 +36,11 @@ const CLOSING: readonly (string | undefined)[] = ["Failed", "Detaching"];
 
 /** Unmounts and demotes. Succeeds if the mirror is not in use, and throws if the data is still in use. */
 export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
-  const { folder, signal } = mirror;
+  const { directory, signal } = mirror;
   const startedMs = performance.now();
-  for (const { name } of await Array.fromAsync(Deno.readDir(folder)).catch(() => [])) {
+  for (const { name } of await Array.fromAsync(Deno.readDir(directory)).catch(() => [])) {
     // Refuse the handler's pending requests to resume writes. If the disk is full, they time out instead.
-    if (name.startsWith("asked.")) await Deno.writeTextFile(join(folder, `no.${name.slice(6)}`), "").catch(() => {});
+    if (name.startsWith("asked.")) await Deno.writeTextFile(join(directory, `no.${name.slice(6)}`), "").catch(() => {});
   }
   let demoting: Promise<string> | undefined;
   let [gaveUp, refusal] = [false, "the command did not finish"];
@@ -63,7 +63,7 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
   // The state is also undefined if `drbdsetup` fails, so check the mounts.
   const [left] = state === undefined ? await mounted(mirror, plan) : [];
   if (left) throw new Error(`WinDRBD does not report its state, and ${left} is still mounted`);
-  await Deno.remove(join(folder, LEAVING_FILE)).catch(() => {});
+  await Deno.remove(join(directory, LEAVING_FILE)).catch(() => {});
 }
 
 /** Makes one attempt to unmount and demote. Returns the error message of Windows or DRBD, or an empty string. */
@@ -81,19 +81,19 @@ async function demote(mirror: Mirror, plan: LeavingPlan): Promise<string> {
  * Returns the mount points at which the mirror is mounted, in reverse order. A drive letter may belong to another
  * volume, if that is why the mount failed.
  */
-async function mounted({ folder, files, exec }: Mirror, plan: LeavingPlan): Promise<string[]> {
+async function mounted({ directory, files, exec }: Mirror, plan: LeavingPlan): Promise<string[]> {
   const found: string[] = [];
   for (const [volume, { mountPoint }] of [plan, ...plan.more ?? []].entries()) {
     const there = (await exec(["mountvol.exe", mountPoint, "/L"])).stdout.trim();
-    if (there === await files.read(join(folder, volumeFile(volume)))) found.unshift(mountPoint);
+    if (there === await files.read(join(directory, volumeFile(volume)))) found.unshift(mountPoint);
   }
   return found;
 }
 
 /** Fails the pending writes. They are resumed only once they can reach neither disk. */
 async function giveUp(mirror: Mirror, { minor, more = [], closingMs }: LeavingPlan): Promise<void> {
-  const { name, folder, exec, signal } = mirror;
-  await Deno.writeTextFile(join(folder, LEAVING_FILE), "").catch(() => {});
+  const { name, directory, exec, signal } = mirror;
+  await Deno.writeTextFile(join(directory, LEAVING_FILE), "").catch(() => {});
   const minors = [minor, ...more.map(({ minor }) => minor)].map(String);
   for (const minor of minors) await exec(["drbdsetup", "detach", minor, "--force"]);
   // Returns the state of the disk that is furthest from being closed.
@@ -108,7 +108,7 @@ async function giveUp(mirror: Mirror, { minor, more = [], closingMs }: LeavingPl
     disk = await diskNow();
   }
   if (!CLOSING.includes(disk) && disk !== "Diskless") {
-    await Deno.remove(join(folder, LEAVING_FILE)).catch(() => {});
+    await Deno.remove(join(directory, LEAVING_FILE)).catch(() => {});
     throw new Error(`DRBD did not detach the local disk even when forced (disk state ${disk})`);
   }
   await exec(["drbdadm", "disconnect", "--force", name]);

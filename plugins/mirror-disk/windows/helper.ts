@@ -26,20 +26,20 @@ const POLL_INTERVAL_MS = 20;
 
 /** Handles an event of DRBD or a task of the agent. Returns the exit status, and throws if it fails. */
 export async function help(parts: HelperParts, event: string, argument = ""): Promise<number> {
-  const { files, folder } = parts;
+  const { files, directory } = parts;
   if (event === "fence-peer") return await mayGoOn(parts, 1_000 * Number(argument)) ? GO_ON : 1;
   if (event === "leave") await leave(parts, JSON.parse(argument));
   else if (event === "remove") await remove(parts, argument);
   else if (event === "adopt-marks") await adoptMarks(parts);
   else if (event === "local-io-error") await disqualify(parts);
   // The agent watches the directory, and reads the state at once when anything in it changes.
-  else await files.write(join(folder, event === "split-brain" ? TWO_HISTORIES_FILE : "news"), "");
+  else await files.write(join(directory, event === "split-brain" ? TWO_HISTORIES_FILE : "news"), "");
   return 0;
 }
 
-async function mayGoOn({ files, folder, signal, isRunning }: HelperParts, withinMs: number): Promise<boolean> {
+async function mayGoOn({ files, directory, signal, isRunning }: HelperParts, withinMs: number): Promise<boolean> {
   const id = crypto.randomUUID();
-  const file = (word: string) => join(folder, `${word}.${id}`);
+  const file = (word: string) => join(directory, `${word}.${id}`);
   await Deno.writeTextFile(file("asked"), "");
   try {
     for (
@@ -47,7 +47,7 @@ async function mayGoOn({ files, folder, signal, isRunning }: HelperParts, within
       performance.now() < untilMs;
       await pause(POLL_INTERVAL_MS, signal)
     ) {
-      const agent = Number.parseInt(await files.read(join(folder, "agent")) ?? "");
+      const agent = Number.parseInt(await files.read(join(directory, "agent")) ?? "");
       if (!(agent > 0 && isRunning(agent)) || await files.stat(file("no"))) return false;
       if (await files.stat(file("yes"))) return true;
     }
@@ -57,10 +57,10 @@ async function mayGoOn({ files, folder, signal, isRunning }: HelperParts, within
   }
 }
 
-async function disqualify({ files, folder, name, startApart }: HelperParts): Promise<void> {
-  if (await files.stat(join(folder, LEAVING_FILE))) return;
+async function disqualify({ files, directory, name, startApart }: HelperParts): Promise<void> {
+  if (await files.stat(join(directory, LEAVING_FILE))) return;
   try {
-    using mark = await Deno.create(join(folder, DISK_FAILED_FILE));
+    using mark = await Deno.create(join(directory, DISK_FAILED_FILE));
     await mark.sync();
   } finally {
     // Disconnect, so that the peer suspends its writes. Detached, because DRBD can't disconnect before this handler
@@ -70,10 +70,10 @@ async function disqualify({ files, folder, name, startApart }: HelperParts): Pro
 }
 
 async function remove(parts: HelperParts, path: string): Promise<void> {
-  const { files, folder, name, exec } = parts;
+  const { files, directory, name, exec } = parts;
   const text = (await files.read(path) ?? "").replaceAll("\\\\", "\\");
   // Another agent on this server may have a mirror of the same name.
-  if (!isOurs(text) || !text.includes(`"${join(folder, HANDLER_BATCH)} `)) return;
+  if (!isOurs(text) || !text.includes(`"${join(directory, HANDLER_BATCH)} `)) return;
   const state = await readState(parts);
   if (state?.role === "Primary") throw new Error("this server is still using the mirror's data");
   if (state !== undefined) {
@@ -87,15 +87,15 @@ async function remove(parts: HelperParts, path: string): Promise<void> {
  * Moves the marker files over from a removed mirror on the same partition, so that renaming a mirror does not make a
  * failed disk trusted again.
  */
-async function adoptMarks({ files, folder }: HelperParts): Promise<void> {
-  const partition = await files.read(join(folder, PARTITION_FILE));
-  for await (const { name, isDirectory } of Deno.readDir(dirname(folder))) {
-    const other = join(dirname(folder), name);
-    if (!isDirectory || other === folder || await files.stat(join(other, REMOVAL_BATCH))) continue;
+async function adoptMarks({ files, directory }: HelperParts): Promise<void> {
+  const partition = await files.read(join(directory, PARTITION_FILE));
+  for await (const { name, isDirectory } of Deno.readDir(dirname(directory))) {
+    const other = join(dirname(directory), name);
+    if (!isDirectory || other === directory || await files.stat(join(other, REMOVAL_BATCH))) continue;
     if (await files.read(join(other, PARTITION_FILE)) !== partition) continue;
     for (const mark of REPLICA_MARKERS) {
       if (await files.stat(join(other, mark)) === null) continue;
-      await files.write(join(folder, mark), "");
+      await files.write(join(directory, mark), "");
       await Deno.remove(join(other, mark));
     }
   }

@@ -112,7 +112,7 @@ function helper(context: MirrorContext, ...args: string[]): [string, ...string[]
 
 async function install(context: MirrorContext): Promise<Installation> {
   const { name, os, exec, memory, options } = context;
-  const root = memory.get(ROOT) ?? await rootFolder(context);
+  const root = memory.get(ROOT) ?? await rootDirectory(context);
   memory.set(ROOT, root);
   const path = `${root}\\etc\\drbd.d\\baton-${name}.res`;
   const handler = handlerIn(homeOf(context).folder);
@@ -142,7 +142,7 @@ async function backingOf(context: VolumeContext): Promise<string> {
 }
 
 /** Returns WinDRBD's installation directory. The registry has it as a Cygwin path. */
-async function rootFolder(context: MirrorContext): Promise<string> {
+async function rootDirectory(context: MirrorContext): Promise<string> {
   if (!await isInstalled(context)) {
     throw new Fault(FAULT_CODES.mirror, "WinDRBD is not installed on this server", {
       symptom: "system-unsupported",

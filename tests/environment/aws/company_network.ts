@@ -19,7 +19,7 @@ export interface CompanyNetwork extends AsyncDisposable {
   proxy: string;
   /** The file with the certificate of the CA. */
   ca: string;
-  folder: string;
+  directory: string;
   /** The target and credentials of each CONNECT request. */
   heard: { target: string; authorization: string | undefined }[];
   mood: ProxyMood;
@@ -31,8 +31,8 @@ const SERVICES = ["EC2", "STS", "ROUTE_53", "S3"];
 
 /** Starts the network in front of server1's sandbox endpoints. */
 export async function companyNetwork(sandbox: Sandbox): Promise<CompanyNetwork> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-company-" });
-  const { cert, key } = await certificates(folder, "*.aws.test");
+  const directory = await Deno.makeTempDir({ prefix: "baton-company-" });
+  const { cert, key } = await certificates(directory, "*.aws.test");
   const real = sandbox.env("server1");
   const sockets = new Set<Duplex>();
   const upstream = new Map<string, number>();
@@ -51,15 +51,15 @@ export async function companyNetwork(sandbox: Sandbox): Promise<CompanyNetwork> 
   const frontPort = await listening(front);
   const network: CompanyNetwork = {
     proxy: "",
-    ca: join(folder, "ca.pem"),
-    folder,
+    ca: join(directory, "ca.pem"),
+    directory,
     heard: [],
     mood: "connects",
     env,
     [Symbol.asyncDispose]: async () => {
       for (const socket of sockets) socket.destroy();
       await Promise.all([front, proxy].map((server) => new Promise((resolve) => server.close(resolve))));
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     },
   };
   const proxy = createServer();

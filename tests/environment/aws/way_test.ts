@@ -80,9 +80,9 @@ Deno.test("every AWS client uses HTTPS_PROXY, with its password, and AWS_CA_BUND
   ));
 
 Deno.test("proxy and caBundle in cluster.yaml override the environment", () =>
-  withCompany(({ folder }) => ({
+  withCompany(({ directory }) => ({
     https_proxy: "http://127.0.0.1:1",
-    AWS_CA_BUNDLE: join(folder, "nosuchfile"),
+    AWS_CA_BUNDLE: join(directory, "nosuchfile"),
   }), async (network, bench) => {
     await askAll(bench, { proxy: network.proxy, caBundle: network.ca });
     assert.deepEqual(asked(network), EVERY);
@@ -90,7 +90,7 @@ Deno.test("proxy and caBundle in cluster.yaml override the environment", () =>
 
 Deno.test("the SDK's own credential requests use the proxy too (a profile with a role)", () =>
   withCompany(({ proxy, ca }) => ({ HTTPS_PROXY: proxy, AWS_CA_BUNDLE: ca }), async (network, { signal }) => {
-    const config = join(network.folder, "config");
+    const config = join(network.directory, "config");
     await Deno.writeTextFile(config, `[profile p]\nrole_arn = ${ROLE}\ncredential_source = Ec2InstanceMetadata\n`);
     await withEnv({ AWS_CONFIG_FILE: config, AWS_PROFILE: "p" }, async () => {
       const sdk = new Ec2Sdk({ region: "ap-northeast-1", callTimeoutMs: 8_000 });
@@ -166,15 +166,15 @@ Deno.test("a proxy failure is reported as such, without the proxy's password", (
   }));
 
 Deno.test("the fault for an empty or missing CA file names the file and the setting that refers to it", (t) =>
-  withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async ({ folder }, bench) => {
-    await Deno.writeTextFile(join(folder, "empty.pem"), "nothing\n");
-    await withEnv({ AWS_CA_BUNDLE: join(folder, "nosuchfile") }, async () => {
+  withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async ({ directory }, bench) => {
+    await Deno.writeTextFile(join(directory, "empty.pem"), "nothing\n");
+    await withEnv({ AWS_CA_BUNDLE: join(directory, "nosuchfile") }, async () => {
       assert.match(
         (await faultOf(askAll(bench))).message,
         /the CA file .*nosuchfile \(set in AWS_CA_BUNDLE\) can't be read/,
       );
     });
-    const fault = await faultOf(askAll(bench, { caBundle: join(folder, "empty.pem") }));
+    const fault = await faultOf(askAll(bench, { caBundle: join(directory, "empty.pem") }));
     assert.match(fault.message, /empty\.pem \(set in aws\.caBundle\) contains no PEM certificate/);
     await withEnv({ HTTPS_PROXY: "ftp://proxy" }, async () => {
       await wording(t, (await faultOf(askAll(bench))).message);
@@ -182,14 +182,14 @@ Deno.test("the fault for an empty or missing CA file names the file and the sett
   }));
 
 Deno.test("a store on localhost bypasses the proxy, but still uses the private CA", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-straight-" });
-  const { cert, key } = await certificates(folder);
+  const directory = await Deno.makeTempDir({ prefix: "baton-straight-" });
+  const { cert, key } = await certificates(directory);
   const answer = () => new Response("text", { headers: { ETag: '"1"' } });
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, cert, key, onListen: () => {} }, answer);
   try {
     const env = { ...NO_WAY, AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "b", AWS_CONFIG_FILE: "/dev/null" };
     await withEnv({ ...env, AWS_SHARED_CREDENTIALS_FILE: "/dev/null" }, async () => {
-      const way = { proxy: "http://127.0.0.1:1", caBundle: join(folder, "ca.pem") };
+      const way = { proxy: "http://127.0.0.1:1", caBundle: join(directory, "ca.pem") };
       const endpoint = `https://localhost:${server.addr.port}`;
       const s3 = new S3Objects("votes", { region: "ap-northeast-1", endpoint, imds: createImds(), way });
       for (let round = 0; round < 2; round++) {
@@ -198,7 +198,7 @@ Deno.test("a store on localhost bypasses the proxy, but still uses the private C
     });
   } finally {
     await server.shutdown();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -48,10 +48,10 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
     name: `completion in ${shell}: commands, groups and servers of a file, options, and files where a file is meant`,
     ignore: lacks(`completion in ${shell}`, program, here),
     fn: async () => {
-      const folder = await Deno.makeTempDir({ prefix: "baton-shell-" });
+      const directory = await Deno.makeTempDir({ prefix: "baton-shell-" });
       try {
-        await Deno.writeTextFile(join(folder, "cluster.yaml"), FILE);
-        const baton = join(folder, "baton");
+        await Deno.writeTextFile(join(directory, "cluster.yaml"), FILE);
+        const baton = join(directory, "baton");
         await Deno.writeTextFile(
           baton,
           // The shells get an empty home directory, in which Deno would download all packages again.
@@ -61,12 +61,12 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
         );
         await Deno.chmod(baton, 0o755);
         // PowerShell requires this extension.
-        const script = join(folder, "script.ps1");
-        const env = { PATH: `${folder}:${Deno.env.get("PATH")}`, HOME: folder };
-        await Deno.writeTextFile(script, await output(baton, ["completion", shell], env, folder));
+        const script = join(directory, "script.ps1");
+        const env = { PATH: `${directory}:${Deno.env.get("PATH")}`, HOME: directory };
+        await Deno.writeTextFile(script, await output(baton, ["completion", shell], env, directory));
         const of = async (...words: string[]) => {
           const text = complete(script, words.map((word) => word === "" ? '""' : word).join(" "), words.length);
-          return (await output(program, ["-c", text], env, folder)).trim().split("\n").map((line) =>
+          return (await output(program, ["-c", text], env, directory)).trim().split("\n").map((line) =>
             line.split(/[\t:]/)[0]!
           );
         };
@@ -77,7 +77,7 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
         assert.deepEqual(await of("drain", "server1", "--f"), ["--force"]);
         assert.deepEqual(await of("apply", "clu"), [FILES[shell] ?? ""]);
       } finally {
-        await Deno.remove(folder, { recursive: true });
+        await Deno.remove(directory, { recursive: true });
       }
     },
   });

@@ -26,7 +26,7 @@ import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { eipTopology, type Sandbox, startSandbox, type Topology, vipTopology } from "../../../sandbox/mod.ts";
 import { freePorts, idleSwitch, quiet } from "../../unit/agent/helpers.ts";
-import { removeFolder } from "../../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../../sandbox/demo/remove_folder.ts";
 import { setEnv } from "../variables.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
@@ -145,7 +145,7 @@ export async function onGuide(setting: GuideSetting, work: (bench: GuideBench) =
     clearTimeout(late);
     await sandbox.close();
     restore();
-    await removeFolder(dir);
+    await removeDirectory(dir);
   }
 }
 

@@ -147,10 +147,13 @@ Deno.test("drop-ins that are only inspected leave no process, and have the same 
       return lines.filter((line) => line.trim().startsWith(`${Deno.pid} `) && line.includes("core/drop_ins/main.ts"));
     };
     for (const type of ["a", "b"]) {
-      assert.equal((await agent.dropIns.describe(type, join(agent.folder, "plugins", `${type}.js`))).kind, "monitor");
+      assert.equal(
+        (await agent.dropIns.describe(type, join(agent.directory, "plugins", `${type}.js`))).kind,
+        "monitor",
+      );
       assert.deepEqual(await hosts(), []);
     }
-    const describing = agent.dropIns.describe("bomb", join(agent.folder, "plugins", "bomb.js"));
+    const describing = agent.dropIns.describe("bomb", join(agent.directory, "plugins", "bomb.js"));
     await assert.rejects(describing, /\d+ MiB .* 256 MiB/);
     await eventually("its process is gone", async () => (await hosts()).length === 0);
   });
@@ -159,7 +162,7 @@ Deno.test("drop-ins that are only inspected leave no process, and have the same 
 Deno.test("drop-ins keep their own directories, whatever their parent directory is called", async () => {
   const keeps = monitor("await context.state.set(1); return { status: 'normal', message: 'kept' };");
   await DropInAgent.with({}, async (agent) => {
-    const dir = join(agent.folder, "stand alone plugins");
+    const dir = join(agent.directory, "stand alone plugins");
     await Deno.mkdir(dir);
     for (const type of ["a", "b"]) await Deno.writeTextFile(join(dir, `${type}.js`), keeps);
     const sources = {
@@ -168,7 +171,7 @@ Deno.test("drop-ins keep their own directories, whatever their parent directory 
       load: agent.dropIns.load,
     };
     for (const type of ["a", "b"]) {
-      const settings = { ...DEFAULT_SETTINGS, stateDir: join(agent.folder, "state") };
+      const settings = { ...DEFAULT_SETTINGS, stateDir: join(agent.directory, "state") };
       const plugin = await loadPlugin(type, "monitor", sources, settings);
       assert.equal((await agent.check(plugin, 30_000)).message, "kept");
     }

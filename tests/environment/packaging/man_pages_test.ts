@@ -11,12 +11,12 @@ Deno.test({
   name: "manual pages: one for each command, without a warning, and with the text of its help",
   ignore: lacks("manual pages", "groff", here),
   fn: async () => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-man-" });
+    const directory = await Deno.makeTempDir({ prefix: "baton-man-" });
     try {
-      const pages = await writeManPages(folder, TASKS, "1.2.3");
+      const pages = await writeManPages(directory, TASKS, "1.2.3");
       assert.equal(pages.length, COMMANDS.length + 1);
       for (const page of pages) {
-        const args = ["-man", "-ww", "-Tutf8", "-P-c", "-rLL=100n", join(folder, page)];
+        const args = ["-man", "-ww", "-Tutf8", "-P-c", "-rLL=100n", join(directory, page)];
         const { stdout, stderr } = await new Deno.Command("groff", { args }).output();
         assert.equal(new TextDecoder().decode(stderr), "", page);
         if (page !== "baton-check.1") continue;
@@ -27,7 +27,7 @@ Deno.test({
         for (const line of help.split("\n")) assert.ok(plain.includes(line.trim().replace(/\s+/g, " ")), line);
       }
     } finally {
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     }
   },
 });

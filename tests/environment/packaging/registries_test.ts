@@ -5,20 +5,20 @@ import { withEnv } from "../variables.ts";
 import { cached, sha256Of } from "../../../packaging/registries.ts";
 
 /** Puts a fake npm client first on the PATH. It "downloads" a prepared archive, or fails. */
-async function withNpm(script: string, work: (folder: string, sha256: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-npm-" });
+async function withNpm(script: string, work: (directory: string, sha256: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-npm-" });
   try {
-    const [bin, into] = [join(folder, "bin"), join(folder, "into")];
-    for (const path of [bin, into, join(folder, "package")]) await Deno.mkdir(path);
-    await Deno.writeTextFile(join(folder, "package", "tool"), "the tool");
-    const packed = join(folder, "ready");
-    const { success } = await new Deno.Command("tar", { args: ["-czf", packed, "-C", folder, "package"] }).output();
+    const [bin, into] = [join(directory, "bin"), join(directory, "into")];
+    for (const path of [bin, into, join(directory, "package")]) await Deno.mkdir(path);
+    await Deno.writeTextFile(join(directory, "package", "tool"), "the tool");
+    const packed = join(directory, "ready");
+    const { success } = await new Deno.Command("tar", { args: ["-czf", packed, "-C", directory, "package"] }).output();
     assert.ok(success);
     await Deno.writeTextFile(join(bin, "npm"), `#!/bin/sh\n${script.replaceAll("READY", packed)}\n`, { mode: 0o755 });
     const sha256 = await sha256Of(packed);
     await withEnv({ PATH: `${bin}:${Deno.env.get("PATH")}`, XDG_CACHE_HOME: into }, () => work(into, sha256));
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

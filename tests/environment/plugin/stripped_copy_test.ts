@@ -8,21 +8,21 @@ import { withEnv } from "../variables.ts";
 /**
  * Writes the files, imports the first through a type-stripped copy (for runtimes without TypeScript), and cleans up.
  */
-async function load(files: Record<string, string>): Promise<{ module: Record<string, unknown>; folder: string }> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-strip-" });
+async function load(files: Record<string, string>): Promise<{ module: Record<string, unknown>; directory: string }> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-strip-" });
   try {
     for (const [name, text] of Object.entries(files)) {
-      await Deno.mkdir(join(folder, name, ".."), { recursive: true });
-      await Deno.writeTextFile(join(folder, name), text);
+      await Deno.mkdir(join(directory, name, ".."), { recursive: true });
+      await Deno.writeTextFile(join(directory, name), text);
     }
-    const url = pathToFileURL(join(folder, Object.keys(files)[0]!));
+    const url = pathToFileURL(join(directory, Object.keys(files)[0]!));
     url.searchParams.set("modified", "1");
-    return { module: await importStripped(url), folder };
+    return { module: await importStripped(url), directory };
   } catch (error) {
-    if (error instanceof Error) error.message = error.message.replaceAll(pathToFileURL(folder).href, "DIR");
+    if (error instanceof Error) error.message = error.message.replaceAll(pathToFileURL(directory).href, "DIR");
     throw error;
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -53,14 +53,14 @@ export default [join("x", "y"), b(), up satisfies string, data.n, (await import(
 });
 
 Deno.test("JavaScript can import TypeScript, and each finds the files next to it", async () => {
-  const { module, folder } = await load({
+  const { module, directory } = await load({
     "a.js": `import { where } from "./b.ts";\nexport default [import.meta.url, import.meta.filename, where];\n`,
     "b.ts": "export const where: string | undefined = import.meta.dirname;\n",
   });
   assert.deepEqual(module.default, [
-    `${pathToFileURL(join(folder, "a.js"))}?modified=1`,
-    join(folder, "a.js"),
-    folder,
+    `${pathToFileURL(join(directory, "a.js"))}?modified=1`,
+    join(directory, "a.js"),
+    directory,
   ]);
 });
 
@@ -129,18 +129,18 @@ Deno.test("stripping keeps every line and column", async () => {
 });
 
 Deno.test("no temporary files remain, and an import of a whole project is refused", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-strip-tmp-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-strip-tmp-" });
   const files = { "a.ts": "export default 1 as number;", "b.ts": "export default = 1;" };
   const many = Array.from({ length: 201 }, (_, at) => [`m${at}.ts`, `export * from "./m${at + 1}.ts";`]);
   try {
-    await withEnv({ TMPDIR: folder }, async () => {
+    await withEnv({ TMPDIR: directory }, async () => {
       await load(files);
       await assert.rejects(load({ "b.ts": files["b.ts"] }));
       await assert.rejects(load(Object.fromEntries(many)), /imports more than 200 files/);
     });
-    assert.deepEqual([...Deno.readDirSync(folder)], []);
+    assert.deepEqual([...Deno.readDirSync(directory)], []);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
@@ -148,9 +148,9 @@ Deno.test({
   name: "a drop-in's imports are found without its host process, and a pipe among them does not block",
   ignore: Deno.build.os === "windows",
   fn: async () => {
-    const folder = await Deno.makeTempDir({ prefix: "baton-strip-" });
+    const directory = await Deno.makeTempDir({ prefix: "baton-strip-" });
     try {
-      const [first, pipe, more] = ["a.js", "pipe.js", "b.js"].map((name) => join(folder, name)) as [
+      const [first, pipe, more] = ["a.js", "pipe.js", "b.js"].map((name) => join(directory, name)) as [
         string,
         string,
         string,
@@ -163,7 +163,7 @@ Deno.test({
       assert.deepEqual(await Promise.race([importedFiles(first), late]), [first, pipe, more]);
       clearTimeout(timer);
     } finally {
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     }
   },
 });

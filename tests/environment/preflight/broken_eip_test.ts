@@ -81,15 +81,15 @@ Deno.test("preflight of an Elastic IP finds that there are no credentials", () =
   }));
 
 finds("a key that others can read", {
-  world: ({ folder }) => Deno.chmod(join(folder, "baton.key"), 0o644),
+  world: ({ directory }) => Deno.chmod(join(directory, "baton.key"), 0o644),
 }, ["error", 306, "key TMP/baton.key"]);
 
 finds("a key that is missing", {
-  world: ({ folder }) => Deno.remove(join(folder, "baton.key")),
+  world: ({ directory }) => Deno.remove(join(directory, "baton.key")),
 }, ["error", 306, "key TMP/baton.key"]);
 
 finds("a state directory that is a file", {
-  world: ({ folder }) => Deno.writeTextFile(join(folder, "state"), ""),
+  world: ({ directory }) => Deno.writeTextFile(join(directory, "state"), ""),
 }, ["error", 308, "state TMP/state"]);
 
 Deno.test("preflight prints no secret", () =>

@@ -27,7 +27,7 @@ class Played implements AsyncDisposable {
   readonly signal = this.#stop.signal;
   #running: Promise<void> | undefined;
 
-  private constructor(readonly folder: string) {
+  private constructor(readonly directory: string) {
     const mirrored: MirroredData<PluginContext> = {
       copies: 2,
       bringUp: () => Promise.resolve(void this.calls.push("bringUp")),
@@ -51,7 +51,7 @@ class Played implements AsyncDisposable {
     };
     this.runner = new ReplicaRunner({
       resource: { name: "md", group: "failover1", plugin: { mirrored } } as unknown as ResourceConfig,
-      resumeRequests: new ResumeRequests(folder),
+      resumeRequests: new ResumeRequests(directory),
       context: () => ({}) as PluginContext,
       cleared: Promise.resolve(),
       handle: (event) => event.type === "copy" && this.heard.push(event.copy),
@@ -70,11 +70,11 @@ class Played implements AsyncDisposable {
   /** Changes the mirror's state and triggers a poll, as the mirror's DRBD handler does. */
   async see(changed: Partial<CopyLook>): Promise<void> {
     this.seen = { ...this.seen, ...changed };
-    await Deno.writeTextFile(join(this.folder, "news"), "");
+    await Deno.writeTextFile(join(this.directory, "news"), "");
   }
 
   async ask(id: string): Promise<void> {
-    await Deno.writeTextFile(join(this.folder, `asked.${id}`), "");
+    await Deno.writeTextFile(join(this.directory, `asked.${id}`), "");
   }
 
   async until(condition: () => boolean): Promise<void> {
@@ -88,7 +88,7 @@ class Played implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
     await this.#running;
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 }
 
@@ -137,7 +137,7 @@ Deno.test("replica: a command resumes writes only for the replica loss that it n
   assert.ok(!mirror.calls.includes("resumeWrites"));
   // The handler exits without having seen the answer, so the agent resumes the mirror directly.
   const resumed = mirror.runner.resumeWrites(2, mirror.signal);
-  await Deno.remove(join(mirror.folder, "asked.later"));
+  await Deno.remove(join(mirror.directory, "asked.later"));
   await resumed;
   assert.deepEqual(mirror.calls, ["bringUp", "resumeWrites"]);
   assert.equal(mirror.heard.at(-1)?.held, undefined);

@@ -16,12 +16,12 @@ function configOf(stateDir: string, host: string): ClusterConfig {
 }
 
 Deno.test("discovery: the ENI and VPC IDs are cached for the server's own address, and for no other", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     const topology = vipTopology();
     const sandbox = await startSandbox(topology);
     const endpoint = sandbox.env("server1").AWS_EC2_METADATA_SERVICE_ENDPOINT;
     const fresh = (imds: Imds = createImds({ endpoint, timeoutMs: 30_000 })) => new Discovery("server1", imds);
-    const config = configOf(folder, "10.0.110.100");
+    const config = configOf(directory, "10.0.110.100");
     const ids = await fresh().find(config, true).finally(() => sandbox.close());
     assert.equal(ids[0], topology.servers[0]!.eniId);
 
@@ -29,7 +29,7 @@ Deno.test("discovery: the ENI and VPC IDs are cached for the server's own addres
     assert.deepEqual(await later.find(config, true), ids);
     assert.deepEqual(later.fill(OPTIONS, "server1"), { eni: ids[0], vpc: ids[1] });
     await assert.rejects(
-      fresh().find(configOf(folder, "10.0.110.7"), true),
+      fresh().find(configOf(directory, "10.0.110.7"), true),
       /^Fault: .*`eni`.*cluster\.yaml.*metadata service/,
     );
   }));

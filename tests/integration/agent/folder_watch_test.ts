@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { FolderWatch } from "../../../core/agent/state/folder_watch.ts";
+import { DirectoryWatch } from "../../../core/agent/state/folder_watch.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 
 /** Watches a directory that contains a lock file while `work` runs. */
 function watching(
-  work: (dir: string, watch: FolderWatch, noted: Reason[], base: string) => Promise<void>,
+  work: (dir: string, watch: DirectoryWatch, noted: Reason[], base: string) => Promise<void>,
 ): Promise<void> {
   return inFolder(async (base) => {
     const dir = join(base, "state");
     await Deno.mkdir(dir);
     await Deno.writeTextFile(join(dir, "lock"), "");
-    const watch = new FolderWatch(dir, 5);
+    const watch = new DirectoryWatch(dir, 5);
     const stop = new AbortController();
     const noted: Reason[] = [];
     const ended = watch.watch((reasons) => noted.push(...reasons), stop.signal);
@@ -75,7 +75,7 @@ Deno.test("directory watch: a probe file left by a killed agent is harmless", ()
     for (const name of ["lock", "probe"]) await Deno.writeTextFile(join(dir, name), "");
     const stop = new AbortController();
     const noted: Reason[] = [];
-    const ended = new FolderWatch(dir, 5).watch((reasons) => noted.push(...reasons), stop.signal);
+    const ended = new DirectoryWatch(dir, 5).watch((reasons) => noted.push(...reasons), stop.signal);
     await eventually("it is removed", () => [...Deno.readDirSync(dir)].length === 1);
     await new Promise((resolve) => setTimeout(resolve, 50));
     stop.abort();

@@ -23,7 +23,7 @@ const on = (options) => ({
 function whilePaused(work, marked = []) {
   return inFolder(async (dir) => {
     const [addresses, file] = [join(dir, "nics", "eth0", "addresses"), join(dir, "services", "db")];
-    for (const folder of [addresses, join(dir, "services")]) await Deno.mkdir(folder, { recursive: true });
+    for (const directory of [addresses, join(dir, "services")]) await Deno.mkdir(directory, { recursive: true });
     await Deno.writeTextFile(file, "stopped");
     const world = { leaseMs: 60_000, obstruction: undefined };
     const contexts = Object.assign(contextsOn(new SimulatedOs(dir, () => {})), { leaseLeftMs: () => world.leaseMs });

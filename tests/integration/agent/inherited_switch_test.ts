@@ -14,8 +14,8 @@ const IDENTITY = { boot: "boot", digest: "digest" };
 
 for (const shell of ["/bin/bash", "/bin/sh"] as const) {
   Deno.test(`an inherited switch (${shell}) follows the lease of the next agent, and fires when that ends`, () =>
-    inFolder(async (folder) => {
-      const [stopped, switches] = [join(folder, "stopped"), new SwitchPidFiles(folder)];
+    inFolder(async (directory) => {
+      const [stopped, switches] = [join(directory, "stopped"), new SwitchPidFiles(directory)];
       const first = await startDeadMansSwitch(posixGuard(stops([["touch", stopped]], 1_000), shell));
       await switches.add("g", first.pid);
       const firesMs = uptimeMs() + 3_000;

@@ -183,9 +183,9 @@ Deno.test({
 Deno.test("process tracking: only login sessions with running processes count", () =>
   inFolder(async (dir) => {
     for (const [name, populated] of [["session-c1.scope", 1], ["session-c2.scope", 0], ["user@105.service", 1]]) {
-      const folder = join(dir, "user.slice", "user-105.slice", name as string);
-      await Deno.mkdir(folder, { recursive: true });
-      await Deno.writeTextFile(join(folder, "cgroup.events"), `populated ${populated}\nfrozen 0\n`);
+      const directory = join(dir, "user.slice", "user-105.slice", name as string);
+      await Deno.mkdir(directory, { recursive: true });
+      await Deno.writeTextFile(join(directory, "cgroup.events"), `populated ${populated}\nfrozen 0\n`);
     }
     assert.deepEqual(logins(dir), ["session-c1.scope"]);
   }));

@@ -8,21 +8,21 @@ import { LEAVING_FILE } from "../../../plugins/mirror-disk/metadata.ts";
 const { signal } = new AbortController();
 
 /** Runs `work` with a mirror's directory that contains the handler. */
-async function withFolder(work: (folder: string, questions: ResumeRequests) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-mirror-" });
+async function withDirectory(work: (directory: string, questions: ResumeRequests) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-mirror-" });
   try {
-    await Deno.writeTextFile(join(folder, "handler"), HANDLER);
-    await work(folder, new ResumeRequests(folder));
+    await Deno.writeTextFile(join(directory, "handler"), HANDLER);
+    await work(directory, new ResumeRequests(directory));
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
 /** Runs the handler to ask whether writes may continue. Resolves with its exit status. */
-async function ask(folder: string, seconds: number): Promise<number> {
+async function ask(directory: string, seconds: number): Promise<number> {
   const { code } = await new Deno.Command("/bin/sh", {
-    args: [join(folder, "handler"), "fence-peer", String(seconds)],
-    env: { PATH: `${folder}:${Deno.env.get("PATH")}` },
+    args: [join(directory, "handler"), "fence-peer", String(seconds)],
+    env: { PATH: `${directory}:${Deno.env.get("PATH")}` },
     stdout: "null",
     stderr: "null",
   }).output();
@@ -38,96 +38,97 @@ async function firstQuestion(questions: ResumeRequests): Promise<string> {
 }
 
 Deno.test("mirror: the handler approves only after the agent has", async () => {
-  await withFolder(async (folder, questions) => {
+  await withDirectory(async (directory, questions) => {
     await questions.open();
-    const asked = ask(folder, 60);
+    const asked = ask(directory, 60);
     const id = await firstQuestion(questions);
     const early = await Promise.race([asked, new Promise((resolve) => setTimeout(() => resolve("waits"), 300))]);
     assert.equal(early, "waits");
     await questions.allow([id], 30_000, signal);
     assert.equal(await asked, 4);
-    const left = Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
+    const left = Array.from(Deno.readDirSync(directory), ({ name }) => name).sort();
     assert.deepEqual(left, ["agent", "handler"]);
   });
 });
 
 Deno.test("mirror: the handler refuses when the agent is dead, silent or gone, and when the data is being taken away", async () => {
-  await withFolder(async (folder, questions) => {
-    assert.equal(await ask(folder, 60), 1, "there was never an agent");
+  await withDirectory(async (directory, questions) => {
+    assert.equal(await ask(directory, 60), 1, "there was never an agent");
     await questions.open();
-    assert.equal(await ask(folder, 1), 1, "nobody answers");
-    const agent = join(folder, "agent");
+    assert.equal(await ask(directory, 1), 1, "nobody answers");
+    const agent = join(directory, "agent");
     const alive = await Deno.readTextFile(agent);
     // Another process may have reused a dead agent's PID.
     await Deno.writeTextFile(agent, alive.replace(/\d+\n$/, "1\n"));
-    assert.equal(await ask(folder, 60), 1, "another process has its number");
+    assert.equal(await ask(directory, 60), 1, "another process has its number");
     await Deno.writeTextFile(agent, alive);
-    const ending = ask(folder, 60);
+    const ending = ask(directory, 60);
     await firstQuestion(questions);
     await questions.close();
     assert.equal(await ending, 1, "the agent has ended meanwhile");
     await questions.open();
-    const taken = ask(folder, 60);
-    await Deno.writeTextFile(join(folder, `no.${await firstQuestion(questions)}`), "");
+    const taken = ask(directory, 60);
+    await Deno.writeTextFile(join(directory, `no.${await firstQuestion(questions)}`), "");
     assert.equal(await taken, 1, "the data is taken from this server");
   });
 });
 
 Deno.test("mirror: a primary that holds its writes keeps asking past the timeout", async () => {
-  await withFolder(async (folder, questions) => {
+  await withDirectory(async (directory, questions) => {
     // The answer comes only after the timeout has run out.
     const drbdsetup = `#!/bin/sh
       echo 'exists resource name:md role:Primary suspended:fencing'
       cd "\${0%/*}" && for asked in asked.*; do : >"yes.\${asked#*.}"; done`;
-    await Deno.writeTextFile(join(folder, "drbdsetup"), drbdsetup, { mode: 0o700 });
+    await Deno.writeTextFile(join(directory, "drbdsetup"), drbdsetup, { mode: 0o700 });
     await questions.open();
-    assert.equal(await ask(folder, 1), 4);
+    assert.equal(await ask(directory, 1), 4);
   });
 });
 
 Deno.test("mirror: the answer for a handler that has timed out does not apply to the next one", async () => {
-  await withFolder(async (folder, questions) => {
+  await withDirectory(async (directory, questions) => {
     await questions.open();
-    const first = ask(folder, 1);
+    const first = ask(directory, 1);
     const id = await firstQuestion(questions);
     assert.equal(await first, 1);
     await questions.allow([id], 1_000, signal);
-    assert.equal(await ask(folder, 1), 1);
+    assert.equal(await ask(directory, 1), 1);
   });
 });
 
 Deno.test("mirror: a disk that was detached on purpose does not count as failed", async () => {
-  await withFolder(async (folder) => {
-    await Deno.writeTextFile(join(folder, LEAVING_FILE), "");
-    const { code } = await new Deno.Command("/bin/sh", { args: [join(folder, "handler"), "local-io-error"] }).output();
+  await withDirectory(async (directory) => {
+    await Deno.writeTextFile(join(directory, LEAVING_FILE), "");
+    const { code } = await new Deno.Command("/bin/sh", { args: [join(directory, "handler"), "local-io-error"] })
+      .output();
     assert.equal(code, 0);
-    assert.deepEqual(Array.from(Deno.readDirSync(folder), ({ name }) => name).sort(), ["handler", LEAVING_FILE]);
+    assert.deepEqual(Array.from(Deno.readDirSync(directory), ({ name }) => name).sort(), ["handler", LEAVING_FILE]);
   });
 });
 
 Deno.test("mirror: a disk failure and a split brain each leave a marker file", async () => {
-  await withFolder(async (folder) => {
+  await withDirectory(async (directory) => {
     for (const event of ["split-brain", "local-io-error", "after-resync-target"]) {
-      const { code } = await new Deno.Command("/bin/sh", { args: [join(folder, "handler"), event] }).output();
+      const { code } = await new Deno.Command("/bin/sh", { args: [join(directory, "handler"), event] }).output();
       assert.equal(code, 0);
     }
-    const left = Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
+    const left = Array.from(Deno.readDirSync(directory), ({ name }) => name).sort();
     assert.deepEqual(left, ["disk-failed", "handler", "news", "two-histories"]);
   });
 });
 
 Deno.test("handler requests: those to an earlier agent are removed before this one answers any", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-questions-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-questions-" });
   try {
-    const questions = new ResumeRequests(folder);
+    const questions = new ResumeRequests(directory);
     for (let round = 0; round < 20; round++) {
-      for (const name of ["asked.old", "yes.old", "no.old"]) await Deno.writeTextFile(join(folder, name), "");
+      for (const name of ["asked.old", "yes.old", "no.old"]) await Deno.writeTextFile(join(directory, name), "");
       await questions.open();
       await questions.close();
-      assert.deepEqual([...Deno.readDirSync(folder)], []);
+      assert.deepEqual([...Deno.readDirSync(directory)], []);
     }
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
@@ -142,7 +143,7 @@ Deno.test("handler requests: they are found without a file system watch, until t
       found.abort();
     }, AbortSignal.any([found.signal, AbortSignal.timeout(30_000)]));
     await questions.open();
-    await Deno.writeTextFile(join(questions.folder, "asked.one"), "");
+    await Deno.writeTextFile(join(questions.directory, "asked.one"), "");
     await watching;
     assert.ok(found.signal.aborted);
   } finally {
@@ -151,11 +152,11 @@ Deno.test("handler requests: they are found without a file system watch, until t
 });
 
 Deno.test("mirror: the handler works without access to other processes or a random ID, as under SELinux", async () => {
-  await withFolder(async (folder, questions) => {
-    const withoutProc = HANDLER.replace(/\/proc\/(?!uptime)/g, `${folder}/denied/`);
-    await Deno.writeTextFile(join(folder, "handler"), withoutProc);
+  await withDirectory(async (directory, questions) => {
+    const withoutProc = HANDLER.replace(/\/proc\/(?!uptime)/g, `${directory}/denied/`);
+    await Deno.writeTextFile(join(directory, "handler"), withoutProc);
     await questions.open();
-    const asked = ask(folder, 60);
+    const asked = ask(directory, 60);
     await questions.allow([await firstQuestion(questions)], 30_000, signal);
     assert.equal(await asked, 4);
   });

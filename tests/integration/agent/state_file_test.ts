@@ -169,9 +169,9 @@ Deno.test("a state counts as saved once its file is synced, and the first one on
   inFolder((dir) =>
     withSlowSyncs((ended) =>
       using(dir, async (file) => {
-        for (const [epoch, data, folder] of [[1, 1, 1], [2, 2, 2], [3, 3, 2]] as const) {
+        for (const [epoch, data, directory] of [[1, 1, 1], [2, 2, 2], [3, 3, 2]] as const) {
           await file.save(stateOf(epoch));
-          assert.deepEqual(ended, { data, folder: Deno.build.os === "windows" ? 0 : folder });
+          assert.deepEqual(ended, { data, folder: Deno.build.os === "windows" ? 0 : directory });
         }
       })
     )
@@ -217,11 +217,11 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   fn: () =>
     inFolder(async (dir) => {
-      const folder = join(dir, "state");
-      await saveThree(folder);
-      assert.equal((await Deno.stat(folder)).mode! & 0o777, 0o700);
-      for await (const { name } of Deno.readDir(folder)) {
-        assert.equal((await Deno.stat(join(folder, name))).mode! & 0o777, 0o600, name);
+      const directory = join(dir, "state");
+      await saveThree(directory);
+      assert.equal((await Deno.stat(directory)).mode! & 0o777, 0o700);
+      for await (const { name } of Deno.readDir(directory)) {
+        assert.equal((await Deno.stat(join(directory, name))).mode! & 0o777, 0o600, name);
       }
     }),
 });
@@ -321,10 +321,10 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   fn: () =>
     inFolder(async (dir) => {
-      const folder = join(dir, "state");
-      await Deno.mkdir(folder);
-      await Deno.chmod(folder, 0o777);
-      await assert.rejects(StateFile.open(folder, OWNER), (error: Error) => {
+      const directory = join(dir, "state");
+      await Deno.mkdir(directory);
+      await Deno.chmod(directory, 0o777);
+      await assert.rejects(StateFile.open(directory, OWNER), (error: Error) => {
         assert.ok(error instanceof StateError);
         assert.match(
           error.message,
@@ -332,9 +332,9 @@ Deno.test({
         );
         return true;
       });
-      assert.deepEqual([...Deno.readDirSync(folder)], [], "nothing was opened there");
-      await Deno.chmod(folder, 0o700);
-      (await StateFile.open(folder, OWNER)).close();
+      assert.deepEqual([...Deno.readDirSync(directory)], [], "nothing was opened there");
+      await Deno.chmod(directory, 0o700);
+      (await StateFile.open(directory, OWNER)).close();
     }),
 });
 
@@ -343,16 +343,16 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   fn: () =>
     inFolder(async (dir) => {
-      const [folder, victim] = [join(dir, "state"), join(dir, "victim")];
-      await Deno.mkdir(folder);
+      const [directory, victim] = [join(dir, "state"), join(dir, "victim")];
+      await Deno.mkdir(directory);
       await Deno.writeTextFile(victim, "mine", { mode: 0o644 });
       for (const name of ["journal.jsonl", "lock", "state.next.json", "operator.token"]) {
-        await Deno.symlink(victim, join(folder, name));
+        await Deno.symlink(victim, join(directory, name));
         await assert.rejects(
-          StateFile.open(folder, OWNER),
+          StateFile.open(directory, OWNER),
           (error: Error) => error instanceof StateError && error.message.includes(`${name} is a symbolic link`),
         );
-        await Deno.remove(join(folder, name));
+        await Deno.remove(join(directory, name));
       }
       assert.equal(await Deno.readTextFile(victim), "mine");
       assert.equal((await Deno.stat(victim)).mode! & 0o777, 0o644);

@@ -16,8 +16,8 @@ async function succeeds(
       new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason), { once: true })),
   });
   let succeeded = false;
-  await inFolder(async (folder) => {
-    const [os, switches, fired] = [new FakeOs(), new SwitchPidFiles(folder), Promise.withResolvers<void>()];
+  await inFolder(async (directory) => {
+    const [os, switches, fired] = [new FakeOs(), new SwitchPidFiles(directory), Promise.withResolvers<void>()];
     await withOrders(
       [...recording([], ["ip"], more), ...resources],
       async ({ order, answers }) => {

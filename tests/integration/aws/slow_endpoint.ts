@@ -32,8 +32,8 @@ const AT_ONCE: Slow = () => Promise.resolve();
 
 /** Starts an endpoint that answers each request with `body`. */
 export async function slowEndpoint(body: string): Promise<SlowEndpoint> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-slow-" });
-  const { cert, key } = await certificates(folder, `localhost,DNS:${FAR}`);
+  const directory = await Deno.makeTempDir({ prefix: "baton-slow-" });
+  const { cert, key } = await certificates(directory, `localhost,DNS:${FAR}`);
   const sockets = new Set<Socket>();
   const take = (socket: Socket) => {
     sockets.add(socket);
@@ -89,7 +89,7 @@ export async function slowEndpoint(body: string): Promise<SlowEndpoint> {
     plainPort: await listening(plain),
     tlsPort: await listening(front),
     proxy: `http://127.0.0.1:${await listening(proxy)}`,
-    ca: join(folder, "ca.pem"),
+    ca: join(directory, "ca.pem"),
     heard: "",
     beforeTls: AT_ONCE,
     beforeConnected: AT_ONCE,
@@ -97,7 +97,7 @@ export async function slowEndpoint(body: string): Promise<SlowEndpoint> {
     [Symbol.asyncDispose]: async () => {
       for (const socket of sockets) socket.destroy();
       await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     },
   };
   return endpoint;

@@ -64,8 +64,8 @@ Deno.test("a tunnel is rejected if the proxy sends data after its response heade
 });
 
 Deno.test("an HTTPS proxy is verified with the private CA", () =>
-  inFolder(async (folder) => {
-    const { cert, key } = await certificates(folder);
+  inFolder(async (directory) => {
+    const { cert, key } = await certificates(directory);
     using listener = Deno.listenTls({ hostname: "127.0.0.1", port: 0, cert, key });
     const served = (async () => {
       using connection = await listener.accept();
@@ -74,7 +74,7 @@ Deno.test("an HTTPS proxy is verified with the private CA", () =>
       await connection.write(new TextEncoder().encode(`${OK}\r\n`));
       await connection.read(buffer).catch(() => {});
     })().catch(() => {});
-    const named = { proxy: `https://localhost:${listener.addr.port}`, caBundle: join(folder, "ca.pem") };
+    const named = { proxy: `https://localhost:${listener.addr.port}`, caBundle: join(directory, "ca.pem") };
     const { proxy, ...way } = proxySettings(named, () => undefined);
     assert.ok(await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443) >= 0);
     await served;

@@ -17,7 +17,7 @@ const BOTH_TIE_BREAKERS =
 /** Applies a configuration with another tie-breaker. The agent returns this outcome. Resolves with the output. */
 async function applied(more: Partial<ApplyOutcome>): Promise<{ out: string; err: string }> {
   assert.notEqual(OTHER_TIE_BREAKER, VIP);
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   const outcome: ApplyOutcome = {
     generation: 3,
     digest: "d",
@@ -34,12 +34,12 @@ async function applied(more: Partial<ApplyOutcome>): Promise<{ out: string; err:
   const { log, error } = console;
   const [out, err]: [string[], string[]] = [[], []];
   try {
-    const [path, wanted] = [join(folder, "cluster.yaml"), join(folder, "wanted.yaml")];
+    const [path, wanted] = [join(directory, "cluster.yaml"), join(directory, "wanted.yaml")];
     await Deno.writeTextFile(path, VIP);
     await Deno.writeTextFile(wanted, OTHER_TIE_BREAKER);
-    await Deno.writeTextFile(join(folder, "baton.key"), "ab".repeat(32), { mode: 0o600 });
-    await Deno.mkdir(join(folder, "state"));
-    await writeToken(join(folder, "state"));
+    await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
+    await Deno.mkdir(join(directory, "state"));
+    await writeToken(join(directory, "state"));
     console.log = (text: string) => void out.push(text);
     console.error = (text: string) => void err.push(text);
     const url = `http://127.0.0.1:${agent.addr.port}`;
@@ -49,7 +49,7 @@ async function applied(more: Partial<ApplyOutcome>): Promise<{ out: string; err:
   } finally {
     Object.assign(console, { log, error });
     await agent.shutdown();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

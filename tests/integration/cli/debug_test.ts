@@ -29,18 +29,18 @@ Deno.test("debug state: an operator sees the local engine's state, or a part of 
   world.startAll();
   world.run(20_000);
   const { engine } = world.machine("server1");
-  const folder = await Deno.makeTempDir({ prefix: "baton-debug-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-debug-" });
   const endpoint = endpointOf(
     { view: () => measuredView(), engineState: () => stateNow(engine!.state()) },
-    await writeToken(folder),
+    await writeToken(directory),
   );
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, endpoint);
   try {
-    const config = `${folder}/cluster.yaml`;
+    const config = `${directory}/cluster.yaml`;
     await Deno.writeTextFile(
       config,
       `cluster: c
-state: ${JSON.stringify(folder)}
+state: ${JSON.stringify(directory)}
 status: 127.0.0.1:${server.addr.port}
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
 groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
@@ -62,12 +62,12 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
     const none = await baton("debug", "state", "nothing", "-c", config);
     assert.equal(none.status, 2);
     assert.match(none.err, /"nothing".*adoption, blocks, claims, /);
-    await Deno.writeTextFile(`${folder}/operator.token`, "wrong");
+    await Deno.writeTextFile(`${directory}/operator.token`, "wrong");
     const denied = await baton("debug", "state", "-c", config);
     assert.equal(denied.status, 1);
     await wording(t, denied.err);
   } finally {
     await server.shutdown();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

@@ -107,8 +107,8 @@ const argumentsOf = (command: string) => command.split(" ").slice(1);
 /** Returns the output of a command. `prepare` gets the path of `cluster.yaml` in a new directory. */
 async function inDirectory(prepare: (path: string) => string[] | Promise<string[]>): Promise<string> {
   let printed = "";
-  await inFolder(async (folder) => {
-    const { status, out, err } = await baton(await prepare(join(folder, "cluster.yaml")));
+  await inFolder(async (directory) => {
+    const { status, out, err } = await baton(await prepare(join(directory, "cluster.yaml")));
     assert.deepEqual({ status, err }, { status: 0, err: "" });
     printed = out;
   });

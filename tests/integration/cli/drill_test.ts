@@ -116,12 +116,12 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
       );
       await Deno.writeTextFile(join(dir, "probe.sh"), PROBE, { mode: 0o755 });
       for (const signal of ["SIGINT", "SIGHUP"] as const) {
-        const folder = join(dir, signal);
-        await Deno.mkdir(folder);
+        const directory = join(dir, signal);
+        await Deno.mkdir(directory);
         const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
         const drill = ["drill", "failover1", "--yes", "--max-outage", "30s", "-c", config];
         const child = new Deno.Command(Deno.execPath(), {
-          args: ["run", "-A", "-q", "--no-check", main, ...drill, "--probe", `${join(dir, "probe.sh")} ${folder}`],
+          args: ["run", "-A", "-q", "--no-check", main, ...drill, "--probe", `${join(dir, "probe.sh")} ${directory}`],
           env: { NO_COLOR: "1", BATON_TOKEN: "t" },
           stdin: "null",
           stdout: "null",
@@ -134,13 +134,13 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
           if (!part.includes("has started")) continue;
           while (pids.length === 0) {
             await new Promise((resolve) => setTimeout(resolve, 10));
-            const text = await Deno.readTextFile(join(folder, "pids")).catch(() => "");
+            const text = await Deno.readTextFile(join(directory, "pids")).catch(() => "");
             pids = text.trim().split("\n").filter((line) => line !== "").map(Number);
           }
           child.kill(signal);
         }
         const { code } = await child.status;
-        pids = (await Deno.readTextFile(join(folder, "pids"))).trim().split("\n").map(Number);
+        pids = (await Deno.readTextFile(join(directory, "pids"))).trim().split("\n").map(Number);
         const left = pids.filter(runs);
         for (const pid of left) Deno.kill(-pid, "SIGKILL");
         assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${said}`);

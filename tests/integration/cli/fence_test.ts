@@ -90,9 +90,9 @@ Deno.test("status: shows when a failover waits for fencing, and nothing if no fe
 
 /** An agent's endpoint with its token and a cluster.yaml that names them. */
 async function withAgent(answer: Why | undefined, work: (config: string, asked: unknown[]) => Promise<void>) {
-  const folder = await Deno.makeTempDir({ prefix: "baton-confirm-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-confirm-" });
   const asked: unknown[] = [];
-  const token = await writeToken(folder);
+  const token = await writeToken(directory);
   const operations = operationsOf((request) => {
     asked.push(request);
     return answer;
@@ -100,11 +100,11 @@ async function withAgent(answer: Why | undefined, work: (config: string, asked: 
   const endpoint = endpointOf({ view: () => statusOf(null, null), operations }, token);
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, endpoint);
   try {
-    const config = `${folder}/cluster.yaml`;
+    const config = `${directory}/cluster.yaml`;
     await Deno.writeTextFile(
       config,
       `cluster: c
-state: ${JSON.stringify(folder)}
+state: ${JSON.stringify(directory)}
 status: 127.0.0.1:${server.addr.port}
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
 groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
@@ -113,7 +113,7 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
     await work(config, asked);
   } finally {
     await server.shutdown();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

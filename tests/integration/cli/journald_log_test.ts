@@ -13,9 +13,9 @@ Deno.test("journald: an inherited variable alone does not send the log there", {
 });
 
 Deno.test("journald: a text can't forge a field, and without the journal no line is lost", { ignore }, async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-journald-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-journald-" });
   try {
-    const path = join(folder, "socket");
+    const path = join(directory, "socket");
     using send = openJournald(path);
     const otherwise: string[] = [];
     const outlet = new OutputQueue(entrySink(send, (text) => otherwise.push(text)));
@@ -37,6 +37,6 @@ Deno.test("journald: a text can't forge a field, and without the journal no line
     );
     await outlet.written();
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

@@ -146,28 +146,28 @@ Deno.test("--json: what an operation did before it failed is in the document", (
   }));
 
 Deno.test("--json: init names the files that it has written", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   const sandbox = await startSandbox(vipTopology());
   try {
     const args = ["init", "--yes", "--bucket", "votes-of-mine", "--json"];
-    const { status, out, err } = await spawned(args, sandbox.env("server1"), folder);
+    const { status, out, err } = await spawned(args, sandbox.env("server1"), directory);
     assert.equal(status, 0, err);
     const { file, key, script } = JSON.parse(out);
     assert.deepEqual([file, key], ["cluster.yaml", "baton.key"]);
     assert.match(script, /^baton cloudformation --witness/);
-    assertFailure(await spawned(args, sandbox.env("server1"), folder), "the file exists");
+    assertFailure(await spawned(args, sandbox.env("server1"), directory), "the file exists");
   } finally {
     await sandbox.close();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
 Deno.test("--json: a mirror reports its state", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
-    await Deno.writeTextFile(join(folder, "baton.key"), "ab".repeat(32), { mode: 0o600 });
+    await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
     await Deno.writeTextFile(
-      join(folder, "cluster.yaml"),
+      join(directory, "cluster.yaml"),
       `cluster: c
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
 groups:
@@ -178,25 +178,25 @@ groups:
     );
     // Hide DRBD, even if this machine has it, but keep `ip` so that the server's addresses can be read.
     const found = await new Deno.Command("sh", { args: ["-c", "command -v ip"] }).output();
-    await Deno.symlink(new TextDecoder().decode(found.stdout).trim(), join(folder, "ip"));
-    const none = { PATH: folder };
-    const { status, out, err } = await spawned(["mirror", "status", "--server", "server1", "--json"], none, folder);
+    await Deno.symlink(new TextDecoder().decode(found.stdout).trim(), join(directory, "ip"));
+    const none = { PATH: directory };
+    const { status, out, err } = await spawned(["mirror", "status", "--server", "server1", "--json"], none, directory);
     assert.equal(status, 0, err);
     const { mirror, peer } = JSON.parse(out);
     assert.deepEqual([mirror, peer], ["md1", "server2"]);
     const doing = ["mirror", "verify", "--server", "server1"];
-    assertFailure(await spawned([...doing, "--json"], none, folder), "without --yes");
-    assertFailure(await spawned([...doing, "--yes", "--json"], none, folder), "without DRBD");
+    assertFailure(await spawned([...doing, "--json"], none, directory), "without --yes");
+    assertFailure(await spawned([...doing, "--yes", "--json"], none, directory), "without DRBD");
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
 Deno.test("--json: an agent logs a line of JSON for each line of its journal", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
-    const file = join(folder, "cluster.yaml");
-    await Deno.writeTextFile(join(folder, "baton.key"), "ab".repeat(32), { mode: 0o600 });
+    const file = join(directory, "cluster.yaml");
+    await Deno.writeTextFile(join(directory, "baton.key"), "ab".repeat(32), { mode: 0o600 });
     await Deno.writeTextFile(
       file,
       `cluster: c
@@ -220,8 +220,8 @@ groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"]
     const lines = text.trimEnd().split("\n").map((line) => JSON.parse(line));
     assert.ok(lines.length > 3, text);
     for (const line of lines) assert.deepEqual([typeof line.time, typeof line.text], ["string", "string"], text);
-    assertFailure(await spawned(["run", "-c", join(folder, "gone"), "--json"], {}, folder), "run");
+    assertFailure(await spawned(["run", "-c", join(directory, "gone"), "--json"], {}, directory), "run");
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

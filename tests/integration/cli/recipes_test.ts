@@ -11,19 +11,19 @@ const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repe
 const scriptOf = ({ Server2Launch }) => Server2Launch.Properties.LaunchTemplateData.UserData["Fn::Base64"]["Fn::Sub"];
 
 Deno.test("recipes: each gives a valid configuration, and all recipes in examples are offered", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     const files = [...Deno.readDirSync(new URL("../../../examples/recipes", import.meta.url))].map(({ name }) => name);
     assert.deepEqual(files.sort(), Object.keys(RECIPES).map((name) => `${name}.yaml`).sort());
     for (const name of Object.keys(RECIPES)) {
-      const { status, out, err } = await baton(["init", "--recipe", name, "--out", join(folder, name), "--json"]);
+      const { status, out, err } = await baton(["init", "--recipe", name, "--out", join(directory, name), "--json"]);
       assert.equal(status, 0, out + err);
       assert.deepEqual(JSON.parse(out).warnings, [], name);
     }
   }));
 
 Deno.test("recipes: the answers choose the types, and a wrong one writes nothing", () =>
-  inFolder(async (folder) => {
-    const out = join(folder, "cluster.yaml");
+  inFolder(async (directory) => {
+    const out = join(directory, "cluster.yaml");
     const init = (...more: string[]) => baton(["init", "--recipe", "nginx", "--out", out, ...more]);
     for (
       const wrong of [["--servers", "a=1.2.3.4"], ["--name", "a\nb: c"], ["--quorum", 'etcd:http://a"]'], [
@@ -33,7 +33,7 @@ Deno.test("recipes: the answers choose the types, and a wrong one writes nothing
     ) {
       assert.equal((await init(...wrong)).status, 2, String(wrong));
     }
-    assert.deepEqual([...Deno.readDirSync(folder)], []);
+    assert.deepEqual([...Deno.readDirSync(directory)], []);
     assert.equal((await init("--servers", "x=10.9.0.1,y=10.9.0.2", "--ip", "10.9.0.9")).status, 0);
     assert.match(await Deno.readTextFile(out), /type: s3[^]*aws-secondary-ip, ip: 10\.9\.0\.9/);
     await Deno.remove(out);
@@ -46,8 +46,8 @@ Deno.test("recipes: the answers choose the types, and a wrong one writes nothing
   }));
 
 Deno.test("stack: instances get the configuration with its own prefix, the role gets the real IDs, and unsupported setups are refused", () =>
-  inFolder(async (folder) => {
-    const path = join(folder, "cluster.yaml");
+  inFolder(async (directory) => {
+    const path = join(directory, "cluster.yaml");
     const stack = async (text: string, ...more: string[]) => {
       await Deno.writeTextFile(path, text);
       return await baton(["cloudformation", "-c", path, "--json", ...INSTALL, ...more]);
@@ -78,11 +78,11 @@ Deno.test("stack: instances get the configuration with its own prefix, the role 
   }));
 
 Deno.test("recipes: volumes by ID, the address in commands, Windows line endings, and a recipe's former name", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     const written = async (name: string, ...more: string[]) => {
-      const { status, err } = await baton(["init", "--recipe", name, "--out", join(folder, name), ...more]);
+      const { status, err } = await baton(["init", "--recipe", name, "--out", join(directory, name), ...more]);
       assert.equal(status, 0, err);
-      return await Deno.readTextFile(join(folder, name));
+      return await Deno.readTextFile(join(directory, name));
     };
     const mirrored = await written("postgresql", "--mirror", "vol-0a,vol-0b");
     assert.match(mirrored, /mkfs.*_vol0a /);
@@ -95,8 +95,8 @@ Deno.test("recipes: volumes by ID, the address in commands, Windows line endings
   }));
 
 Deno.test("stack: the operating system fits the service, each server can be logged into, and no update touches an instance", () =>
-  inFolder(async (folder) => {
-    const path = join(folder, "cluster.yaml");
+  inFolder(async (directory) => {
+    const path = join(directory, "cluster.yaml");
     const run = async (text: string, ...more: string[]) => {
       await Deno.writeTextFile(path, text);
       return await baton(["cloudformation", "-c", path, "--json", ...more]);

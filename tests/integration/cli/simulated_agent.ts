@@ -139,8 +139,8 @@ export async function withSimulated<Result>(
   work: (agent: SimulatedAgent) => Promise<Result>,
 ): Promise<Result> {
   let result!: Result;
-  await inFolder(async (folder) => {
-    const path = join(folder, "cluster.yaml");
+  await inFolder(async (directory) => {
+    const path = join(directory, "cluster.yaml");
     await Deno.writeTextFile(path, `${text}state: state\n`);
     const agent = new SimulatedAgent(await openConfig(path), server);
     await agent.run(START_MS);

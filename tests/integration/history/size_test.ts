@@ -61,14 +61,14 @@ Deno.test("history: a busy day of three groups and six monitors needs less than 
   const dir = await Deno.makeTempDir();
   try {
     for (const server of ["server1", "server2"]) {
-      const folder = join(dir, server);
-      Deno.mkdirSync(folder);
-      const store = Store.open(folder);
+      const directory = join(dir, server);
+      Deno.mkdirSync(directory);
+      const store = Store.open(directory);
       const records = cluster.records.filter((record) => record.server === server);
       store.append(records);
       const { bytes } = store;
       store.close();
-      const kib = Math.round(Deno.statSync(join(folder, HISTORY_FILE)).size / 1_024);
+      const kib = Math.round(Deno.statSync(join(directory, HISTORY_FILE)).size / 1_024);
       console.log(`figure: the history of ${server} after a day: ${records.length} records, ${kib} KiB`);
       assert.ok(kib <= MOST_KIB && bytes > 0, `${kib} KiB`);
     }

@@ -11,15 +11,15 @@ const LATE_MS = 20;
 /** Tolerance for self-fencing that is still in progress when a scenario ends. */
 const STOPPING_MS = 1_000;
 
-const folder = new URL("../../scenarios/", import.meta.url);
-const names = [...Deno.readDirSync(folder)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
+const directory = new URL("../../scenarios/", import.meta.url);
+const names = [...Deno.readDirSync(directory)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 
 Deno.test("outage report: no real outage is longer than the reported one, and no served group is reported as down", () => {
   let outages = 0;
   let exact = 0;
   for (const name of names) {
     const cluster = new Recorded();
-    const { blocks } = parse(Deno.readTextFileSync(new URL(name, folder)));
+    const { blocks } = parse(Deno.readTextFileSync(new URL(name, directory)));
     cluster.play(...blocks.map(({ command }) => command));
     // Some scenarios are only about configurations.
     if (!cluster.world) continue;

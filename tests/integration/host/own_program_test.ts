@@ -4,17 +4,17 @@ import { dirname, join } from "node:path";
 import { keepOwnProgram, letGoOfOwnProgram, ownProgram } from "../../../core/os/own_program.ts";
 
 /** Runs a test with a directory that has a program, and a link to it like the kernel's /proc/self/exe. */
-async function withProgram(body: (folder: string, state: string, exe: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-own-" });
+async function withProgram(body: (directory: string, state: string, exe: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-own-" });
   try {
-    const [program, exe, state] = [join(folder, "baton"), join(folder, "exe"), join(folder, "state")];
+    const [program, exe, state] = [join(directory, "baton"), join(directory, "exe"), join(directory, "state")];
     await Deno.writeTextFile(program, "#!/bin/sh\necho first\n", { mode: 0o755 });
     await Deno.symlink(program, exe);
     await Deno.mkdir(state);
-    await body(folder, state, exe);
+    await body(directory, state, exe);
   } finally {
     await letGoOfOwnProgram();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -26,11 +26,11 @@ Deno.test("when run from source, the running executable is started, whatever has
 });
 
 Deno.test("the running executable keeps a link when its file is replaced, until the link is released", () =>
-  withProgram(async (folder, state, exe) => {
+  withProgram(async (directory, state, exe) => {
     await Deno.writeTextFile(join(state, "running-1-2"), "of an earlier run");
     assert.equal(await keepOwnProgram(state, { exe, needed: true }), undefined);
-    await Deno.writeTextFile(join(folder, "new"), "#!/bin/sh\necho second\n", { mode: 0o755 });
-    await Deno.rename(join(folder, "new"), join(folder, "baton"));
+    await Deno.writeTextFile(join(directory, "new"), "#!/bin/sh\necho second\n", { mode: 0o755 });
+    await Deno.rename(join(directory, "new"), join(directory, "baton"));
     const names = [...Deno.readDirSync(state)].map(({ name }) => name);
     assert.equal(names.length, 1, "what an earlier run has left is removed");
     assert.equal(ownProgram(), join(state, names[0]!));
@@ -47,18 +47,18 @@ Deno.test("a failure to keep a link to the executable is reported", () =>
 
 /** Runs `body` with state directories on another file system than the program, and a module instance per agent. */
 const withAgents = (body) =>
-  withProgram(async (folder, _state, exe) => {
+  withProgram(async (directory, _state, exe) => {
     const states = await Deno.makeTempDir({ dir: "/dev/shm", prefix: "baton-own-" });
     try {
-      assert.notEqual(Deno.statSync(states).dev, Deno.statSync(folder).dev);
+      assert.notEqual(Deno.statSync(states).dev, Deno.statSync(directory).dev);
       const start = async (name, hostname = "a") => {
         const agent = await import(`../../../core/os/own_program.ts?${crypto.randomUUID()}`);
         await Deno.mkdir(join(states, name), { recursive: true });
         assert.equal(await agent.keepOwnProgram(join(states, name), { exe, needed: true, hostname }), undefined);
-        assert.equal(dirname(agent.ownProgram()), folder);
+        assert.equal(dirname(agent.ownProgram()), directory);
         return agent;
       };
-      await body(start, folder);
+      await body(start, directory);
     } finally {
       await Deno.remove(states, { recursive: true });
     }
@@ -79,10 +79,10 @@ Deno.test("servers that share the executable's directory keep their own links", 
   }));
 
 Deno.test("after a crash and an upgrade, an agent removes only its own link to the old executable", () =>
-  withAgents(async (start, folder) => {
+  withAgents(async (start, directory) => {
     const [crashed, running] = [await start("one"), await start("two")];
-    await Deno.writeTextFile(join(folder, "new"), "#!/bin/sh\necho second\n", { mode: 0o755 });
-    await Deno.rename(join(folder, "new"), join(folder, "baton"));
+    await Deno.writeTextFile(join(directory, "new"), "#!/bin/sh\necho second\n", { mode: 0o755 });
+    await Deno.rename(join(directory, "new"), join(directory, "baton"));
     assert.equal(await run((await start("one")).ownProgram()), "second");
     assert.equal(existsSync(crashed.ownProgram()), false);
     assert.equal(await run(running.ownProgram()), "first");

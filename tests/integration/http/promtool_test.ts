@@ -16,7 +16,7 @@ async function promtool(cwd: string, args: string[], input = ""): Promise<{ stat
   return { status: code, text: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr) };
 }
 
-async function inFolder(work: (dir: string) => Promise<void>): Promise<void> {
+async function inDirectory(work: (dir: string) => Promise<void>): Promise<void> {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     await work(dir);
@@ -48,7 +48,7 @@ function known(text: string): void {
 }
 
 named("the example alerts do what their tests expect, and read metrics that there are", async () => {
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     await Deno.copyFile(ALERTS, `${dir}/alerts.yaml`);
     await Deno.copyFile(new URL("alerts.yaml", import.meta.url), `${dir}/test.yaml`);
     const { status, text } = await promtool(dir, ["test", "rules", "test.yaml"]);
@@ -62,7 +62,7 @@ named("the dashboard asks for metrics that there are, in expressions that Promet
   known(text);
   const { panels }: { panels: { targets: { expr: string }[] }[] } = JSON.parse(text);
   const rules = panels.flatMap(({ targets }) => targets).map(({ expr }, index) => ({ record: `panel${index}`, expr }));
-  await inFolder(async (dir) => {
+  await inDirectory(async (dir) => {
     await Deno.writeTextFile(`${dir}/rules.yaml`, JSON.stringify({ groups: [{ name: "panels", rules }] }));
     const { status, text } = await promtool(dir, ["check", "rules", "rules.yaml"]);
     assert.equal(status, 0, text);

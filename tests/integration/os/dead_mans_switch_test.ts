@@ -25,12 +25,12 @@ async function ended(guard: DeadMansSwitch): Promise<void> {
   await guard.ended;
 }
 
-async function withFolder(body: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-guard-" });
+async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-guard-" });
   try {
-    await body(folder);
+    await body(directory);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -59,10 +59,10 @@ async function startAgent(commands: string[][], timeoutMs = 1_000, aliveMs = 0) 
 }
 
 Deno.test("kill -9 of an agent's whole process group: the commands run in sequence, with their arguments unchanged", async () => {
-  await withFolder(async (folder) => {
-    const log = join(folder, "log");
+  await withDirectory(async (directory) => {
+    const log = join(directory, "log");
     const note = (...words: string[]) => ["sh", "-c", 'printf "<%s>" "$@" >>"$0"', log, ...words];
-    const vip = join(folder, "a 'vip' \"$x\" *");
+    const vip = join(directory, "a 'vip' \"$x\" *");
     await Deno.writeTextFile(vip, "");
     const { guard, killAgent } = await startAgent([
       note("one"),
@@ -79,8 +79,8 @@ Deno.test("kill -9 of an agent's whole process group: the commands run in sequen
 });
 
 Deno.test("a command that hangs or does not exist does not keep the next from running", async () => {
-  await withFolder(async (folder) => {
-    const flag = join(folder, "flag");
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
     const { guard, killAgent } = await startAgent([["sleep", "60"], ["/nowhere/prog"], ["false"], ["touch", flag]]);
     await killAgent();
     await until(async () => await exists(flag) || undefined);
@@ -89,8 +89,8 @@ Deno.test("a command that hangs or does not exist does not keep the next from ru
 });
 
 Deno.test("a start program does not run if the agent dies before the switch knows of it", async () => {
-  await withFolder(async (folder) => {
-    const flag = join(folder, "flag");
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
     const agent = fileURLToPath(new URL("./dying_agent.ts", import.meta.url));
     const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["run", "-A", "--no-lock", agent, flag] })
       .output();
@@ -109,8 +109,8 @@ Deno.test("a switch accepts a deadline that has passed before its line is writte
 });
 
 Deno.test("a start program stays held when the switch is due to fire", async () => {
-  await withFolder(async (folder) => {
-    const flag = join(folder, "flag");
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
     const guard = await startDeadMansSwitch(posixGuard(stops([["sleep", "60"]], 60_000)));
     guard.alive(1);
     await until(() => Promise.race([guard.fired, sleep(10)]));
@@ -136,8 +136,8 @@ Deno.test("a start program that waited for the switch gets its own input, and no
 });
 
 Deno.test("signals to the switch neither fire it nor kill it", async () => {
-  await withFolder(async (folder) => {
-    const flag = join(folder, "flag");
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
     const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000)));
     for (const name of ["SIGTERM", "SIGHUP", "SIGINT"] as const) Deno.kill(guard.pid, name);
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -148,8 +148,8 @@ Deno.test("signals to the switch neither fire it nor kill it", async () => {
 });
 
 Deno.test("a disarmed switch has run nothing and leaves no process", async () => {
-  await withFolder(async (folder) => {
-    const flag = join(folder, "flag");
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
     const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000)));
     const own = (await Deno.readTextFile(`/proc/${guard.pid}/stat`)).split(") ").at(-1)!.split(" ");
     const ours = (await Deno.readTextFile("/proc/self/stat")).split(") ").at(-1)!.split(" ");
@@ -162,8 +162,8 @@ Deno.test("a disarmed switch has run nothing and leaves no process", async () =>
 });
 
 Deno.test("disarming a switch that has fired also ends the stop command that it runs", async () => {
-  await withFolder(async (folder) => {
-    const file = join(folder, "pid");
+  await withDirectory(async (directory) => {
+    const file = join(directory, "pid");
     const guard = await startDeadMansSwitch(
       posixGuard(stops([["sh", "-c", 'echo $$ >"$0"; exec sleep 60', file]], 60_000)),
     );
@@ -196,8 +196,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     name: `${shell}: a switch fires when no keep-alive arrives in time, and not before`,
     ignore,
     fn: () =>
-      withFolder(async (folder) => {
-        const flag = join(folder, "flag");
+      withDirectory(async (directory) => {
+        const flag = join(directory, "flag");
         const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
         // Before its first keep-alive, it waits only for the pipe to close.
         await sleep(150);
@@ -221,8 +221,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     name: `${shell}: a switch kills the programs that run, and no others, before it runs its commands`,
     ignore,
     fn: () =>
-      withFolder(async (folder) => {
-        const [flag, pid, go] = ["flag", "pid", "go"].map((name) => join(folder, name)) as [string, string, string];
+      withDirectory(async (directory) => {
+        const [flag, pid, go] = ["flag", "pid", "go"].map((name) => join(directory, name)) as [string, string, string];
         const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
         guard.alive(30_000);
         const signal = AbortSignal.timeout(20_000);
@@ -251,8 +251,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     name: `${shell}: a switch that expects keep-alives is disarmed like any other`,
     ignore,
     fn: () =>
-      withFolder(async (folder) => {
-        const flag = join(folder, "flag");
+      withDirectory(async (directory) => {
+        const flag = join(directory, "flag");
         const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
         guard.alive(10_000);
         await guard.disarm();
@@ -263,8 +263,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
 }
 
 Deno.test("SIGSTOP of an agent: the commands run although the agent is not dead", async () => {
-  await withFolder(async (folder) => {
-    const flag = join(folder, "flag");
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
     const { pid, guard, killAgent } = await startAgent([["touch", flag]], 1_000, 1_200);
     await sleep(1_800);
     assert.ok(!await exists(flag), "an agent that runs keeps it off");
@@ -277,8 +277,8 @@ Deno.test("SIGSTOP of an agent: the commands run although the agent is not dead"
 });
 
 Deno.test("a plan's length is counted in bytes, and a truncated plan runs nothing", () =>
-  withFolder(async (folder) => {
-    const flag = join(folder, "größe");
+  withDirectory(async (directory) => {
+    const flag = join(directory, "größe");
     const { command: [program, ...args], env, plan } = posixGuard(stops([["touch", flag]], 10_000));
     for (const text of [plan.slice(0, -1), plan]) {
       const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
@@ -321,8 +321,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
 }
 
 Deno.test("a switch that starts after the agent has given up on it runs nothing", async () => {
-  await withFolder(async (folder) => {
-    const flag = join(folder, "flag");
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
     const program = posixGuard(stops([["touch", flag]], 1_000), "/bin/sh");
     // This switch never confirms that it is armed, but keeps running.
     const late = program.env.BATON_SWITCH!.replace('echo "armed $$" >&3', "exec 3>&-");

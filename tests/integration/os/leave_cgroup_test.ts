@@ -23,10 +23,10 @@ async function withMachine(
   { mount = "cgroup2", root = "/", own = "/system.slice/baton.service" },
   body: (machine: Machine) => Promise<void>,
 ): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-cgroup-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-cgroup-" });
   try {
-    const proc = join(folder, "proc");
-    const tree = join(folder, "cgroup");
+    const proc = join(directory, "proc");
+    const tree = join(directory, "cgroup");
     const rows = mount === "cgroup2" ? `0::${own}\n` : `12:memory:/elsewhere\n1:name=systemd:${own}\n`;
     for (const who of ["self", String(PID)]) {
       await Deno.mkdir(join(proc, who), { recursive: true });
@@ -43,12 +43,12 @@ async function withMachine(
     await Deno.mkdir(join(tree, inside), { recursive: true });
     await Deno.writeTextFile(join(tree, "cgroup.procs"), "");
     await body({
-      root: folder,
-      parts: { uid: 0, proc, systemd: join(folder, "no-systemd") },
+      root: directory,
+      parts: { uid: 0, proc, systemd: join(directory, "no-systemd") },
       procs: (cgroup) => Deno.readTextFile(join(tree, cgroup, "cgroup.procs")),
     });
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -85,12 +85,12 @@ Deno.test("a cgroup of the same name in a hierarchy that is not mounted does not
 for (const seen of [true, false]) {
   Deno.test(`a switch that has exited, ${seen ? "and" : "but"} has ${seen ? "" : "not "}been reaped, causes no warning`, () =>
     withMachine({}, async (machine) => {
-      const folder = join(machine.parts.proc!, String(PID));
+      const directory = join(machine.parts.proc!, String(PID));
       if (seen) {
         // The kernel knows no such process.
-        await Deno.remove(folder, { recursive: true });
+        await Deno.remove(directory, { recursive: true });
         await Deno.remove(join(machine.root, "cgroup", "cgroup.procs"));
-      } else await Deno.writeTextFile(join(folder, "stat"), `${PID} (deadmans) switch) Z 1 1 1 0`);
+      } else await Deno.writeTextFile(join(directory, "stat"), `${PID} (deadmans) switch) Z 1 1 1 0`);
       assert.equal(await leaveCgroup(PID, machine.parts), undefined);
     }));
 }
@@ -173,8 +173,8 @@ Deno.test({
   ignore: Deno.build.os !== "linux" || lacks(REAL, "root and a cgroup2 that it may write", tree !== undefined),
   fn: async () => {
     const cgroup = join(tree!, `baton-test-${crypto.randomUUID()}`);
-    const folder = await Deno.makeTempDir({ prefix: "baton-cgroup-" });
-    const flag = join(folder, "flag");
+    const directory = await Deno.makeTempDir({ prefix: "baton-cgroup-" });
+    const flag = join(directory, "flag");
     await Deno.mkdir(cgroup);
     try {
       // Like a service manager, move the process into the cgroup before it becomes the agent.
@@ -201,7 +201,7 @@ Deno.test({
       await reader.cancel();
     } finally {
       await until(() => Deno.remove(cgroup).then(() => true, () => undefined));
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     }
   },
 });

@@ -24,14 +24,14 @@ exit 0
  * Starts all kinds with the group's mark (an environment variable) and lets their parent exit. Resolves with their
  * process IDs by kind.
  */
-export async function startLeftovers(folder: string, mark: string): Promise<Map<string, number>> {
-  const command = ["sh", "-c", SCRIPT, "leftovers", folder] as const;
+export async function startLeftovers(directory: string, mark: string): Promise<Map<string, number>> {
+  const command = ["sh", "-c", SCRIPT, "leftovers", directory] as const;
   await exec(command, { env: { [MARK_VARIABLE]: mark }, signal: AbortSignal.timeout(10_000) });
   const pids = new Map<string, number>();
   for (const kind of KINDS) {
     pids.set(
       kind,
-      await until(async () => Number(await Deno.readTextFile(join(folder, kind)).catch(() => "")) || undefined),
+      await until(async () => Number(await Deno.readTextFile(join(directory, kind)).catch(() => "")) || undefined),
     );
   }
   return pids;

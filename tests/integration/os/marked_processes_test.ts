@@ -10,16 +10,16 @@ import { until } from "./until.ts";
 
 const markOf = () => `:${crypto.randomUUID()}:`;
 
-async function withLeftovers(work: (pids: Map<string, number>, mark: string, folder: string) => Promise<void>) {
-  const folder = await Deno.makeTempDir({ prefix: "baton-leftovers-" });
+async function withLeftovers(work: (pids: Map<string, number>, mark: string, directory: string) => Promise<void>) {
+  const directory = await Deno.makeTempDir({ prefix: "baton-leftovers-" });
   const mark = markOf();
   let pids = new Map<string, number>();
   try {
-    pids = await startLeftovers(folder, mark);
-    await work(pids, mark, folder);
+    pids = await startLeftovers(directory, mark);
+    await work(pids, mark, directory);
   } finally {
     await endLeftovers(pids);
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -54,8 +54,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
 }
 
 Deno.test("marked: the switch marks its own stop commands, so the processes that they leave are killed too", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-leftovers-" });
-  const pidFile = `${folder}/pid`;
+  const directory = await Deno.makeTempDir({ prefix: "baton-leftovers-" });
+  const pidFile = `${directory}/pid`;
   try {
     const hanging = ["sh", "-c", 'setsid sh -c \'echo $$ >"$0"; exec sleep 30\' "$0" & sleep 30', pidFile] as const;
     const guard = await startDeadMansSwitch(posixGuard(stops([hanging], 300, { mark: markOf() })));
@@ -65,40 +65,40 @@ Deno.test("marked: the switch marks its own stop commands, so the processes that
     assert.deepEqual(await running(pids), []);
     await guard.disarm();
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
 Deno.test("marked: a process that can't be killed in time is named", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-proc-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-proc-" });
   try {
     // A fake /proc with a process that no signal can kill, because its PID is out of range.
-    await Deno.mkdir(`${folder}/99999999`);
-    await Deno.writeTextFile(`${folder}/99999999/stat`, "99999999 (nfs) (hang) D 1 99999999 99999999 0 -1");
-    await Deno.writeTextFile(`${folder}/99999999/environ`, "A=B\0BATON_MARK=:m:\0");
-    const left = await killMarked(":m:", AbortSignal.timeout(50), folder);
+    await Deno.mkdir(`${directory}/99999999`);
+    await Deno.writeTextFile(`${directory}/99999999/stat`, "99999999 (nfs) (hang) D 1 99999999 99999999 0 -1");
+    await Deno.writeTextFile(`${directory}/99999999/environ`, "A=B\0BATON_MARK=:m:\0");
+    const left = await killMarked(":m:", AbortSignal.timeout(50), directory);
     assert.deepEqual(left, ["nfs) (hang (process 99999999)"]);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
 Deno.test("marked: a process is found even while it is in exec and briefly shows no environment", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-proc-" });
-  const [stat, environ] = [`${folder}/99999999/stat`, `${folder}/99999999/environ`];
+  const directory = await Deno.makeTempDir({ prefix: "baton-proc-" });
+  const [stat, environ] = [`${directory}/99999999/stat`, `${directory}/99999999/environ`];
   try {
-    await Deno.mkdir(`${folder}/99999999`);
+    await Deno.mkdir(`${directory}/99999999`);
     await Deno.writeTextFile(stat, `99999999 (daemon) R 1 99999999 99999999${" 0".repeat(46)}`);
     // The first read gets this pipe, which is empty. The next one gets a file.
     await new Deno.Command("mkfifo", { args: [environ] }).output();
-    const found = marked(":m:", new AbortController().signal, folder);
+    const found = marked(":m:", new AbortController().signal, directory);
     const pipe = await Deno.open(environ, { write: true });
     await Deno.remove(environ);
     await Deno.writeTextFile(environ, "BATON_MARK=:m:\0");
     pipe.close();
     assert.deepEqual(await found, ["daemon (process 99999999)"]);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -13,22 +13,22 @@ const wording = wordingOf(import.meta);
 const ALONE = `mkdir "$0/silent" && exec 3<>/dev/fuse &&
 mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 hang "$0/silent" && "$@"`;
 
-async function alone(folder: string, command: readonly string[], ms: number) {
-  return await exec(["unshare", "-m", "sh", "-c", ALONE, folder, ...command], { signal: AbortSignal.timeout(ms) });
+async function alone(directory: string, command: readonly string[], ms: number) {
+  return await exec(["unshare", "-m", "sh", "-c", ALONE, directory, ...command], { signal: AbortSignal.timeout(ms) });
 }
 
-async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-mounts-" });
+async function inDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-mounts-" });
   try {
-    return await work(folder);
+    return await work(directory);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
 async function canUnshare(): Promise<boolean> {
   try {
-    return (await inFolder((folder) => alone(folder, ["true"], 5_000))).status === 0;
+    return (await inDirectory((directory) => alone(directory, ["true"], 5_000))).status === 0;
   } catch {
     return false;
   }
@@ -41,8 +41,8 @@ Deno.test({
   ignore: Deno.build.os !== "linux" || lacks(NAME, "root, unshare, mount and /dev/fuse", await canUnshare()),
   fn: async (t) => {
     const program = fileURLToPath(new URL("./mount_program.ts", import.meta.url));
-    const result = await inFolder((folder) =>
-      alone(folder, [Deno.execPath(), "run", "-A", "--no-lock", program, folder], 90_000)
+    const result = await inDirectory((directory) =>
+      alone(directory, [Deno.execPath(), "run", "-A", "--no-lock", program, directory], 90_000)
     );
     assert.equal(result.status, 0, result.stderr);
     const { said, preflight, late, ...saw } = JSON.parse(result.stdout);

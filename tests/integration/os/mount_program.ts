@@ -11,16 +11,16 @@ import monitor from "../../../plugins/filesystem/monitor.ts";
 import { mountMute } from "./mute_file_system.ts";
 import resource, { type FilesystemOptions } from "../../../plugins/filesystem/resource.ts";
 
-const [folder = ""] = Deno.args;
+const [directory = ""] = Deno.args;
 const signal = AbortSignal.timeout(60_000);
 /** A simulated machine with real file systems. */
-const os = Object.assign(new SimulatedOs(folder), { volumes: new LinuxVolumes() });
+const os = Object.assign(new SimulatedOs(directory), { volumes: new LinuxVolumes() });
 const said: string[] = [];
 /** Aborts with the first warning. */
 const warned = new AbortController();
 const OPTIONS: FilesystemOptions & { answer: number } = {
   device: "tmpfs",
-  path: join(folder, "a b[1]"),
+  path: join(directory, "a b[1]"),
   fsType: "tmpfs",
   mountOptions: ["size=16m"],
   fsck: "none",
@@ -29,7 +29,7 @@ const OPTIONS: FilesystemOptions & { answer: number } = {
 };
 
 function warn(text: string): void {
-  said.push(text.replaceAll(folder, ""));
+  said.push(text.replaceAll(directory, ""));
   warned.abort();
 }
 
@@ -118,7 +118,7 @@ for (const [program, ...args] of (await resource.stopPlan!(context({}))).stop!) 
 saw.goneBySwitch = !await isMounted();
 
 // If the group attaches the disk, the switch does not know it when it is armed, but must still free it from containers.
-const brought = join(folder, "brought");
+const brought = join(directory, "brought");
 await Deno.mkdir(brought);
 await os.exec(["mount", "-t", "tmpfs", "/dev/brought", brought], { signal });
 const guarded = await sitting("/", "unshare", "-m", "sh", "-c", "echo; exec sleep 20");
@@ -151,14 +151,14 @@ await namesake.stdout.cancel();
 saw.copies = seen;
 
 // A bind mount is not a disk of its own.
-const bound = { device: "/usr", fsType: "none", mountOptions: ["bind"], path: join(folder, "bound") };
+const bound = { device: "/usr", fsType: "none", mountOptions: ["bind"], path: join(directory, "bound") };
 await activate(bound);
 saw.bound = await check(bound);
 await deactivate(bound);
 saw.unbound = !await isMounted(bound.path);
 
 // A file system that hangs blocks nothing, and is unmounted by force in the end.
-const silent = { device: "hang", fsType: "fuse", path: join(folder, "silent") };
+const silent = { device: "hang", fsType: "fuse", path: join(directory, "silent") };
 const startedAt = performance.now();
 saw.silent = await check(silent);
 saw.soon = performance.now() - startedAt < 5_000;
@@ -167,7 +167,7 @@ await deactivate(silent);
 saw.silentGone = !await isMounted(silent.path);
 
 // A process that accesses this one can't even be killed. One process is left behind, not one for each check.
-const mute = { device: "mute", fsType: "fuse", path: join(folder, "mute") };
+const mute = { device: "mute", fsType: "fuse", path: join(directory, "mute") };
 await Deno.mkdir(mute.path);
 const end = await mountMute(mute.path);
 const asking = async () => {
@@ -176,7 +176,7 @@ const asking = async () => {
 };
 saw.mute = [await check(mute), await asking(), await check(mute), await asking()];
 // An aborted mount may still succeed, so no other server may get the disk until its outcome is certain.
-const late = { device: join(mute.path, "disk"), path: join(folder, "late"), options: ["bind"] };
+const late = { device: join(mute.path, "disk"), path: join(directory, "late"), options: ["bind"] };
 const unsure = () => os.volumes.copies({ name: late.device, number: "none" }, signal);
 saw.late = [await os.volumes.mount(late, AbortSignal.timeout(500)).catch(() => "given up"), await unsure()];
 for (const command of (await resource.stopPlan!(context(mute))).kill!) await context(mute).exec(command);
@@ -186,10 +186,10 @@ saw.muteGone = [await isMounted(mute.path), await asking()];
 while ((await unsure()).length > 0) await new Promise((resolve) => setTimeout(resolve, 20));
 
 // The table of mounts has no symbolic links, so the file system would not be found again.
-await Deno.symlink("bound", join(folder, "link"));
-const linked = { path: join(folder, "link") };
+await Deno.symlink("bound", join(directory, "link"));
+const linked = { path: join(directory, "link") };
 saw.linked = [
-  await activate(linked).catch((error) => error.message.replaceAll(folder, "")),
+  await activate(linked).catch((error) => error.message.replaceAll(directory, "")),
   await isMounted(bound.path),
 ];
 

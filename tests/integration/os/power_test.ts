@@ -15,9 +15,9 @@ interface Machine {
 
 /** Runs a test with a fake machine that records power actions instead of executing them. */
 async function withMachine(work: (machine: Machine) => Promise<void>, part = false) {
-  const folder = await Deno.makeTempDir({ prefix: "baton-power-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-power-" });
   const startedMs = Date.now();
-  const [trigger, own, first, log] = ["trigger", "own", "first", "log"].map((name) => join(folder, name)) as [
+  const [trigger, own, first, log] = ["trigger", "own", "first", "log"].map((name) => join(directory, name)) as [
     string,
     string,
     string,
@@ -39,7 +39,7 @@ async function withMachine(work: (machine: Machine) => Promise<void>, part = fal
       triggered: () => Deno.readTextFile(trigger),
     });
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

@@ -72,27 +72,30 @@ Deno.test(parses, { ignore: lacks(parses, "PowerShell", hasShell) }, async () =>
 const boots = "powershell: the user data writes the file and reports success, or the reason of a failure or a hang";
 Deno.test(boots, { ignore: lacks(boots, "PowerShell", hasShell) }, async () => {
   for (const [status, hangs] of [[0, false], [2, false], [0, true]] as const) {
-    const folder = await Deno.makeTempDir();
+    const directory = await Deno.makeTempDir();
     const signal = Promise.withResolvers<Request & { said: Record<string, string> }>();
     await using stack = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
       signal.resolve({ headers: new Headers(request.headers), said: await request.json() } as never);
-      await Deno.writeTextFile(`${folder}/go`, "");
+      await Deno.writeTextFile(`${directory}/go`, "");
       return new Response();
     });
-    const program = `#!/bin/sh\necho "$@" >>${folder}/did; cp cluster.yaml ${folder}
+    const program = `#!/bin/sh\necho "$@" >>${directory}/did; cp cluster.yaml ${directory}
 [ "$1" != check ] || { echo 'error: no route' >&2; exit ${status}; }\n`;
-    await Deno.writeTextFile(`${folder}/baton`, program, { mode: 0o755 });
+    await Deno.writeTextFile(`${directory}/baton`, program, { mode: 0o755 });
     // Stubs for the commands that only Windows and AWS have.
-    const played = `$env:SystemRoot = $env:ProgramData = '${folder}'
-function Install-WindowsFeature { while (${hangs ? `-not (Test-Path ${folder}/go)` : "$false"}) { Start-Sleep 1 } }
+    const played = `$env:SystemRoot = $env:ProgramData = '${directory}'
+function Install-WindowsFeature { while (${hangs ? `-not (Test-Path ${directory}/go)` : "$false"}) { Start-Sleep 1 } }
 function New-NetFirewallRule {}
-function Set-Service($Name) { $Name | Add-Content ${folder}/did }
-function Read-S3Object($File) { Copy-Item ${folder}/baton $File }
+function Set-Service($Name) { $Name | Add-Content ${directory}/did }
+function Read-S3Object($File) { Copy-Item ${directory}/baton $File }
 function Get-FileHash { @{ Hash = 'AB' } }; function Get-SECSecretValue { @{ SecretString = 'key' } }\n`;
     const script = firstBoot("s3://b/baton.exe").replaceAll("$folder\\", "$folder/")
       .replace(/\\System32\\config\\/, "/").replace("Server1Signal", `http://127.0.0.1:${stack.addr.port}/`);
-    await Deno.writeTextFile(`${folder}/boot.ps1`, played + (hangs ? script.replace("Sleep 2700", "Sleep 2") : script));
-    await pwsh(`${folder}/boot.ps1`);
+    await Deno.writeTextFile(
+      `${directory}/boot.ps1`,
+      played + (hangs ? script.replace("Sleep 2700", "Sleep 2") : script),
+    );
+    await pwsh(`${directory}/boot.ps1`);
     const { headers, said } = await signal.promise;
     assert.deepEqual(
       [said.Status, headers.get("content-type")],
@@ -101,9 +104,9 @@ function Get-FileHash { @{ Hash = 'AB' } }; function Get-SECSecretValue { @{ Sec
     );
     if (hangs) assert.match(said.Reason, /timed out after: installing Windows features$/);
     if (status > 0) assert.match(said.Reason, /check --here ended with 2: error: no route/);
-    assert.equal(await Deno.readTextFile(`${folder}/cluster.yaml`), "größe: Address # '$(x)");
-    assert.match(await Deno.readTextFile(`${folder}/did`), /^MSSQL\$A\ninstall --now --server a\nhealth/);
-    await Deno.remove(folder, { recursive: true });
+    assert.equal(await Deno.readTextFile(`${directory}/cluster.yaml`), "größe: Address # '$(x)");
+    assert.match(await Deno.readTextFile(`${directory}/did`), /^MSSQL\$A\ninstall --now --server a\nhealth/);
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
@@ -114,20 +117,23 @@ Deno.test(generates, { ignore: lacks(generates, "PowerShell", hasShell) }, async
   for (
     const [init, expected] of [[vip, /DestinationCidrBlock: "10\.1\.0\.20\/32"/], [eip, /"10\.0\.2\.11"/]] as const
   ) {
-    const folder = await Deno.makeTempDir();
+    const directory = await Deno.makeTempDir();
     const program = `#!/bin/sh\nAWS_EC2_METADATA_DISABLED=true exec ${
       BATON.map((word) => `'${word}'`).join(" ")
     } "$@"\n`;
-    await Deno.writeTextFile(`${folder}/baton.exe`, program, { mode: 0o755 });
+    await Deno.writeTextFile(`${directory}/baton.exe`, program, { mode: 0o755 });
     const aws = `function aws { "$args" | Add-Content calls; '123456789012' }`;
-    await Deno.writeTextFile(`${folder}/steps.ps1`, [`Set-Location ${folder}`, aws, upload, init, deploy].join("\n"));
-    await pwsh(`${folder}/steps.ps1`);
-    const template = await Deno.readTextFile(`${folder}/stack.yaml`);
+    await Deno.writeTextFile(
+      `${directory}/steps.ps1`,
+      [`Set-Location ${directory}`, aws, upload, init, deploy].join("\n"),
+    );
+    await pwsh(`${directory}/steps.ps1`);
+    const template = await Deno.readTextFile(`${directory}/stack.yaml`);
     assert.match(template, expected);
     assert.match(template, /Read-S3Object .* -BucketName 'baton-123456789012' -Key 'baton\.exe'/);
     // PowerShell 5.1 writes the ANSI code page.
     assert.doesNotMatch(template, /[^\n -~]/);
-    assert.match(await Deno.readTextFile(`${folder}/calls`), /deploy .* Packages=Web-Server$/m);
-    await Deno.remove(folder, { recursive: true });
+    assert.match(await Deno.readTextFile(`${directory}/calls`), /deploy .* Packages=Web-Server$/m);
+    await Deno.remove(directory, { recursive: true });
   }
 });

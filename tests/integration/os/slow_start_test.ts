@@ -11,12 +11,12 @@ const HOLD =
   `$SIG{IO} = "IGNORE"; $| = 1; open(F, "<", $ARGV[0]) && fcntl(F, 1024, 1) or die $!; print "held"; alarm 20;
   <STDIN>`;
 
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-start-" });
+async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-start-" });
   try {
-    await work(folder);
+    await work(directory);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -24,8 +24,8 @@ const HANGS = "a program whose file can't be read yet holds up nobody, and is gi
 Deno.test(HANGS, {
   ignore: lacks(HANGS, "perl on Linux", Deno.build.os === "linux" && await succeeds("perl", "-v")),
 }, () =>
-  inFolder(async (folder) => {
-    const script = join(folder, "start");
+  inDirectory(async (directory) => {
+    const script = join(directory, "start");
     await Deno.writeTextFile(script, "#!/bin/sh\n", { mode: 0o700 });
     const holder = new Deno.Command("perl", { args: ["-e", HOLD, script], stdin: "piped", stdout: "piped" }).spawn();
     const output = holder.stdout.getReader();
@@ -48,15 +48,15 @@ Deno.test("a program is killed even before it leads its process group", async ()
 });
 
 Deno.test("a program that does not start is a fault; one that ends with 126 or 127 is a result", () =>
-  inFolder(async (folder) => {
-    const script = join(folder, "start");
+  inDirectory(async (directory) => {
+    const script = join(directory, "start");
     await Deno.writeTextFile(script, "#!/bin/sh\nnice /nowhere/else\n", { mode: 0o600 });
     const symptomOf = (options = {}) =>
       exec([script], { ...options, signal }).then(({ status }) => status, (fault: Fault) => fault.symptom);
     assert.equal(await symptomOf(), "program-not-executable");
     await Deno.chmod(script, 0o700);
     assert.equal(await symptomOf(), 127);
-    assert.equal(await symptomOf({ cwd: join(folder, "nowhere") }), "command-failed");
+    assert.equal(await symptomOf({ cwd: join(directory, "nowhere") }), "command-failed");
     assert.equal((await exec(["sh", "-c", "env /nowhere/a.sh"], { signal })).status, 127);
     assert.equal((await exec(["sh", "-c", "nice /nowhere/a.sh"], { signal })).status, 127);
     await assert.rejects(exec(["/nowhere/it's prüf"], { env: { LC_ALL: "C" }, signal }), {

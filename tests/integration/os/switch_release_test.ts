@@ -30,8 +30,8 @@ function planWith(log: string, more: Partial<SwitchPlan> = {}): SwitchPlan {
 /** Simulates an agent that sends these lines to its switch and dies. Returns the log when the switch has exited. */
 async function afterDeath(shell: GuardShell, lines: string, more: Partial<SwitchPlan> = {}): Promise<string[]> {
   let logged = "";
-  await inFolder(async (folder) => {
-    const log = join(folder, "log");
+  await inFolder(async (directory) => {
+    const log = join(directory, "log");
     const { command: [program, ...args], env, plan } = posixGuard(planWith(log, more), shell);
     const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
     await new Response(plan + lines).body!.pipeTo(child.stdin);
@@ -52,8 +52,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
   });
 
   Deno.test(`${shell}: a short stop time does not cut off the release`, () =>
-    inFolder(async (folder) => {
-      const log = join(folder, "log");
+    inFolder(async (directory) => {
+      const log = join(directory, "log");
       const release = { command: ["sh", "-c", 'sleep 0.3; cat >"$0"', log], env: {}, input: "released" };
       await afterDeath(shell, SETTLED, { overtimeMs: 200, release });
       assert.equal(await Deno.readTextFile(log), "released");
@@ -69,8 +69,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
   });
 
   Deno.test(`${shell}: a switch that fires while its agent is alive reports that, and releases nothing`, () =>
-    inFolder(async (folder) => {
-      const log = join(folder, "log");
+    inFolder(async (directory) => {
+      const log = join(directory, "log");
       const armed = await startDeadMansSwitch(posixGuard(planWith(log), shell));
       // The switch does not keep the event loop going by itself.
       const waiting = setInterval(() => {}, 1_000);
@@ -88,8 +88,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
 }
 
 Deno.test("a new release replaces the old one", () =>
-  inFolder(async (folder) => {
-    const log = join(folder, "log");
+  inFolder(async (directory) => {
+    const log = join(directory, "log");
     const armed = await new Supervisor(() => Promise.resolve(undefined)).arm(planWith(log));
     const input = JSON.stringify({ mark: ":a*b:", bytes: "$x/+`y`\\==" });
     armed.reseal(input);

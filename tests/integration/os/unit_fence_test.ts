@@ -19,8 +19,8 @@ const eventually = (holds: () => boolean) => until(() => Promise.resolve(holds()
 /** A cgroup of its own with a program that echoes its input. `properties` override those of a plain running unit. */
 async function service(properties: string, program: string) {
   const name = `baton-test-${crypto.randomUUID()}`;
-  const folder = await Deno.makeTempDir();
-  await Deno.symlink("/bin/cat", `${folder}/${program}`);
+  const directory = await Deno.makeTempDir();
+  await Deno.symlink("/bin/cat", `${directory}/${program}`);
   const familyWith = (pid: number) =>
     parseUnits(
       `${properties}\nId=${name}.service\nLoadState=loaded\nActiveState=active\nControlGroup=/${name}\nMainPID=${pid}`,
@@ -29,7 +29,7 @@ async function service(properties: string, program: string) {
   await Deno.mkdir(cgroup);
   const children: Deno.ChildProcess[] = [];
   const spawn = (into = cgroup) => {
-    const child = new Deno.Command(`${folder}/${program}`, { stdin: "piped", stdout: "piped" }).spawn();
+    const child = new Deno.Command(`${directory}/${program}`, { stdin: "piped", stdout: "piped" }).spawn();
     Deno.writeTextFileSync(`${into}/cgroup.procs`, String(child.pid));
     children.push(child);
     return child;
@@ -57,7 +57,7 @@ async function service(properties: string, program: string) {
       await eventually(() => !freezer.isPopulated(cgroup));
       release(targetsOf(family));
       for (const path of [`${cgroup}/own`, cgroup, fence.file, `${fence.file}.json`]) await removeIfThere(path);
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     },
   };
 }

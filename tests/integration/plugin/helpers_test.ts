@@ -136,24 +136,24 @@ Deno.test("files: an existing file, a missing one, and one that is not a regular
 });
 
 Deno.test("state: JSON values survive a round trip, in memory and on disk", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-state-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-state-" });
   try {
     await fc.assert(
       fc.asyncProperty(fc.jsonValue({ maxDepth: 3 }), async (value) => {
         const wanted = JSON.parse(JSON.stringify(value));
-        for (const state of [memoryState(), fileState(folder, "m.1")]) {
+        for (const state of [memoryState(), fileState(directory, "m.1")]) {
           await state.set(wanted);
           assert.deepEqual(await state.get(), wanted);
         }
-        assert.deepEqual(await fileState(folder, "m.1").get(), wanted);
+        assert.deepEqual(await fileState(directory, "m.1").get(), wanted);
       }),
       { numRuns: 25 },
     );
-    assert.equal(await fileState(folder, "m.2").get(), null);
-    await Deno.writeTextFile(join(folder, "state-m.2.json"), "{ half");
-    assert.equal(await fileState(folder, "m.2").get(), null);
-    await assert.rejects(fileState(folder, "m.1").set("x".repeat(17_000)), /JSON.* 16384/);
+    assert.equal(await fileState(directory, "m.2").get(), null);
+    await Deno.writeTextFile(join(directory, "state-m.2.json"), "{ half");
+    assert.equal(await fileState(directory, "m.2").get(), null);
+    await assert.rejects(fileState(directory, "m.1").set("x".repeat(17_000)), /JSON.* 16384/);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

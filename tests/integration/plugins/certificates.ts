@@ -8,9 +8,9 @@ export interface Certificates {
   key: string;
 }
 
-/** Makes a CA (`ca.pem` in `folder`) and a certificate that it signs, with openssl. */
-export async function certificates(folder: string, name = "localhost"): Promise<Certificates> {
-  const file = (name: string) => join(folder, name);
+/** Makes a CA (`ca.pem` in `directory`) and a certificate that it signs, with openssl. */
+export async function certificates(directory: string, name = "localhost"): Promise<Certificates> {
+  const file = (name: string) => join(directory, name);
   const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
   await Deno.writeTextFile(file("names"), `subjectAltName=DNS:${name}\nbasicConstraints=CA:FALSE\n`);
   await openssl(

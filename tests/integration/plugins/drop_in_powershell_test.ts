@@ -4,5 +4,5 @@ import { checkTemplate } from "./drop_in_script.ts";
 
 const name = "drop-in script: the template for PowerShell works";
 Deno.test(name, { ignore: lacks(name, "PowerShell", await succeeds("pwsh", "-Version")) }, async () => {
-  await inFolder((folder) => checkTemplate(folder, ".ps1"));
+  await inFolder((directory) => checkTemplate(directory, ".ps1"));
 });

@@ -94,8 +94,8 @@ Deno.test("etcd: a permanent refusal is not retried on another member; if none r
 });
 
 Deno.test("etcd: a member that requires a client certificate gets this server's", () =>
-  inFolder(async (folder) => {
-    const { ca, cert, key } = await certificates(folder);
+  inFolder(async (directory) => {
+    const { ca, cert, key } = await certificates(directory);
     let from: string | undefined;
     const answer: RequestListener = (request, response) => {
       from = String((request.socket as TLSSocket).getPeerCertificate().subject?.CN);
@@ -106,9 +106,9 @@ Deno.test("etcd: a member that requires a client certificate gets this server's"
     try {
       const client = new EtcdClient({
         endpoints: [`https://localhost:${(server.address() as AddressInfo).port}`],
-        caFile: join(folder, "ca.pem"),
-        certFile: join(folder, "server.pem"),
-        keyFile: join(folder, "server.key"),
+        caFile: join(directory, "ca.pem"),
+        certFile: join(directory, "server.pem"),
+        keyFile: join(directory, "server.key"),
       });
       assert.equal(await write(client), "7");
       assert.equal(from, "localhost");

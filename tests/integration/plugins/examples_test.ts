@@ -57,12 +57,12 @@ Deno.test("examples: every file is a plugin by its own name, and imports nothing
     const source = await Deno.readTextFile(join(EXAMPLES, name));
     assert.ok(!/^import\b/m.test(source), `${name} imports something`);
     const kind = /kind: "(\w+)" as const/.exec(source)?.[1] as "monitor";
-    const folder = await Deno.makeTempDir({ prefix: "baton-example-" });
+    const directory = await Deno.makeTempDir({ prefix: "baton-example-" });
     try {
-      await Deno.copyFile(join(EXAMPLES, name), join(folder, name));
-      await loadPlugin(type, kind, { builtIns, dropInDirs: [folder] });
+      await Deno.copyFile(join(EXAMPLES, name), join(directory, name));
+      await loadPlugin(type, kind, { builtIns, dropInDirs: [directory] });
     } finally {
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
     }
     kinds[type] = kind;
   }

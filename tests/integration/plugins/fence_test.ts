@@ -46,17 +46,17 @@ esac`;
 
 fenceSuite("script", script, async () => {
   const bench = await createBench();
-  const { folder } = bench;
-  await Deno.writeTextFile(join(folder, "server9"), "on");
-  const command = ["sh", "-c", SWITCH, "switch", folder];
-  const touch = (name: string) => Deno.writeTextFile(join(folder, name), "");
+  const { folder: directory } = bench;
+  await Deno.writeTextFile(join(directory, "server9"), "on");
+  const command = ["sh", "-c", SWITCH, "switch", directory];
+  const touch = (name: string) => Deno.writeTextFile(join(directory, name), "");
   return {
     options: { command, ready: command },
     targetOptions: { command, ready: command },
     context: (options, targetOptions, signal) =>
       fenceContext(bench.context(options, signal ? { signal } : {}), "server9", targetOptions),
-    isOff: async () => !(await Array.fromAsync(Deno.readDir(folder))).some(({ name }) => name === "server9"),
-    turnOff: () => Deno.remove(join(folder, "server9")),
+    isOff: async () => !(await Array.fromAsync(Deno.readDir(directory))).some(({ name }) => name === "server9"),
+    turnOff: () => Deno.remove(join(directory, "server9")),
     neverStops: () => touch("stuck"),
     forbid: () => touch("forbidden"),
     foresees: true,

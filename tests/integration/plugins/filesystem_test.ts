@@ -51,9 +51,9 @@ async function givenUp(bench: TestBench, reason: DeactivationReason, options: Pa
 const mounted = async (bench: TestBench) => (await bench.os.volumes.mounts(signal)).map(({ path }) => path);
 
 /** Writes a marker file that sets the state of a path on the simulated machine. */
-async function say(bench: TestBench, folder: string, name: string, text = ""): Promise<void> {
-  await Deno.mkdir(join(bench.folder, folder), { recursive: true });
-  await Deno.writeTextFile(join(bench.folder, folder, encodeURIComponent(name)), text);
+async function say(bench: TestBench, directory: string, name: string, text = ""): Promise<void> {
+  await Deno.mkdir(join(bench.folder, directory), { recursive: true });
+  await Deno.writeTextFile(join(bench.folder, directory, encodeURIComponent(name)), text);
 }
 
 resourceSuite("filesystem", resource, async () => {

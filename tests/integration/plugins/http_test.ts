@@ -206,10 +206,10 @@ Deno.test("http: a response that is not HTTP does not count", async () => {
 });
 
 Deno.test("http: TLS counts only with a certificate that can be verified for this name", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-tls-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-tls-" });
   try {
-    const { cert, key, ca } = await certificates(folder);
-    const caFile = join(folder, "ca.pem");
+    const { cert, key, ca } = await certificates(directory);
+    const caFile = join(directory, "ca.pem");
     await using server = new Web(() => new Response("hello"), { cert, key });
     const at = (host: string) => `https://${host}:${server.port}/`;
     assert.equal((await ask("device", { url: at("localhost"), caFile })).status, "normal");
@@ -228,15 +228,15 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
     assert.equal(server.asked.length, count, "nothing was asked of a server that can't prove who it is");
 
     // A file that this server can't read says nothing about the tie-breaker.
-    await Deno.writeTextFile(join(folder, "empty.pem"), "");
+    await Deno.writeTextFile(join(directory, "empty.pem"), "");
     for (const name of ["missing.pem", "empty.pem"]) {
-      const verdict = await ask("monitor", { url: at("localhost"), caFile: join(folder, name) });
+      const verdict = await ask("monitor", { url: at("localhost"), caFile: join(directory, name) });
       assert.deepEqual([verdict.status, verdict.code], ["unknown", FAULT_CODES.internal], name);
       assert.match(verdict.message, /caFile .*\.pem .*; .*PEM file/);
     }
     assert.match(ca, /BEGIN CERTIFICATE/);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -8,46 +8,46 @@ import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
-import { REMOVAL, REMOVAL_FILE, RESOURCE_FOLDER, writeRemoval } from "../../../plugins/mirror-disk/linux/mod.ts";
+import { REMOVAL, REMOVAL_FILE, RESOURCE_DIRECTORY, writeRemoval } from "../../../plugins/mirror-disk/linux/mod.ts";
 
 /** A server with mirrors in its state directory, which records the commands to its fake DRBD. */
 class Server implements AsyncDisposable {
   readonly told: Reason[] = [];
   readonly #stop = new AbortController();
 
-  private constructor(readonly folder: string) {}
+  private constructor(readonly directory: string) {}
 
   /** `state` is the state that DRBD reports for each mirror. */
   static async start(state: string): Promise<Server> {
     const server = new Server(await Deno.makeTempDir({ prefix: "baton-removal-" }));
-    const { folder } = server;
-    await Deno.mkdir(join(folder, "drbd.d"));
-    await Deno.writeTextFile(join(folder, "state"), state);
+    const { directory } = server;
+    await Deno.mkdir(join(directory, "drbd.d"));
+    await Deno.writeTextFile(join(directory, "state"), state);
     const program =
-      `#!/bin/sh\nif [ "$1" = events2 ]; then cat '${folder}/state'; else echo "$*" >>'${folder}/did'; fi\n`;
-    await Deno.writeTextFile(join(folder, "drbdsetup"), program, { mode: 0o700 });
+      `#!/bin/sh\nif [ "$1" = events2 ]; then cat '${directory}/state'; else echo "$*" >>'${directory}/did'; fi\n`;
+    await Deno.writeTextFile(join(directory, "drbdsetup"), program, { mode: 0o700 });
     return server;
   }
 
   /** Adds a mirror whose DRBD resource file begins with `first` and names the handler in `home`. */
-  async mirror(name: string, first = WRITTEN_BY_BATON, home = join(this.folder, "mirrors", name)): Promise<void> {
-    const own = join(this.folder, "mirrors", name);
+  async mirror(name: string, first = WRITTEN_BY_BATON, home = join(this.directory, "mirrors", name)): Promise<void> {
+    const own = join(this.directory, "mirrors", name);
     await Deno.mkdir(own, { recursive: true });
     await Deno.writeTextFile(join(own, "created"), "");
-    const script = REMOVAL.replaceAll(RESOURCE_FOLDER, `${this.folder}/drbd.d`)
-      .replaceAll("drbdsetup ", `'${this.folder}/drbdsetup' `);
+    const script = REMOVAL.replaceAll(RESOURCE_DIRECTORY, `${this.directory}/drbd.d`)
+      .replaceAll("drbdsetup ", `'${this.directory}/drbdsetup' `);
     await Deno.writeTextFile(join(own, REMOVAL_FILE), script);
     await Deno.writeTextFile(this.file(name), `${first}\nfence-peer "/bin/sh '${home}/handler' fence-peer 10";\n`);
   }
 
   file(name: string): string {
-    return join(this.folder, "drbd.d", `baton-${name}.res`);
+    return join(this.directory, "drbd.d", `baton-${name}.res`);
   }
 
   /** Removes all mirrors but `named`. */
   remove(...named: string[]): Promise<void> {
     const parts: RemovedMirrors = {
-      folder: join(this.folder, "mirrors"),
+      directory: join(this.directory, "mirrors"),
       isNamed: (name) => named.includes(name),
       exec: async (command, signal) => await (await createOs()).exec(command, { signal }),
       record: (reasons) => {
@@ -60,22 +60,22 @@ class Server implements AsyncDisposable {
   }
 
   async did(): Promise<string> {
-    return (await Deno.readTextFile(join(this.folder, "did")).catch(() => "")).trim();
+    return (await Deno.readTextFile(join(this.directory, "did")).catch(() => "")).trim();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 }
 
 /** Returns the context of the mirror `name` in a directory, whose replica is on `dataPartition`. */
-function contextOf(folder: string, name: string, dataPartition: string): PluginContext<MirrorDiskOptions> {
+function contextOf(directory: string, name: string, dataPartition: string): PluginContext<MirrorDiskOptions> {
   const { signal } = new AbortController();
   return {
     files: filesOf(signal),
     exec: async (command: [string, ...string[]]) => await (await createOs()).exec(command, { signal }),
     options: { dataPartition },
-    mirror: { folder: join(folder, "mirrors", name) },
+    mirror: { folder: join(directory, "mirrors", name) },
   } as unknown as PluginContext<MirrorDiskOptions>;
 }
 
@@ -91,7 +91,7 @@ Deno.test("a mirror that is no longer configured is taken down, and others are n
   assert.equal(await exists(server.file("old")), false);
   assert.equal(await exists(server.file("md")), true);
   assert.deepEqual(server.told.map(({ kind }) => kind), ["mirror-removed"]);
-  assert.equal(await exists(join(server.folder, "mirrors/old/created")), true, "what is known of its copy is kept");
+  assert.equal(await exists(join(server.directory, "mirrors/old/created")), true, "what is known of its copy is kept");
   await server.remove("md");
   assert.equal(server.told.length, 1);
 });
@@ -117,14 +117,14 @@ Deno.test("files of DRBD that this agent has not written are left alone", async 
 
 Deno.test("a replica whose disk has failed stays untrusted when its mirror is renamed", async () => {
   await using server = await Server.start("exists -\n");
-  const { folder } = server;
-  const home = (name: string) => join(folder, "mirrors", name);
+  const { directory } = server;
+  const home = (name: string) => join(directory, "mirrors", name);
   for (const name of ["old", "data", "other"]) await Deno.mkdir(home(name), { recursive: true });
-  await writeRemoval(contextOf(folder, "old", "/dev/vdb"));
+  await writeRemoval(contextOf(directory, "old", "/dev/vdb"));
   await Deno.writeTextFile(join(home("old"), "disk-failed"), "");
   await Deno.remove(join(home("old"), REMOVAL_FILE));
-  await writeRemoval(contextOf(folder, "other", "/dev/vdc"));
+  await writeRemoval(contextOf(directory, "other", "/dev/vdc"));
   assert.equal(await exists(join(home("other"), "disk-failed")), false);
-  await writeRemoval(contextOf(folder, "data", "/dev/vdb"));
+  await writeRemoval(contextOf(directory, "data", "/dev/vdb"));
   assert.equal(await exists(join(home("data"), "disk-failed")), true);
 });

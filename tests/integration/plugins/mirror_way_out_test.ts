@@ -15,7 +15,7 @@ import { SHUTDOWN_SCRIPT } from "../../../plugins/mirror-disk/linux/shutdown.ts"
 class Server implements AsyncDisposable {
   options: Record<string, unknown> = { dataPartition: "/dev/sdb", mountPoint: "/data" };
 
-  private constructor(readonly folder: string) {}
+  private constructor(readonly directory: string) {}
 
   /** `words` is the state in /proc/drbd, and `programs` has the shell text of each fake program. */
   static async start(words: string, programs: Record<string, string>): Promise<Server> {
@@ -26,7 +26,7 @@ class Server implements AsyncDisposable {
     for (const [name, does] of Object.entries(all)) {
       // Each state change is one rename, so that no reader sees a partial state.
       const text = `#!/bin/sh
-cd '${server.folder}'
+cd '${server.directory}'
 echo "${name} $*" >>did
 becomes() { sed "$1" drbd >drbd.$$ && mv drbd.$$ drbd; }
 case "${name} $1" in
@@ -36,39 +36,39 @@ esac
 ${does}
 `;
       await server.write(name, text);
-      await Deno.chmod(join(server.folder, name), 0o700);
+      await Deno.chmod(join(server.directory, name), 0o700);
     }
     return server;
   }
 
   async write(name: string, text: string): Promise<void> {
-    await Deno.writeTextFile(join(this.folder, name), text);
+    await Deno.writeTextFile(join(this.directory, name), text);
   }
 
   /** Returns the exit status, and the programs that were started. */
   async leave(reason: DeactivationReason | "kill"): Promise<{ code: number; did: string[] }> {
-    const home = { folder: this.folder, timing: TIMING_PRESETS.standard };
+    const home = { folder: this.directory, timing: TIMING_PRESETS.standard };
     const options = parseOptions(MIRROR_DISK_OPTIONS, this.options, { baseDir: "/" }).values as unknown;
     const mirror: Parameters<typeof killUsers>[0] = ["md", options as MirrorDiskOptions, home];
     const [shell, flag, script, ...args] = reason === "kill" ? killUsers(mirror) : wayOut(mirror, reason);
-    const played = script!.replaceAll("/proc/self/mounts", `"${this.folder}/mounts"`)
-      .replaceAll("/proc/drbd", `"${this.folder}/drbd"`);
+    const played = script!.replaceAll("/proc/self/mounts", `"${this.directory}/mounts"`)
+      .replaceAll("/proc/drbd", `"${this.directory}/drbd"`);
     const { code } = await new Deno.Command(shell, {
       args: [flag!, played, ...args],
-      env: { PATH: `${this.folder}:${Deno.env.get("PATH")}` },
+      env: { PATH: `${this.directory}:${Deno.env.get("PATH")}` },
       stdout: "null",
       stderr: "null",
     }).output();
-    const did = await Deno.readTextFile(join(this.folder, "did"));
+    const did = await Deno.readTextFile(join(this.directory, "did"));
     return { code, did: did.trim().split("\n") };
   }
 
   async has(name: string): Promise<boolean> {
-    return await Deno.stat(join(this.folder, name)).then(() => true, () => false);
+    return await Deno.stat(join(this.directory, name)).then(() => true, () => false);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 }
 
@@ -146,7 +146,7 @@ if [ "$1" = resume-io ]; then cp drbd then; fi`,
     code: 0,
     did: [KILL, DETACH, RESUME, "umount /data", "drbdadm secondary md"],
   });
-  assert.match(await Deno.readTextFile(join(server.folder, "then")), /ds:Diskless/);
+  assert.match(await Deno.readTextFile(join(server.directory, "then")), /ds:Diskless/);
   await using slow = await Server.start(HELD, { drbdsetup: FAILS });
   slow.options.mode = "async";
   assert.ok((await slow.leave("emergency-stop")).did.includes(RESUME));
@@ -243,9 +243,10 @@ echo "exists resource name:md role:Secondary"; echo "exists connection name:md c
     await using server = await Server.start(CONNECTED, { drbdsetup: events });
     if (hasHandedOver) await server.leave("move");
     await server.write("did", "");
-    const env = { PATH: `${server.folder}:${Deno.env.get("PATH")}` };
-    await new Deno.Command("sh", { args: ["-c", SHUTDOWN_SCRIPT, "shutdown", "md"], cwd: server.folder, env }).output();
-    assert.deepEqual((await Deno.readTextFile(join(server.folder, "did"))).trim().split("\n"), [
+    const env = { PATH: `${server.directory}:${Deno.env.get("PATH")}` };
+    await new Deno.Command("sh", { args: ["-c", SHUTDOWN_SCRIPT, "shutdown", "md"], cwd: server.directory, env })
+      .output();
+    assert.deepEqual((await Deno.readTextFile(join(server.directory, "did"))).trim().split("\n"), [
       ...Array(polls).fill("drbdsetup events2 --now md"),
       "drbdadm disconnect --force md",
     ]);

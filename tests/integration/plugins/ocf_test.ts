@@ -48,13 +48,13 @@ case "$1" in
 esac
 `;
 
-async function agents(bench: { folder: string }): Promise<{ root: string; flag: string }> {
-  const root = join(bench.folder, "ocf");
+async function agents(bench: { directory: string }): Promise<{ root: string; flag: string }> {
+  const root = join(bench.directory, "ocf");
   const file = join(root, "resource.d", "own", "Flag");
   await Deno.mkdir(join(root, "resource.d", "own"), { recursive: true });
   await Deno.writeTextFile(join(root, "flag.xml"), META_DATA);
   await Deno.writeTextFile(file, AGENT, { mode: 0o755 });
-  return { root, flag: join(bench.folder, "flag") };
+  return { root, flag: join(bench.directory, "flag") };
 }
 
 async function load<Kind extends "resource" | "monitor">(kind: Kind, root: string, type = "ocf:own:Flag") {
@@ -72,7 +72,7 @@ const contextOf = (bench: TestBench) => (options: Record<string, unknown>, signa
 // The suites need a plugin when they are registered, so its agent exists for as long as this file runs.
 const shared = await Deno.makeTempDir({ prefix: "baton-ocf-test-" });
 globalThis.addEventListener("unload", () => Deno.removeSync(shared, { recursive: true }));
-const { root: shownRoot } = await agents({ folder: shared });
+const { root: shownRoot } = await agents({ directory: shared });
 const [flagResource, flagMonitor] = [await load("resource", shownRoot), await load("monitor", shownRoot)];
 
 resourceSuite("ocf:own:Flag", flagResource, async () => {

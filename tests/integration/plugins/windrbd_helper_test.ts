@@ -16,20 +16,20 @@ const [DETACH, RESUME, DEMOTE] = ["drbdsetup detach 0 --force", "drbdsetup resum
 
 async function mirror() {
   const root = await Deno.makeTempDir({ prefix: "baton-windrbd-" });
-  const [folder, server] = [`${root}/md`, new Played()];
-  await Deno.mkdir(folder);
+  const [directory, server] = [`${root}/md`, new Played()];
+  await Deno.mkdir(directory);
   server.does[DEMOTE] = () => server.becomes({ role: "Secondary" });
   server.does[DETACH] = () => server.becomes({ disk: "Diskless" });
   server.does[RESUME] = () => server.becomes({ suspended: "no" });
   const parts: HelperParts = {
-    ...{ name: "md", folder, signal, files: filesOf(signal), memory: new Map() },
+    ...{ name: "md", directory, signal, files: filesOf(signal), memory: new Map() },
     exec: (command) => server.context().exec(command),
     isRunning: (pid) => pid === Deno.pid,
     startApart: (command) => Promise.resolve(void server.did.push(command.join(" "))),
   };
   return {
-    ...{ server, parts, folder, root },
-    marks: () => [...Deno.readDirSync(folder)].map(({ name }) => name).sort(),
+    ...{ server, parts, folder: directory, root },
+    marks: () => [...Deno.readDirSync(directory)].map(({ name }) => name).sort(),
     leave: (emergency: boolean, patienceMs = 60_000) =>
       help(parts, "leave", JSON.stringify({ minor: 0, mountPoint: "D:", patienceMs, closingMs: 200, emergency })),
     [Symbol.asyncDispose]: () => Deno.remove(root, { recursive: true }),
@@ -135,13 +135,13 @@ Deno.test("windrbd: only an unused mirror of this agent is removed, and its mark
   one.server.does["drbdsetup down md"] = () => void (one.server.state = undefined);
   await help(one.parts, "remove", file);
   await assert.rejects(Deno.stat(file), Deno.errors.NotFound);
-  const folders = {
+  const directories = {
     md: ["F:"],
     former: ["F:", "disk-failed"],
     other: ["G:", "created"],
     kept: ["F:", "created", "remove.cmd"],
   };
-  for (const [name, [partition, ...marks]] of Object.entries(folders)) {
+  for (const [name, [partition, ...marks]] of Object.entries(directories)) {
     await Deno.mkdir(`${one.root}/${name}`, { recursive: true });
     for (const mark of ["partition", ...marks]) await Deno.writeTextFile(`${one.root}/${name}/${mark}`, partition!);
   }

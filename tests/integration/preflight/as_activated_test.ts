@@ -168,10 +168,10 @@ for (
 }
 
 Deno.test("preflight and start both report that a script with CRLF line endings exists, but its interpreter does not", async (t) => {
-  const path = (folder: string) => join(folder, "start.sh");
+  const path = (directory: string) => join(directory, "start.sh");
   await onBench("vip", {
-    world: ({ folder }) => Deno.writeTextFile(path(folder), "#!/bin/sh\r\nexit 0\r\n"),
-  }, async ({ run, folder }) => {
+    world: ({ directory }) => Deno.writeTextFile(path(directory), "#!/bin/sh\r\nexit 0\r\n"),
+  }, async ({ run, directory }) => {
     await wording(
       t,
       assertFound(
@@ -181,7 +181,7 @@ Deno.test("preflight and start both report that a script with CRLF line endings 
       ),
     );
     await assert.rejects(
-      () => exec([path(folder)], { signal: new AbortController().signal }),
+      () => exec([path(directory)], { signal: new AbortController().signal }),
       (error) => {
         assert.ok(error instanceof Fault);
         assert.match(
@@ -194,17 +194,17 @@ Deno.test("preflight and start both report that a script with CRLF line endings 
     );
     // The same for a name that is looked up in PATH.
     await assert.rejects(
-      () => exec(["start.sh"], { env: { PATH: folder }, signal: new AbortController().signal }),
+      () => exec(["start.sh"], { env: { PATH: directory }, signal: new AbortController().signal }),
       /start\.sh .*carriage return/,
     );
-    await Deno.writeTextFile(path(folder), "#!/bin/sh -e\r\nexit 0\r\n");
+    await Deno.writeTextFile(path(directory), "#!/bin/sh -e\r\nexit 0\r\n");
     const passed = notWell(await run()).map(({ message }) => message).join();
     assert.match(passed, /carriage return.*\/bin\/sh .*"-e\\r" .*"-e"/);
-    await Deno.writeTextFile(path(folder), "#!/opt/nosuch/interpreter -x\n");
+    await Deno.writeTextFile(path(directory), "#!/opt/nosuch/interpreter -x\n");
     const missing = notWell(await run()).map(({ message }) => message).join();
     assert.match(missing, /start\.sh .*interpreter \/opt\/nosuch\/interpreter/);
     await assert.rejects(
-      () => exec([path(folder)], { signal: new AbortController().signal }),
+      () => exec([path(directory)], { signal: new AbortController().signal }),
       /start\.sh .*interpreter \/opt\/nosuch\/interpreter/,
     );
   });

@@ -43,7 +43,7 @@ export interface PreflightBench {
   sandbox: Sandbox;
   config: ClusterConfig;
   /** Holds cluster.yaml, baton.key, start.sh, state and machine. */
-  folder: string;
+  directory: string;
   run(more?: { peers?: PeerNews; bootMs?: number; thorough?: boolean }): Promise<PreflightReport>;
 }
 
@@ -81,29 +81,29 @@ export async function onBench(
   work: (bench: PreflightBench) => Promise<void>,
 ): Promise<void> {
   const topology = kind === "vip" ? vipTopology() : eipTopology();
-  const folder = await Deno.makeTempDir({ prefix: "baton-preflight-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-preflight-" });
   const sandbox = await startSandbox(topology, {
     ...(broken.allow ? { allow: { [SELF]: broken.allow } } : {}),
     ...(broken.roles ? { roles: broken.roles } : {}),
   });
   const restore = broken.env === undefined ? () => {} : setEnv({ ...sandbox.env(SELF), ...broken.env });
-  const os = new SimulatedOs(join(folder, "machine"), () => {});
+  const os = new SimulatedOs(join(directory, "machine"), () => {});
   let contexts: Contexts | undefined;
   try {
-    await layOut(folder, topology.servers[1]!);
+    await layOut(directory, topology.servers[1]!);
     const file = (broken.file ?? []).reduce((text, [from, to]) => {
       assert.ok(text.includes(from), `the file has no ${from}`);
       return text.replaceAll(from, to);
-    }, clusterFile(kind)).replaceAll("FOLDER", folder);
-    await Deno.writeTextFile(join(folder, "cluster.yaml"), file);
+    }, clusterFile(kind)).replaceAll("FOLDER", directory);
+    await Deno.writeTextFile(join(directory, "cluster.yaml"), file);
     const plugins = pluginLoader({ builtIns, dropInDirs: [] });
-    const config = await loadConfig(join(folder, "cluster.yaml"), { plugins });
+    const config = await loadConfig(join(directory, "cluster.yaml"), { plugins });
     if (broken.env === undefined) config.aws.way = { ...config.aws.way, ...wayTo(sandbox, SELF) };
     const made = contexts = new Contexts(SELF, os, config.aws, () => ({ debug() {}, info() {}, warn() {} }), () => 0);
     const bench: PreflightBench = {
       sandbox,
       config,
-      folder,
+      directory,
       run: ({ peers, bootMs = null, thorough = true } = {}) =>
         runPreflight({
           readRecord,
@@ -129,20 +129,20 @@ export async function onBench(
     contexts?.close();
     await sandbox.close();
     restore();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
-async function layOut(folder: string, { mac, privateIp }: { mac: string; privateIp: string }): Promise<void> {
+async function layOut(directory: string, { mac, privateIp }: { mac: string; privateIp: string }): Promise<void> {
   for (const part of ["nics/eth0/addresses", "reach", "services"]) {
-    await Deno.mkdir(join(folder, "machine", part), { recursive: true });
+    await Deno.mkdir(join(directory, "machine", part), { recursive: true });
   }
-  await Deno.writeTextFile(join(folder, "machine/nics/eth0/mac"), mac);
-  await Deno.writeTextFile(join(folder, "machine/nics/eth0/addresses", privateIp), "");
-  await Deno.writeTextFile(join(folder, "machine/reach", NAT), "1");
-  await Deno.writeTextFile(join(folder, "machine/services/db"), "stopped");
-  await Deno.writeTextFile(join(folder, "start.sh"), "#!/bin/sh\n", { mode: 0o755 });
-  await Deno.writeTextFile(join(folder, "baton.key"), "0123456789".repeat(4), { mode: 0o600 });
+  await Deno.writeTextFile(join(directory, "machine/nics/eth0/mac"), mac);
+  await Deno.writeTextFile(join(directory, "machine/nics/eth0/addresses", privateIp), "");
+  await Deno.writeTextFile(join(directory, "machine/reach", NAT), "1");
+  await Deno.writeTextFile(join(directory, "machine/services/db"), "stopped");
+  await Deno.writeTextFile(join(directory, "start.sh"), "#!/bin/sh\n", { mode: 0o755 });
+  await Deno.writeTextFile(join(directory, "baton.key"), "0123456789".repeat(4), { mode: 0o600 });
 }
 
 /** The findings that are not ok. */

@@ -48,7 +48,7 @@ Deno.test("preflight of a floating address finds a server without its subnet", (
         "fip1: { type: floating-ip, ip: 10.9.0.9, nic: eth9 }",
       ],
     ],
-    world: ({ folder }) => Deno.writeTextFile(join(folder, "machine/nics/eth0/addresses/10.0.120.100"), ""),
+    world: ({ directory }) => Deno.writeTextFile(join(directory, "machine/nics/eth0/addresses/10.0.120.100"), ""),
   }, async (bench) => {
     const found = notWell(await bench.run());
     assert.ok(
@@ -66,7 +66,7 @@ for (const [type, [kind, change]] of Object.entries(ADDRESSES)) {
   Deno.test(`preflight of ${type}: a missing link is only a warning`, () =>
     onBench(kind, {
       ...change,
-      world: ({ folder }) => Deno.writeTextFile(join(folder, "machine/nics/eth0/link"), "down"),
+      world: ({ directory }) => Deno.writeTextFile(join(directory, "machine/nics/eth0/link"), "down"),
     }, async (bench) => {
       const found = notWell(await bench.run()).map(({ status, symptom }) => `${status} ${symptom}`);
       assert.deepEqual([...new Set(found)], ["warning no-link"]);

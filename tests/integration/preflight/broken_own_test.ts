@@ -22,9 +22,9 @@ const watched = (more: string): [string, string] => [
 ];
 
 finds("an interconnect address that this machine does not have", {
-  world: async ({ folder, config }) => {
+  world: async ({ directory, config }) => {
     const { host } = config.servers[1]!.interconnect[0]!;
-    const addresses = join(folder, "machine/nics/eth0/addresses");
+    const addresses = join(directory, "machine/nics/eth0/addresses");
     await Deno.rename(join(addresses, host), join(addresses, "10.0.120.9"));
   },
 }, ["error", 309, "interconnect of server2"]);
@@ -38,17 +38,17 @@ finds("a script before a failover that may not be executed", {
 }, ["error", 99, "awsazw1"]);
 
 finds("a state directory that everybody may write into", {
-  world: async ({ folder }) => {
-    await Deno.mkdir(join(folder, "state"), { recursive: true });
-    await Deno.chmod(join(folder, "state"), 0o777);
+  world: async ({ directory }) => {
+    await Deno.mkdir(join(directory, "state"), { recursive: true });
+    await Deno.chmod(join(directory, "state"), 0o777);
   },
 }, ["error", 308, "state TMP/state"]);
 
 finds("a drop-in that everybody may change", {
-  world: async ({ folder }) => {
-    await Deno.mkdir(join(folder, "plugins"), { recursive: true });
-    await Deno.writeTextFile(join(folder, "plugins", "mine.js"), "");
-    await Deno.chmod(join(folder, "plugins", "mine.js"), 0o666);
+  world: async ({ directory }) => {
+    await Deno.mkdir(join(directory, "plugins"), { recursive: true });
+    await Deno.writeTextFile(join(directory, "plugins", "mine.js"), "");
+    await Deno.chmod(join(directory, "plugins", "mine.js"), 0o666);
   },
 }, ["error", 304, "TMP/plugins/mine.js"]);
 
@@ -63,16 +63,16 @@ finds("a watchdog that is not required and not there", {
 Deno.test("preflight of the machine lists what is present, and leaves the watchdog closed", () =>
   onBench("vip", {
     file: [watched(""), recovering("script: { command: [sh, FOLDER/start.sh] }")],
-    world: async ({ folder }) => {
-      const sys = join(folder, "machine/sys/watchdog0");
-      await Deno.mkdir(join(folder, "machine/dev"), { recursive: true });
+    world: async ({ directory }) => {
+      const sys = join(directory, "machine/sys/watchdog0");
+      await Deno.mkdir(join(directory, "machine/dev"), { recursive: true });
       await Deno.mkdir(sys, { recursive: true });
-      await Deno.writeTextFile(join(folder, "machine/dev/watchdog"), "");
+      await Deno.writeTextFile(join(directory, "machine/dev/watchdog"), "");
       for (const [name, text] of Object.entries({ timeout: "4", state: "inactive", nowayout: "0", identity: "soft" })) {
         await Deno.writeTextFile(join(sys, name), text);
       }
     },
-  }, async ({ folder, run }) => {
+  }, async ({ directory, run }) => {
     const { findings } = await run();
     const said = findings.filter(({ status }) => status === "ok").map(({ subject, message }) =>
       `${subject}: ${message}`
@@ -84,7 +84,7 @@ Deno.test("preflight of the machine lists what is present, and leaves the watchd
         /^watchdog \/dev\/watchdog: the device exists \(soft, 4 s\)$/,
       ]
     ) assert.ok(said.some((line) => wanted.test(line)), said.join("\n"));
-    assert.equal(await Deno.readTextFile(join(folder, "machine/dev/watchdog")), "");
+    assert.equal(await Deno.readTextFile(join(directory, "machine/dev/watchdog")), "");
   }));
 
 Deno.test("preflight of the machine advises setting watchdog.required to false, because its default is true", () =>

@@ -167,17 +167,17 @@ finds("a stop script that its interpreter would not find", {
 }, ["error", 99, "app1"]);
 
 finds("a start script that may not be executed", {
-  world: ({ folder }) => Deno.chmod(join(folder, "start.sh"), 0o644),
+  world: ({ directory }) => Deno.chmod(join(directory, "start.sh"), 0o644),
 }, ["error", 99, "app1"]);
 
 finds("a service that is not installed", {
-  world: ({ folder }) => Deno.remove(join(folder, "machine/services/db")),
+  world: ({ directory }) => Deno.remove(join(directory, "machine/services/db")),
 }, ["error", 5, "db1"]);
 
 finds(
   "a tie-breaker that does not answer",
   {
-    world: ({ folder }) => Deno.remove(join(folder, "machine/reach/10.0.10.100")),
+    world: ({ directory }) => Deno.remove(join(directory, "machine/reach/10.0.10.100")),
   },
   ["error", 6, "nat"],
   ["error", 6, "ipw1"],

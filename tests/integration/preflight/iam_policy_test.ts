@@ -11,8 +11,8 @@ const never = new AbortController().signal;
 const actionsOf = (bench: PreflightBench) => iamPolicy(bench.config, {}).actions.map(({ action }) => action);
 
 /** Exercises everything except real fencing: a failover, every monitor, the fence's readiness and a graceful stop. */
-async function live({ config, folder }: PreflightBench): Promise<void> {
-  const os = new SimulatedOs(join(folder, "machine"), () => {});
+async function live({ config, directory }: PreflightBench): Promise<void> {
+  const os = new SimulatedOs(join(directory, "machine"), () => {});
   const contexts = new Contexts(SELF, os, config.aws, () => ({ debug() {}, info() {}, warn() {} }), () => 60_000);
   try {
     const resources = config.groups.flatMap((group) => group.resources);

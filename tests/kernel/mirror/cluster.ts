@@ -184,7 +184,7 @@ export class MirrorCluster implements AsyncDisposable {
   /** Gives a server a new file of the same executable, which it shares with no other server. */
   async replaceExecutable(guest: Guest): Promise<void> {
     const [copy, own] = [`baton-${crypto.randomUUID()}`, `/host/baton-${guest.name}`];
-    await this.guests.bring(`${this.guests.folder}/baton-executable`, copy);
+    await this.guests.bring(`${this.guests.directory}/baton-executable`, copy);
     await guest.run(`mv /host/${copy} ${own} && ln -sf ${own} /usr/local/bin/baton`);
   }
 
@@ -262,7 +262,7 @@ export class MirrorCluster implements AsyncDisposable {
 
   /** Returns all that the agents of a server have logged. */
   log({ name }: Guest): Promise<string> {
-    return Deno.readTextFile(`${this.guests.folder}/${name}.log`).catch(() => "");
+    return Deno.readTextFile(`${this.guests.directory}/${name}.log`).catch(() => "");
   }
 
   async #lastLines(guest: Guest): Promise<string> {

@@ -10,14 +10,14 @@ import { savedState, WRITER } from "../lab/saved_state.ts";
 /** The time after which the second copy of the state file has been written. */
 const EVEN_MS = 150;
 
-const [folder = "", first = "1", count = "1"] = Deno.args;
+const [directory = "", first = "1", count = "1"] = Deno.args;
 
 async function mark(text: string): Promise<void> {
   const { success } = await new Deno.Command("dmsetup", { args: ["message", "logged", "0", "mark", text] }).output();
   if (!success) throw new Error(`the mark ${text} was not written`);
 }
 
-const file = await StateFile.open(folder, WRITER);
+const file = await StateFile.open(directory, WRITER);
 await file.recall();
 for (let number = Number(first); number < Number(first) + Number(count); number++) {
   await file.save(savedState(number));

@@ -17,7 +17,7 @@ const WELL_MS = 30_000;
 /** Injects the faults with these numbers of a seed into a cluster that has settled. */
 export async function drawnFaults(
   cluster: LabCluster,
-  folder: string,
+  directory: string,
   { seed, numbers }: { seed: number; numbers: readonly number[] },
   tell: (news: { episode: Episode }) => void,
 ): Promise<void> {
@@ -25,7 +25,7 @@ export async function drawnFaults(
     cluster,
     striker: new Striker(cluster),
     ledger: new Ledger(),
-    logs: new Logs(folder, cluster.servers.map(({ name }) => name)),
+    logs: new Logs(directory, cluster.servers.map(({ name }) => name)),
   };
   if (!await becomesWell(cluster, WELL_MS, new Set())) {
     throw new Error(`the cluster is not well\n${await cluster.logs(20)}`);

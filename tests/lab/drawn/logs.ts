@@ -12,7 +12,7 @@ export class Logs {
   readonly #readBytes = new Map<string, number>();
   #slow: Interval[] = [];
 
-  constructor(private readonly folder: string, private readonly servers: readonly string[]) {}
+  constructor(private readonly directory: string, private readonly servers: readonly string[]) {}
 
   /** Returns the complete lines that were added since the last call. */
   async next(): Promise<Counted[]> {
@@ -29,7 +29,7 @@ export class Logs {
   }
 
   async #next(server: string): Promise<Counted[]> {
-    const path = join(this.folder, server, "counted.log");
+    const path = join(this.directory, server, "counted.log");
     const atBytes = this.#readBytes.get(server) ?? 0;
     let text: string;
     try {

@@ -163,7 +163,7 @@ async function operate(release: Release, one: Server, two: Server): Promise<void
   if (isSince(release, THIRD)) await one.stores("remembered.json", /start-time/);
 }
 
-async function pack(name: string, folder: string): Promise<void> {
+async function pack(name: string, directory: string): Promise<void> {
   await run([
     "tar",
     "-czf",
@@ -172,7 +172,7 @@ async function pack(name: string, folder: string): Promise<void> {
     "--group=0",
     "--numeric-owner",
     "-C",
-    folder,
+    directory,
     ".",
   ]);
 }

@@ -277,14 +277,14 @@ const declared = DeclaredTypes.read(root, [
   ...Object.values(SHARED),
   ...TYPED.map(([, file]) => file).filter(has).map((file) => at(file).href),
 ]);
-const folder = await Deno.makeTempDir();
+const directory = await Deno.makeTempDir();
 try {
-  Deno.chdir(folder);
-  await Deno.writeTextFile(join(folder, "cluster.yaml"), FILE);
-  await Deno.writeTextFile(join(folder, "other.yaml"), FILE.replace("port: 80", "port: 81"));
+  Deno.chdir(directory);
+  await Deno.writeTextFile(join(directory, "cluster.yaml"), FILE);
+  await Deno.writeTextFile(join(directory, "other.yaml"), FILE.replace("port: 80", "port: 81"));
   const receiver = "notify: { n: { command: [/bin/true] } }\n";
-  await Deno.writeTextFile(join(folder, "notify.yaml"), FILE + receiver);
-  await Deno.mkdir(join(folder, "state"), { mode: 0o700 });
+  await Deno.writeTextFile(join(directory, "notify.yaml"), FILE + receiver);
+  await Deno.mkdir(join(directory, "state"), { mode: 0o700 });
   await addCommands();
   await addRoutes();
   await addMetrics();
@@ -306,6 +306,6 @@ try {
   await addPrintedFields();
 } finally {
   Deno.chdir(root);
-  await Deno.remove(folder, { recursive: true });
+  await Deno.remove(directory, { recursive: true });
 }
 console.log(surface.toString().trimEnd());

@@ -42,11 +42,11 @@ if (import.meta.main) {
     Deno.exit(2);
   }
   const release = RELEASES.find((release) => release.name === name);
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
-    if (release) await unpack(release, folder);
-    await Deno.writeTextFile(fileOf(name), String(await surfaceOf(release && folder)));
+    if (release) await unpack(release, directory);
+    await Deno.writeTextFile(fileOf(name), String(await surfaceOf(release && directory)));
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }

@@ -4,7 +4,7 @@ import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { run } from "../../lab/commands.ts";
 import { inLanes } from "../../lab/lanes.ts";
 import { judge, nameOf, type Result } from "../judge.ts";
-import { chosen, executableOf, logFolder, needRoot } from "../options.ts";
+import { chosen, executableOf, logDirectory, needRoot } from "../options.ts";
 import { playCluster, prepare, type Run } from "../run.ts";
 import { PAGES, type Recorded, recordOf, rendered, sectionOf } from "./pages.ts";
 import { type TableName, TABLES, turnsOf } from "./tables.ts";
@@ -40,7 +40,7 @@ async function measure(name: TableName): Promise<boolean> {
   const turns = turnsOf(TABLES[name]);
   await prepare(turns.flat(), RELEASE);
   await using parts = new AsyncDisposableStack();
-  const [executable, logs] = [await executableOf(options.executable, parts), await logFolder(options.logs, parts)];
+  const [executable, logs] = [await executableOf(options.executable, parts), await logDirectory(options.logs, parts)];
   const settings: Run = { executable, release: RELEASE, logs, keepsAllLogs: !!options.logs, endsWhenServed: true };
   const results: Result[] = [];
   await inLanes(turns, 1, async (turn) => {

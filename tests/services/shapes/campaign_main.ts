@@ -64,7 +64,7 @@ async function shrinkEpisode(runner: Runner, episode: Episode): Promise<number> 
       const candidate = { name: `shrink/${++count}`, plan };
       if (!(await runner.play(candidate)).violations.some(({ rule }) => rule === first.rule)) return;
       failing.add(plan);
-      console.log(`still fails: ${planText(plan)}\n  Logs and timeline: ${runner.folderOf(candidate)}`);
+      console.log(`still fails: ${planText(plan)}\n  Logs and timeline: ${runner.directoryOf(candidate)}`);
     });
     return isComplete ? plans.filter((plan) => failing.has(plan)) : [];
   });

@@ -7,7 +7,7 @@ import { DEBIAN } from "../../guests/image.ts";
 import { inNamespace } from "../../guests/namespace.ts";
 import { inLanes } from "../../lab/lanes.ts";
 import { ensureTools } from "../../lab/tools.ts";
-import { executableOf, logFolder, needRoot, whole } from "../options.ts";
+import { executableOf, logDirectory, needRoot, whole } from "../options.ts";
 import { knownFailures, type Outcome, verdictOf } from "./known.ts";
 import type { Rule } from "./oracle.ts";
 import { type Plan, planText } from "./plan.ts";
@@ -38,7 +38,7 @@ export interface Episode {
 /** The argument of the worker, as JSON. */
 export interface Job extends Episode {
   /** The directory for its logs and its outcome. */
-  folder: string;
+  directory: string;
 }
 
 /** Runs episodes. */
@@ -61,21 +61,21 @@ export class Runner implements AsyncDisposable {
     await ensureTools({ ...GUEST_TOOLS, etcd: "etcd-server" });
     for (const release of new Set(plans.map(({ release }) => release))) await containerImage(release);
     await using parts = new AsyncDisposableStack();
-    const [executable, logs] = [await executableOf(options.executable, parts), await logFolder(options.logs, parts)];
+    const [executable, logs] = [await executableOf(options.executable, parts), await logDirectory(options.logs, parts)];
     return new Runner(executable, logs, jobs, options.logs !== undefined, parts.move());
   }
 
-  /** Runs one episode, and leaves its logs in {@linkcode folderOf}. */
+  /** Runs one episode, and leaves its logs in {@linkcode directoryOf}. */
   async play(episode: Episode): Promise<Outcome> {
-    const job: Job = { ...episode, folder: this.folderOf(episode) };
-    await Deno.remove(job.folder, { recursive: true }).catch(() => {});
+    const job: Job = { ...episode, directory: this.directoryOf(episode) };
+    await Deno.remove(job.directory, { recursive: true }).catch(() => {});
     const env = { BATON_EXECUTABLE: this.executable, [DEBIAN]: String(episode.plan.release), NO_COLOR: "1" };
     const { out } = await inNamespace(["run", "-A", "-q", WORKER, JSON.stringify(job)], env, "piped");
-    return await Deno.readTextFile(join(job.folder, "outcome.json"))
+    return await Deno.readTextFile(join(job.directory, "outcome.json"))
       .then(JSON.parse, () => ({ violations: [], error: out.trim() || "it was interrupted" }));
   }
 
-  folderOf({ name }: Episode): string {
+  directoryOf({ name }: Episode): string {
     return join(this.logs, name.replace("/", "_"));
   }
 
@@ -99,12 +99,12 @@ export class Runner implements AsyncDisposable {
         FAILED: [
           planText(episode.plan),
           ...outcome.error ? [outcome.error] : outcome.violations.map(({ rule, text }) => `${rule}: ${text}`),
-          `Logs and timeline: ${this.folderOf(episode)}`,
+          `Logs and timeline: ${this.directoryOf(episode)}`,
         ],
       }[verdict];
       const line = `${verdict.padEnd(7)}${episode.name.padEnd(36)}Debian ${episode.plan.release} ${took.padStart(6)}`;
       console.log([`${line}  ${rules.join(" ")}`.trimEnd(), ...details].join("\n         "));
-      if (verdict !== "FAILED" && !this.keepsAllLogs) await Deno.remove(this.folderOf(episode), { recursive: true });
+      if (verdict !== "FAILED" && !this.keepsAllLogs) await Deno.remove(this.directoryOf(episode), { recursive: true });
     });
     const passed = counts.ok + counts.known;
     console.log(`figure: ${counts.ok} clean, ${counts.known} known failures`);

@@ -8,7 +8,7 @@ import type { Outcome } from "./known.ts";
 import type { Job } from "./run.ts";
 import { timeline } from "./timeline.ts";
 
-const { plan, control, folder }: Job = JSON.parse(Deno.args[0]!);
+const { plan, control, directory }: Job = JSON.parse(Deno.args[0]!);
 
 await using cluster = await Cluster.start(plan);
 const files: Record<string, string> = {};
@@ -20,4 +20,4 @@ try {
 } catch (error) {
   outcome.error = (error as Error).message;
 }
-await saveLogs(folder, { ...await logsOf(cluster.guests), ...files, "outcome.json": JSON.stringify(outcome) });
+await saveLogs(directory, { ...await logsOf(cluster.guests), ...files, "outcome.json": JSON.stringify(outcome) });

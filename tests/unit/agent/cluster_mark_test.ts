@@ -9,21 +9,21 @@ function open(stateDir, { key = 1, host = "10.0.0.1", remembers = true } = {}) {
 }
 
 Deno.test("cluster mark: a cluster recognizes its witness records after a change of key and addresses, and after a rebuild", () =>
-  inFolder(async (folder) => {
-    const first = await open(folder);
+  inFolder(async (directory) => {
+    const first = await open(directory);
     const mark = first.forWriting();
     await first.saved();
-    assert.equal((await open(folder, { key: 2, host: "10.0.0.9" })).isOwn(mark), true);
-    assert.equal((await open(folder, { remembers: false })).isOwn(mark), true);
+    assert.equal((await open(directory, { key: 2, host: "10.0.0.9" })).isOwn(mark), true);
+    assert.equal((await open(directory, { remembers: false })).isOwn(mark), true);
     assert.equal(first.isOwn("0123456789abcdef"), false);
   }));
 
 Deno.test("cluster mark: a clone of the machine with another key or other addresses does not inherit it", () =>
-  inFolder(async (folder) => {
-    const first = await open(folder);
+  inFolder(async (directory) => {
+    const first = await open(directory);
     const mark = first.forWriting();
     await first.saved();
     for (const other of [{ key: 2 }, { host: "10.0.0.9" }]) {
-      assert.equal((await open(folder, { ...other, remembers: false })).isOwn(mark), undefined);
+      assert.equal((await open(directory, { ...other, remembers: false })).isOwn(mark), undefined);
     }
   }));

@@ -109,20 +109,20 @@ Deno.test("the size of an existing journal counts towards the limit", () =>
 
 Deno.test("a failing disk only loses lines, and they are counted", () =>
   inFolder(async (dir) => {
-    const folder = join(dir, "gone");
-    const journal = new Journal(folder, "server1", () => {});
+    const directory = join(dir, "gone");
+    const journal = new Journal(directory, "server1", () => {});
     for (let at = 0; at < 6; at += 2) {
       journal.record(reasons(at, at + 2));
       await journal.flush();
     }
     assert.equal(journal.recent().length, 6);
-    await Deno.mkdir(folder);
+    await Deno.mkdir(directory);
     journal.record(reasons(6, 7));
     await journal.flush();
-    const [lost, line] = await linesOf(join(folder, "journal.jsonl"));
+    const [lost, line] = await linesOf(join(directory, "journal.jsonl"));
     assert.equal(lost!.lost, 6);
     assert.equal(line!.text, textOf(6));
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
     journal.record(reasons(7, 8));
     await journal.flush();
   }));

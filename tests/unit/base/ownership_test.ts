@@ -5,17 +5,17 @@ import { type Account, adviceFor, exposed, exposedAs } from "../../../core/base/
 const SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
 const ROOT: Account = { uid: 0, gid: 0 };
 
-async function inFolder(body: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-owner-" });
+async function inDirectory(body: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await Deno.makeTempDir({ prefix: "baton-owner-" });
   try {
-    await body(await Deno.realPath(folder));
+    await body(await Deno.realPath(directory));
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
 const FILE = { isDirectory: false, isSymlink: false };
-const FOLDER = { isDirectory: true, isSymlink: false };
+const DIRECTORY = { isDirectory: true, isSymlink: false };
 const cases: [string, Parameters<typeof exposedAs>[1], Account, RegExp | undefined][] = [
   ["root's own", { uid: 0, gid: 0, mode: 0o100644, ...FILE }, ROOT, undefined],
   ["root's, for an account", { uid: 0, gid: 0, mode: 0o100644, ...FILE }, { uid: 1000, gid: 1000 }, undefined],
@@ -31,8 +31,8 @@ const cases: [string, Parameters<typeof exposedAs>[1], Account, RegExp | undefin
   ["everybody's", { uid: 0, gid: 0, mode: 0o100666, ...FILE }, ROOT, /0666.*world-writable.*chmod go-w \/x/],
   ["a group's", { uid: 0, gid: 50, mode: 0o100664, ...FILE }, ROOT, /writable by group 50.*chmod g-w \/x/],
   ["root's group's", { uid: 0, gid: 0, mode: 0o100664, ...FILE }, ROOT, undefined],
-  ["a folder of everybody's", { uid: 0, gid: 0, mode: 0o40777, ...FOLDER }, ROOT, /0777.*world-writable/],
-  ["a sticky folder of everybody's", { uid: 0, gid: 0, mode: 0o41777, ...FOLDER }, ROOT, undefined],
+  ["a folder of everybody's", { uid: 0, gid: 0, mode: 0o40777, ...DIRECTORY }, ROOT, /0777.*world-writable/],
+  ["a sticky folder of everybody's", { uid: 0, gid: 0, mode: 0o41777, ...DIRECTORY }, ROOT, undefined],
 ];
 for (const [what, info, self, wanted] of cases) {
   Deno.test(`ownership: ${what} is ${wanted === undefined ? "fine" : "refused with a remedy"}`, () => {
@@ -43,20 +43,20 @@ for (const [what, info, self, wanted] of cases) {
 }
 
 Deno.test("ownership: a file is only as safe as the directories and links on its path", () =>
-  inFolder(async (folder) => {
-    const file = join(folder, "a", "b", "file");
-    await Deno.mkdir(join(folder, "a", "b"), { recursive: true });
+  inDirectory(async (directory) => {
+    const file = join(directory, "a", "b", "file");
+    await Deno.mkdir(join(directory, "a", "b"), { recursive: true });
     await Deno.writeTextFile(file, "");
-    await Deno.symlink(join(folder, "a"), join(folder, "link"));
-    const linked = join(folder, "link", "b", "file");
+    await Deno.symlink(join(directory, "a"), join(directory, "link"));
+    const linked = join(directory, "link", "b", "file");
     for (const path of [file, linked]) assert.equal(await exposed(path, SELF), undefined);
-    assert.equal(await exposed(join(folder, "none"), SELF), undefined);
-    await Deno.chmod(join(folder, "a"), 0o777);
+    assert.equal(await exposed(join(directory, "none"), SELF), undefined);
+    await Deno.chmod(join(directory, "a"), 0o777);
     for (const path of [file, linked]) {
       const found = await exposed(path, SELF);
-      assert.equal(found?.remedy, `run \`chmod go-w ${join(folder, "a")}\``);
+      assert.equal(found?.remedy, `run \`chmod go-w ${join(directory, "a")}\``);
     }
-    await Deno.chmod(join(folder, "a"), 0o755);
+    await Deno.chmod(join(directory, "a"), 0o755);
     await Deno.chmod(file, 0o666);
     for (const path of [file, linked]) {
       assert.match((await exposed(path, SELF))?.message ?? "", /file is owned by .* 0666/);
@@ -64,11 +64,11 @@ Deno.test("ownership: a file is only as safe as the directories and links on its
   }));
 
 Deno.test("ownership: the check terminates on a cycle of links", () =>
-  inFolder(async (folder) => {
-    await Deno.symlink(join(folder, "b"), join(folder, "a"));
-    await Deno.symlink(join(folder, "a"), join(folder, "b"));
+  inDirectory(async (directory) => {
+    await Deno.symlink(join(directory, "b"), join(directory, "a"));
+    await Deno.symlink(join(directory, "a"), join(directory, "b"));
     // Both links were checked, and there is no file.
-    assert.equal(await exposed(join(folder, "a"), SELF), undefined);
+    assert.equal(await exposed(join(directory, "a"), SELF), undefined);
   }));
 
 Deno.test("ownership: the advice for a file in a user's home is to move it, not to change the owner of the home", () => {

@@ -3,18 +3,18 @@ import { join } from "node:path";
 import { dropInsPath } from "../../../core/cli/config_file.ts";
 
 Deno.test("drop-ins are searched for next to the configuration, or where only a plugins directory exists", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
-    const paths = [join(folder, "here", "cluster.yaml"), join(folder, "etc", "cluster.yaml")];
+    const paths = [join(directory, "here", "cluster.yaml"), join(directory, "etc", "cluster.yaml")];
     const [here, etc] = paths as [string, string];
     assert.equal(await dropInsPath("named.yaml", paths), "named.yaml");
     assert.equal(await dropInsPath(undefined, paths), here, "there is nothing anywhere");
-    await Deno.mkdir(join(folder, "etc"));
+    await Deno.mkdir(join(directory, "etc"));
     await Deno.writeTextFile(etc, "");
     assert.equal(await dropInsPath(undefined, paths), etc);
-    await Deno.mkdir(join(folder, "here", "plugins"), { recursive: true });
+    await Deno.mkdir(join(directory, "here", "plugins"), { recursive: true });
     assert.equal(await dropInsPath(undefined, paths), here);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

@@ -4,8 +4,8 @@ import { newPlugin } from "../../../core/features/plugin_kit/new.ts";
 import { inFolder } from "../agent/helpers.ts";
 
 Deno.test("plugin new creates the directory for a script, and overwrites no script", () =>
-  inFolder(async (folder) => {
-    const dir = join(folder, "etc", "plugins"), script = join(dir, "disk.sh");
+  inFolder(async (directory) => {
+    const dir = join(directory, "etc", "plugins"), script = join(dir, "disk.sh");
     assert.equal(await newPlugin(["disk.sh", "--dir", dir, "--json"]), 0);
     assert.match(await Deno.readTextFile(script), /^#!\/bin\/sh\n/);
     await Deno.writeTextFile(script, "mine");

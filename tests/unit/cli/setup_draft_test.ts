@@ -5,25 +5,25 @@ import { Draft } from "../../../core/features/setup/draft.ts";
 import { inFolder } from "../agent/helpers.ts";
 
 Deno.test("setup: a draft starts from the existing file, or from nothing if there is none", () =>
-  inFolder(async (folder) => {
-    const path = join(folder, "cluster.yaml");
+  inFolder(async (directory) => {
+    const path = join(directory, "cluster.yaml");
     assert.equal((await Draft.open(path, {})).base, null);
     await Deno.writeTextFile(path, "cluster: shop\n", { mode: 0o600 });
     assert.equal((await Draft.open(path, {})).base, "cluster: shop\n");
   }));
 
 Deno.test("setup: a file that can't be read is not taken for a missing one", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     await assert.rejects(
-      Draft.open(folder, {}),
+      Draft.open(directory, {}),
       (error) => error instanceof WorkError && /be read/.test(error.message),
     );
   }));
 
 Deno.test("setup: a review names the mistakes, and leaves no temporary file", () =>
-  inFolder(async (folder) => {
-    const { valid, notes } = await (await Draft.open(join(folder, "cluster.yaml"), {})).review({ cluster: "shop" });
+  inFolder(async (directory) => {
+    const { valid, notes } = await (await Draft.open(join(directory, "cluster.yaml"), {})).review({ cluster: "shop" });
     assert.equal(valid, false);
     assert.match(JSON.stringify(notes), /servers/);
-    assert.deepEqual(await Array.fromAsync(Deno.readDir(folder)), []);
+    assert.deepEqual(await Array.fromAsync(Deno.readDir(directory)), []);
   }));

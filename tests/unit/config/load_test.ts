@@ -9,13 +9,13 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 async function withFile(content: Uint8Array | string, use: (path: string) => Promise<void>): Promise<void> {
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
-    const path = join(folder, "cluster.yaml");
+    const path = join(directory, "cluster.yaml");
     await Deno.writeFile(path, typeof content === "string" ? new TextEncoder().encode(content) : content);
     await use(path);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 

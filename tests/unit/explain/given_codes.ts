@@ -19,16 +19,16 @@ export interface Given {
 }
 
 /** Returns all sources below the directories, without comments, by path. */
-export async function sourcesBelow(...folders: string[]): Promise<Map<string, string>> {
+export async function sourcesBelow(...directories: string[]): Promise<Map<string, string>> {
   const found = new Map<string, string>();
-  const walk = async (folder: string) => {
-    for await (const { name, isDirectory } of Deno.readDir(join(ROOT, folder))) {
-      const path = `${folder}/${name}`;
+  const walk = async (directory: string) => {
+    for await (const { name, isDirectory } of Deno.readDir(join(ROOT, directory))) {
+      const path = `${directory}/${name}`;
       if (isDirectory) await walk(path);
       else if (name.endsWith(".ts")) found.set(path, blankComments(await Deno.readTextFile(join(ROOT, path))));
     }
   };
-  for (const folder of folders) await walk(folder);
+  for (const directory of directories) await walk(directory);
   return found;
 }
 

@@ -15,8 +15,8 @@ Deno.test("tokens: IPv4 clients on an IPv6 socket don't block each other", () =>
 });
 
 Deno.test("tokens: there are none without their file, but an unreadable file is an error", () =>
-  inFolder(async (folder) => {
-    assert.deepEqual(await readHashes(folder), {});
-    await Deno.mkdir(hashesPath(folder));
-    await assert.rejects(readHashes(folder));
+  inFolder(async (directory) => {
+    assert.deepEqual(await readHashes(directory), {});
+    await Deno.mkdir(hashesPath(directory));
+    await assert.rejects(readHashes(directory));
   }));

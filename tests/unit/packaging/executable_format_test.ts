@@ -47,7 +47,7 @@ Deno.test("an incomplete or invalid ELF file has no end offset", () => {
 });
 
 Deno.test("the machine of an executable is read from its header", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-elf-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-elf-" });
   const pe = new Uint8Array(256);
   pe.set([0x4d, 0x5a]);
   pe[60] = 128;
@@ -63,11 +63,11 @@ Deno.test("the machine of an executable is read from its header", async () => {
       [new TextEncoder().encode("#!/bin/sh\n"), undefined],
     ];
     for (const [bytes, expected] of files) {
-      await Deno.writeFile(join(folder, "file"), bytes);
-      assert.equal(await machineOf(join(folder, "file")), expected);
+      await Deno.writeFile(join(directory, "file"), bytes);
+      assert.equal(await machineOf(join(directory, "file")), expected);
     }
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { BuildError } from "../../../packaging/build_error.ts";
-import { cacheFolder } from "../../../packaging/registries.ts";
+import { cacheDirectory } from "../../../packaging/registries.ts";
 import { readBuildOptions } from "../../../packaging/options.ts";
 
 Deno.test("without options all targets of the official runtime go to dist", () => {
@@ -37,7 +37,7 @@ for (const [args, message] of refused) {
 }
 
 Deno.test("the cache is in the user's cache directory", () => {
-  const at = (env: Record<string, string>) => cacheFolder((name) => env[name]);
+  const at = (env: Record<string, string>) => cacheDirectory((name) => env[name]);
   assert.equal(at({ XDG_CACHE_HOME: "/x", HOME: "/h" }), "/x/baton-build");
   assert.equal(at({ XDG_CACHE_HOME: "", HOME: "/h" }), "/h/.cache/baton-build");
   assert.throws(() => at({ HOME: "" }), /neither XDG_CACHE_HOME nor HOME is set/);

@@ -23,18 +23,18 @@ const MONITOR = `export default {
 
 /** Writes drop-ins, loads a type, and removes them. */
 async function load(files: Record<string, string>, type: string, kind: PluginKind = "monitor"): Promise<Plugin> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-dropins-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-dropins-" });
   try {
     for (const [name, text] of Object.entries(files)) {
-      await Deno.mkdir(join(folder, name, ".."), { recursive: true });
-      await Deno.writeTextFile(join(folder, name), text);
+      await Deno.mkdir(join(directory, name, ".."), { recursive: true });
+      await Deno.writeTextFile(join(directory, name), text);
     }
-    return await loadPlugin(type, kind, { builtIns, dropInDirs: [folder, join(folder, "second"), "/nowhere"] });
+    return await loadPlugin(type, kind, { builtIns, dropInDirs: [directory, join(directory, "second"), "/nowhere"] });
   } catch (error) {
-    if (error instanceof PluginError) error.message = error.message.replaceAll(folder, "DIR");
+    if (error instanceof PluginError) error.message = error.message.replaceAll(directory, "DIR");
     throw error;
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
@@ -68,18 +68,18 @@ Deno.test("every type that the preview lacked yields to a drop-in, also a future
 });
 
 Deno.test("an edited drop-in is reloaded", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-dropins-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-dropins-" });
   try {
-    const file = join(folder, "mine.js");
+    const file = join(directory, "mine.js");
     const descriptions: string[] = [];
     for (const [index, message] of ["Old.", "New."].entries()) {
       await Deno.writeTextFile(file, MONITOR.replace("Checks something.", message));
       await Deno.utime(file, 1_000 + index, 1_000 + index);
-      descriptions.push((await loadPlugin("mine", "monitor", { builtIns, dropInDirs: [folder] })).description);
+      descriptions.push((await loadPlugin("mine", "monitor", { builtIns, dropInDirs: [directory] })).description);
     }
     assert.deepEqual(descriptions, ["Old.", "New."]);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

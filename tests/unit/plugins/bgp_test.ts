@@ -5,7 +5,12 @@ import { addressProblems, type BgpOptions } from "../../../plugins/bgp/options.t
 import monitor from "../../../plugins/bgp/monitor.ts";
 
 const OPTIONS: BgpOptions = {
-  ...{ ip: "10.1.0.20", peers: ["10.0.0.253", "10.0.0.254"], socket: "/run/bird/bird.ctl", folder: "/etc/bird-baton" },
+  ...{
+    ip: "10.1.0.20",
+    peers: ["10.0.0.253", "10.0.0.254"],
+    socket: "/run/bird/bird.ctl",
+    directory: "/etc/bird-baton",
+  },
   ...{ asn: 65001, peerAsn: 65000, bfd: true, bfdInterval: 300 },
 };
 const UP = "up     09:41:20.305  Established   ";

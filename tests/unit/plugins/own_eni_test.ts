@@ -41,8 +41,8 @@ async function assignToPeer({ ec2 }: TestBench): Promise<void> {
 }
 
 /** A bond or a container: no NIC here has the hardware address of the ENI. */
-async function hideMac({ folder }: TestBench): Promise<void> {
-  await Deno.writeTextFile(`${folder}/nics/eth0/mac`, "02:00:00:00:00:ff\n");
+async function hideMac({ folder: directory }: TestBench): Promise<void> {
+  await Deno.writeTextFile(`${directory}/nics/eth0/mac`, "02:00:00:00:00:ff\n");
 }
 
 /** Returns the same context with a metadata service that does not respond. */

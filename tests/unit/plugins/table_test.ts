@@ -51,13 +51,13 @@ Deno.test("every built-in passes the checks of a drop-in and describes itself an
 });
 
 Deno.test("the example loads as a drop-in without any other file", async () => {
-  const folder = await Deno.makeTempDir({ prefix: "baton-example-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-example-" });
   try {
-    await Deno.copyFile(join(PLUGINS, "../examples/plugins/port443.ts"), join(folder, "port443.ts"));
-    const loaded = await loadPlugin("port443", "monitor", { builtIns, dropInDirs: [folder] });
+    await Deno.copyFile(join(PLUGINS, "../examples/plugins/port443.ts"), join(directory, "port443.ts"));
+    const loaded = await loadPlugin("port443", "monitor", { builtIns, dropInDirs: [directory] });
     assert.equal(loaded.description, port443.description);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -4,7 +4,7 @@ import { replaceSynced } from "../../../core/base/synced_files.ts";
 import { readKeys } from "../../../core/agent/keys/key.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { exposed } from "../../../core/base/ownership.ts";
-import { hidingCommand, makePrivateFolder, writePrivate } from "../../../core/base/private_files.ts";
+import { hidingCommand, makePrivateDirectory, writePrivate } from "../../../core/base/private_files.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { killTree } from "../../../core/os/kill_tree.ts";
 import { spawn } from "../../../core/os/windows/spawn.ts";
@@ -21,20 +21,20 @@ async function waitsFor(files: string[], work: () => Promise<unknown>): Promise<
   await working;
 }
 
-test("files that a virus scanner holds are written and replaced when it lets go", async (folder) => {
-  const state = await StateFile.open(folder, { cluster: "c", server: "s" });
+test("files that a virus scanner holds are written and replaced when it lets go", async (directory) => {
+  const state = await StateFile.open(directory, { cluster: "c", server: "s" });
   const save = () => state.save(emptyDurableState());
   await save().then(save);
-  await waitsFor([`${folder}\\state.json`, `${folder}\\state.before.json`], save);
+  await waitsFor([`${directory}\\state.json`, `${directory}\\state.before.json`], save);
   await state.close();
-  const file = `${folder}\\cluster.yaml`;
+  const file = `${directory}\\cluster.yaml`;
   await Deno.writeTextFile(file, "old");
   await waitsFor([file], () => replaceSynced(file, "new"));
   assert.equal(await Deno.readTextFile(file), "new");
 });
 
-wineTest("a key that others can read is refused, and one from PowerShell is the same key", async (folder) => {
-  const [file, key] = [`${folder}\\baton.key`, "k".repeat(64)];
+wineTest("a key that others can read is refused, and one from PowerShell is the same key", async (directory) => {
+  const [file, key] = [`${directory}\\baton.key`, "k".repeat(64)];
   await Deno.writeTextFile(file, key);
   await assert.rejects(readKeys(file), /is readable by other users; run `icacls .* \/remove:g \*S-1-1-0`/);
   await writePrivate(file, key);
@@ -42,9 +42,9 @@ wineTest("a key that others can read is refused, and one from PowerShell is the 
   assert.deepEqual(await readKeys(file), [new TextEncoder().encode(key)]);
 });
 
-test("permissions are read and set, also at a path of over 260 characters", async (folder) => {
-  const deep = folder + `\\${"d".repeat(100)}`.repeat(3);
-  await makePrivateFolder(deep);
+test("permissions are read and set, also at a path of over 260 characters", async (directory) => {
+  const deep = directory + `\\${"d".repeat(100)}`.repeat(3);
+  await makePrivateDirectory(deep);
   assert.deepEqual([await exposed(deep), await hidingCommand(deep)], [undefined, undefined]);
   if (IS_WINE) assert.match((await exposed("Z:\\tmp"))!.message, /can be modified by Everyone/);
 });

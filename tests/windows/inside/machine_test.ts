@@ -119,8 +119,8 @@ wineTest("the agent is first in the order of a shutdown while it is installed", 
   assert.deepEqual(await readTexts(key, name), ["wuauserv", "gpsvc"]);
 });
 
-test("the machine and its boot have stable IDs", async (folder) => {
-  const ids = async () => ({ boot: os.boot(), ...await os.facts(folder) });
+test("the machine and its boot have stable IDs", async (directory) => {
+  const ids = async () => ({ boot: os.boot(), ...await os.facts(directory) });
   const first = await ids();
   assert.ok(first.boot && first.installation, JSON.stringify(first));
   assert.deepEqual(await ids(), first);
@@ -146,8 +146,8 @@ test("a directory is added to PATH once, and only that one is removed", async ()
   assert.equal(await readUnexpanded(ENVIRONMENT_KEY, "Path"), before!.replace(/;$/, ""));
 });
 
-test("an unmount succeeds where nothing is mounted", async (folder) => {
-  for (const path of ["Q:", folder]) {
+test("an unmount succeeds where nothing is mounted", async (directory) => {
+  for (const path of ["Q:", directory]) {
     assert.equal((await os.exec(os.volumes.unmountCommand(path), { signal })).status, 0, path);
   }
 });

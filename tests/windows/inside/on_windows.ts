@@ -16,7 +16,7 @@ export const signal = new AbortController().signal;
  * Registers a test that gets an empty directory. Libraries and the job objects that track processes stay open on
  * purpose.
  */
-export function test(name: string, body: (folder: string) => Promise<void>): void {
+export function test(name: string, body: (directory: string) => Promise<void>): void {
   Deno.test(name, { sanitizeResources: false, sanitizeOps: false }, async () => await body(await Deno.makeTempDir()));
 }
 
@@ -24,7 +24,7 @@ export function test(name: string, body: (folder: string) => Promise<void>): voi
 export const IS_WINE = Deno.env.has("BATON_WINE");
 
 /** Registers a test that needs the Wine lab. */
-export function wineTest(name: string, body: (folder: string) => Promise<void>): void {
+export function wineTest(name: string, body: (directory: string) => Promise<void>): void {
   if (IS_WINE) test(`under Wine: ${name}`, body);
 }
 

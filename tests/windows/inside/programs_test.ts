@@ -25,8 +25,8 @@ test("output in the code page of the console is understood", async () => {
   assert.equal(await said("tool", "print", "1", "Größe über"), "Größe über\n");
 });
 
-test("a batch file gets its arguments and variables, and no argument becomes a command", async (folder) => {
-  const file = `${folder}\\gen w.bat`;
+test("a batch file gets its arguments and variables, and no argument becomes a command", async (directory) => {
+  const file = `${directory}\\gen w.bat`;
   await Deno.writeTextFile(file, "@tool print 65001 %1 %2 %CLP_EVENT%\r\n@exit /b 7\r\n");
   const { status, stdout } = await os.exec(["env", "CLP_EVENT=A=B", file, "start", "a & echo b"], { signal });
   assert.deepEqual([status, stdout], [7, "start\na & echo b\nA=B\n"]);
@@ -36,7 +36,7 @@ test("a batch file gets its arguments and variables, and no argument becomes a c
   await assert.rejects(said("nowhere"), { symptom: "program-missing" });
 });
 
-test("the template of a batch file works as a drop-in monitor", (folder) => checkTemplate(folder, ".bat"));
+test("the template of a batch file works as a drop-in monitor", (directory) => checkTemplate(directory, ".bat"));
 
 test("a daemon outlives its program, and is found without its parent and its variables", async () => {
   const [mark, other] = [crypto.randomUUID(), crypto.randomUUID()];
@@ -94,8 +94,8 @@ test("unresponsive hosts don't occupy the threads for file I/O", async () => {
   assert.equal((await texts).join(""), "nowhere");
 });
 
-test("a dead man's switch executes a plan of any length when no keepalive comes, and none when it is disarmed", async (folder) => {
-  const [mark, log] = [crypto.randomUUID(), `${folder}\\log`];
+test("a dead man's switch executes a plan of any length when no keepalive comes, and none when it is disarmed", async (directory) => {
+  const [mark, log] = [crypto.randomUUID(), `${directory}\\log`];
   const note = (word: string) => ["cmd", "/c", "echo", word, ">>", log] as const;
   const stop = [note("stop"), [...note("fails"), "&", "exit", "1"]] as const;
   const resources = [
@@ -121,8 +121,8 @@ test("a dead man's switch executes a plan of any length when no keepalive comes,
   assert.deepEqual([(await running).status, await os.marked(mark, signal), armed.tied], [137, [], undefined]);
 });
 
-test("a dead man's switch on a machine too slow for its time limits is late, but leaves nothing", async (folder) => {
-  const log = `${folder}\\log`;
+test("a dead man's switch on a machine too slow for its time limits is late, but leaves nothing", async (directory) => {
+  const log = `${directory}\\log`;
   const off = [["cmd", "/c", "echo", "address", ">", log]] as const;
   const stop = [["cmd", "/c", "echo", "stop", ">", `${log}2`]] as const;
   const resources = [planned("ip", off, { address: true }), planned("app", stop)];
@@ -132,9 +132,9 @@ test("a dead man's switch on a machine too slow for its time limits is late, but
   assert.match(await Deno.readTextFile(log) + await Deno.readTextFile(`${log}2`), /address\s+stop/);
 });
 
-test("a dead man's switch takes the last resort at its deadline, unless that has moved or its group is down", async (folder) => {
-  const [power, later, pidFile] = ["power", "later", "pid"].map((name) => `${folder}\\${name}`);
-  const reasonFile = `${folder}\\reason`;
+test("a dead man's switch takes the last resort at its deadline, unless that has moved or its group is down", async (directory) => {
+  const [power, later, pidFile] = ["power", "later", "pid"].map((name) => `${directory}\\${name}`);
+  const reasonFile = `${directory}\\reason`;
   const lastResort = { action: "shutdown", ways: [writeCommand(power, "off")], withinMs: 1_000, later, reasonFile };
   const fire = async (stop: [string, ...string[]], isMoved: boolean) => {
     const plan = stops([stop], 30_000, { lastResort, pidFile, sharesMs: 3_000 });
@@ -145,7 +145,7 @@ test("a dead man's switch takes the last resort at its deadline, unless that has
     armed.alive(1);
     return armed;
   };
-  const go = `${folder}\\go`;
+  const go = `${directory}\\go`;
   const moved = await fire(["cmd", "/c", "if", "not", "exist", go, "exit", "1"], true);
   await new Promise((resolve) => setTimeout(resolve, 4_000));
   await Deno.writeTextFile(go, "");

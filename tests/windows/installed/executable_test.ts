@@ -27,7 +27,7 @@ async function baton(program: string, cwd: string, ...args: string[]): Promise<s
 
 const addresses = async () => (await os.nics(signal)).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
 
-test("the executable is installed, adopts a service, fails over, comes back, and is removed", async (folder) => {
+test("the executable is installed, adopts a service, fails over, comes back, and is removed", async (directory) => {
   using gateway = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const nic = (await os.nics(signal)).find(({ link, addresses }) => link && addresses.length > 0)!.name;
   // The network of a hosted runner answers ARP for every address.
@@ -35,7 +35,7 @@ test("the executable is installed, adopts a service, fails over, comes back, and
   const vip = `vip: { type: floating-ip, ip: ${ADDRESS}, force: true, nic: eth0, individually: ${own} }`;
   const statusPort = freePort();
   const other = await Machine.make({
-    ...{ name: "other", folder: `${folder}\\other`, mac: "", reachable: [], statusPort, env: {} },
+    ...{ name: "other", directory: `${directory}\\other`, mac: "", reachable: [], statusPort, env: {} },
     runOptions: ["--status", `127.0.0.1:${statusPort}`],
   });
   const file = `cluster: trial
@@ -49,11 +49,11 @@ groups:
       app: { type: service, service: service }
       ${IS_WINE ? "" : vip}
 `;
-  for (const [home, more] of [[folder, ""], [other.folder, "state: state\n"]]) {
+  for (const [home, more] of [[directory, ""], [other.directory, "state: state\n"]]) {
     await writePrivate(`${home}\\cluster.yaml`, file + more);
     await writePrivate(`${home}\\baton.key`, "k".repeat(64));
   }
-  await Deno.writeTextFile(`${other.folder}\\machine\\services\\service`, "stopped");
+  await Deno.writeTextFile(`${other.directory}\\machine\\services\\service`, "stopped");
   const activeIs = (name: string) =>
     eventually(async () =>
       (await other.status())?.view.groups[0]?.servers.some((one) => one.name === name && one.status === "online") ??
@@ -64,7 +64,7 @@ groups:
     await os.startService("service", signal);
     const before = await serviceProcesses("service");
     assert.match(
-      await baton(BUILT, folder, "install", "--now", "--no-power", "--server", "real"),
+      await baton(BUILT, directory, "install", "--now", "--no-power", "--server", "real"),
       /service is running here/,
     );
     assert.ok((await readUnexpanded(ENVIRONMENT_KEY, "Path"))!.includes(HOME));

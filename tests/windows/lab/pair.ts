@@ -63,8 +63,8 @@ export class Pair implements AsyncDisposable {
     files: Record<string, string> = {},
     gateway: Gateway = tcpGateway(),
   ): Promise<Pair> {
-    const [folder, statusPort] = [`${WORK}/linux`, freePort()];
-    const parts = { name: "linux", folder, mac: "", reachable: ["127.0.0.1"], statusPort: freePort(), env: {} };
+    const [directory, statusPort] = [`${WORK}/linux`, freePort()];
+    const parts = { name: "linux", directory, mac: "", reachable: ["127.0.0.1"], statusPort: freePort(), env: {} };
     const linux = await Machine.make({
       ...parts,
       executable: built("baton-linux-x64"),
@@ -90,14 +90,14 @@ groups:
         individually: { windows: { start: ['${HOME}\\app.bat', start], stop: ['${HOME}\\app.bat', stop] } }
 ${more}`.replaceAll("\n", "\r\n");
     const all = { ...files, "cluster.yaml": yaml, "app.bat": SCRIPT, "baton.key": "k".repeat(64) };
-    for (const home of [folder, HOME_HERE]) {
+    for (const home of [directory, HOME_HERE]) {
       await Deno.mkdir(`${home}/plugins`, { recursive: true });
       for (const [name, text] of Object.entries(all)) {
         await Deno.writeTextFile(`${home}/${name}`, text, { mode: 0o600 });
       }
     }
     await Deno.copyFile(built("baton-windows-x64.exe"), `${HOME_HERE}/baton.exe`);
-    await Deno.writeTextFile(`${folder}/machine/services/db`, "stopped");
+    await Deno.writeTextFile(`${directory}/machine/services/db`, "stopped");
     await Deno.copyFile(`${DRIVE}/windows/system32/tool.exe`, `${DRIVE}/windows/system32/daemon.exe`);
     await succeed("sc.exe", "create", "db", "binpath=", "tool.exe service");
     linux.start();
@@ -105,7 +105,7 @@ ${more}`.replaceAll("\n", "\r\n");
   }
 
   get isActiveOnLinux(): boolean {
-    return Deno.readTextFileSync(`${this.linux.folder}/machine/services/db`) === "running";
+    return Deno.readTextFileSync(`${this.linux.directory}/machine/services/db`) === "running";
   }
 
   /** The processes of the group on Windows. */

@@ -47,9 +47,13 @@ exec chroot "$root" tini "$@"`;
  * Returns the command line that runs `command` in the root, with a network, processes and a `/tmp` of its own. So
  * nothing is left when it ends.
  */
-export function inRoot(root: string, folders: readonly string[], command: readonly string[]): [string, ...string[]] {
+export function inRoot(
+  root: string,
+  directories: readonly string[],
+  command: readonly string[],
+): [string, ...string[]] {
   const own = ["--mount", "--net", "--pid", "--fork", "--kill-child"];
-  return ["unshare", ...own, "sh", "-c", ENTER, "enter", root, ...folders, "--", ...command];
+  return ["unshare", ...own, "sh", "-c", ENTER, "enter", root, ...directories, "--", ...command];
 }
 
 /** The SID of Wine's only account, and that of LocalSystem, in hex. */
@@ -71,8 +75,8 @@ export function wineRoot(): Promise<string> {
   const recipe = createHash("sha256").update(JSON.stringify([SUITE, PACKAGES, install, variables, AS_SYSTEM])).digest(
     "hex",
   );
-  return builtOnce(`wine-${recipe.slice(0, 16)}`, async (folder) => {
-    const root = join(folder, "root");
+  return builtOnce(`wine-${recipe.slice(0, 16)}`, async (directory) => {
+    const root = join(directory, "root");
     await bootstrap(SUITE, PACKAGES, root);
     await runAsSystem(join(root, "usr/lib/wine/wineserver64"));
     await run(inRoot(root, [], ["env", ...variables, ...install]), undefined, BUILD_MS);

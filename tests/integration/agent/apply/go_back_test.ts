@@ -24,10 +24,10 @@ async function rejecting(
   ) => Promise<void>,
   { silent, refusal }: { silent?: string; refusal?: string } = {},
 ): Promise<void> {
-  await inFolder(async (folder) => {
-    const path = join(folder, "cluster.yaml");
+  await inFolder(async (directory) => {
+    const path = join(directory, "cluster.yaml");
     await Deno.writeTextFile(path, BEFORE, { mode: 0o644 });
-    const store = new ConfigStore(path, folder);
+    const store = new ConfigStore(path, directory);
     const applied = {
       generation: 1,
       digest: await digestOf(NEW),
@@ -38,7 +38,7 @@ async function rejecting(
     const committed = { text: NEW, dropIns: {}, previous: { text: BEFORE, dropIns: {} } };
     await store.prepare(applied, committed);
     await store.commit(applied, true, BEFORE);
-    const running = { ...await read(BEFORE), path, stateDir: folder, digest: await digestOf(BEFORE) };
+    const running = { ...await read(BEFORE), path, stateDir: directory, digest: await digestOf(BEFORE) };
     const statuses = new Map([["server1", "online"], ["server2", "online"]]);
     if (silent !== undefined) statuses.set(silent, "unknown");
     const asked: Asked[] = [];

@@ -65,7 +65,7 @@ export function fileWith(interval: number, top = ""): string {
 
 /** Runs `work` with three servers on `fileWith(1)`. Each validation and each RPC takes up to `slowMs`. */
 export async function withServers(work: (servers: FileServer[]) => Promise<void>, slowMs = 0): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
+  const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   const servers = new Map<string, FileServer>();
   const pause = () => new Promise((resolve) => setTimeout(resolve, Math.random() * slowMs));
   const load = async (path: string, text: string): Promise<ClusterConfig> => {
@@ -82,7 +82,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
   } as unknown as View);
   try {
     for (const name of NAMES) {
-      const dir = join(folder, name);
+      const dir = join(directory, name);
       await Deno.mkdir(join(dir, "state"), { recursive: true });
       const path = join(dir, "cluster.yaml");
       await Deno.writeTextFile(path, fileWith(1), { mode: 0o644 });
@@ -146,6 +146,6 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
     }
     await work([...servers.values()]);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }

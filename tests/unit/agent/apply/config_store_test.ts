@@ -14,37 +14,37 @@ const [OLD, NEW] = ["cluster: old\n", "cluster: new\n"];
 const APPLIED = { generation: 1, digest: await digestOf(NEW), order: ["a"], mayMove: false, by: "test" };
 const NEXT = { text: NEW, dropIns: { "mine.sh": "true\n" }, previous: { text: OLD, dropIns: {} } };
 
-async function storeIn(folder, stateDir = folder) {
-  await Deno.writeTextFile(join(folder, "cluster.yaml"), OLD);
-  return new ConfigStore(join(folder, "cluster.yaml"), stateDir);
+async function storeIn(directory, stateDir = directory) {
+  await Deno.writeTextFile(join(directory, "cluster.yaml"), OLD);
+  return new ConfigStore(join(directory, "cluster.yaml"), stateDir);
 }
 
 Deno.test("config store: a prepared version changes nothing, survives a restart, and is on trial once committed", () =>
-  inFolder(async (folder) => {
-    await (await storeIn(folder)).prepare(APPLIED, NEXT);
-    const store = await storeIn(folder);
+  inFolder(async (directory) => {
+    await (await storeIn(directory)).prepare(APPLIED, NEXT);
+    const store = await storeIn(directory);
     await store.finishCommit();
     assert.deepEqual([await store.prepared(), (await store.recall()).generation], [APPLIED, 0]);
     assert.equal(await store.committed(), undefined);
     assert.equal((await store.commit(APPLIED, true, OLD)).isSetAside, false);
     assert.deepEqual(await store.committed(), { format: 1, path: store.path, ...NEXT });
     assert.deepEqual([await Deno.readTextFile(store.path), await store.prepared()], [NEW, undefined]);
-    assert.notEqual(await Trial.open(folder, APPLIED.digest), null);
+    assert.notEqual(await Trial.open(directory, APPLIED.digest), null);
   }));
 
 Deno.test("config store: a commit that was decided before a power loss is finished at the next start", () =>
-  inFolder(async (folder) => {
-    const store = await storeIn(folder);
+  inFolder(async (directory) => {
+    const store = await storeIn(directory);
     await store.prepare(APPLIED, NEXT);
-    await Deno.rename(join(folder, "applied.json.next"), join(folder, "applied.json"));
+    await Deno.rename(join(directory, "applied.json.next"), join(directory, "applied.json"));
     await store.finishCommit();
     assert.deepEqual([(await store.committed()).text, await Deno.readTextFile(store.path)], [NEW, NEW]);
   }));
 
 Deno.test("config store: a version that can't be written to the state directory does not replace cluster.yaml", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     // Nothing can be written there, as on a full disk.
-    const store = await storeIn(folder, join(folder, "missing"));
+    const store = await storeIn(directory, join(directory, "missing"));
     await assert.rejects(store.prepare(APPLIED, NEXT), /state directory/);
     await assert.rejects(store.commit(APPLIED, true, OLD), /staged copy/);
     await store.dropPrepared();

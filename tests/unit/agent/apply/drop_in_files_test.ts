@@ -6,28 +6,28 @@ import { installDropIns, stageDropIns } from "../../../../core/features/apply/dr
 import { inFolder } from "../helpers.ts";
 
 Deno.test("distributed drop-ins: they are installed only by the commit, and other files stay", () =>
-  inFolder(async (folder) => {
-    const path = join(folder, "cluster.yaml");
-    await Deno.mkdir(join(folder, "plugins"));
-    await Deno.writeTextFile(join(folder, "plugins", "other.ts"), "other");
+  inFolder(async (directory) => {
+    const path = join(directory, "cluster.yaml");
+    await Deno.mkdir(join(directory, "plugins"));
+    await Deno.writeTextFile(join(directory, "plugins", "other.ts"), "other");
     await stageDropIns(path, { "well.ts": "well", "lib/part.ts": "part" });
-    assert.equal(existsSync(join(folder, "plugins", "well.ts")), false);
+    assert.equal(existsSync(join(directory, "plugins", "well.ts")), false);
     await installDropIns(path);
-    const read = (name) => Deno.readTextFileSync(join(folder, "plugins", name));
+    const read = (name) => Deno.readTextFileSync(join(directory, "plugins", name));
     assert.deepEqual(["well.ts", "lib/part.ts", "other.ts"].map(read), ["well", "part", "other"]);
-    assert.equal(existsSync(join(folder, "plugins.next")), false);
+    assert.equal(existsSync(join(directory, "plugins.next")), false);
   }));
 
 Deno.test("distributed drop-ins: no path may leave the plugins directory", () =>
-  inFolder(async (folder) => {
+  inFolder(async (directory) => {
     for (const name of ["../baton.key", "/etc/x", "a/../../x", "a\\..\\x", "C:x"]) {
-      await assert.rejects(stageDropIns(join(folder, "cluster.yaml"), { [name]: "x" }), /outside .*plugins/);
+      await assert.rejects(stageDropIns(join(directory, "cluster.yaml"), { [name]: "x" }), /outside .*plugins/);
     }
   }));
 
 Deno.test("discarding a prepared configuration leaves the next one intact", () =>
-  inFolder(async (folder) => {
-    const store = new ConfigStore(join(folder, "cluster.yaml"), folder);
+  inFolder(async (directory) => {
+    const store = new ConfigStore(join(directory, "cluster.yaml"), directory);
     await Deno.writeTextFile(store.path, "old");
     const dropIns = Object.fromEntries(Array.from({ length: 20 }, (_, index) => [`p${index}.ts`, "x"]));
     await store.stage(dropIns);

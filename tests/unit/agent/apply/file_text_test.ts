@@ -7,9 +7,9 @@ import { withSlowSyncs } from "../slow_syncs.ts";
 import { writePrivate } from "../../../../core/base/private_files.ts";
 
 Deno.test("apply: a finished write is on disk, complete, and readable only by its owner", () =>
-  inFolder((folder) =>
+  inFolder((directory) =>
     withSlowSyncs(async (ended) => {
-      const path = join(folder, "text");
+      const path = join(directory, "text");
       await writePrivate(path, "a longer text");
       assert.equal(ended.data, 1);
       await writePrivate(path, "short");
@@ -19,11 +19,11 @@ Deno.test("apply: a finished write is on disk, complete, and readable only by it
   ));
 
 Deno.test("apply: a committed configuration survives a power loss, with its directory entry and its metadata", () =>
-  inFolder((folder) =>
+  inFolder((directory) =>
     withSlowSyncs(async (ended) => {
-      const path = join(folder, "cluster.yaml");
+      const path = join(directory, "cluster.yaml");
       await Deno.writeTextFile(path, "cluster: old\n");
-      const store = new ConfigStore(path, folder);
+      const store = new ConfigStore(path, directory);
       const text = "cluster: new\n";
       const applied = { generation: 1, digest: await digestOf(text), order: ["a"], mayMove: false, by: "t" };
       await store.prepare(applied, { text, dropIns: {} });

@@ -7,7 +7,7 @@ import {
   resumeWrites,
   withoutReconnecting,
 } from "../../../../plugins/mirror-disk/bring_up.ts";
-import { FOLDER, Played } from "./played.ts";
+import { DIRECTORY, Played } from "./played.ts";
 
 Deno.test("drbd: a request to resume writes is for one loss of the peer, so it is tried only once", async () => {
   const server = new Played();
@@ -82,25 +82,25 @@ Deno.test("drbd: it is no failure if a resynchronization begins while the replic
 
 Deno.test("drbd: a disk that self-fencing detached is reattached once its data is out of use", async () => {
   const server = new Played();
-  server.files.set(`${FOLDER}/leaving`, "");
+  server.files.set(`${DIRECTORY}/leaving`, "");
   server.becomes({ role: "Primary", disk: "Diskless" });
   server.does["drbdadm adjust md"] = () => server.becomes({ disk: "Consistent" });
   await bringUp(server.context());
-  assert.deepEqual([server.did, server.files.has(`${FOLDER}/leaving`)], [[], true]);
+  assert.deepEqual([server.did, server.files.has(`${DIRECTORY}/leaving`)], [[], true]);
   server.becomes({ role: "Secondary" });
   await bringUp(server.context());
-  assert.deepEqual([server.did, server.files.has(`${FOLDER}/leaving`)], [["drbdadm adjust md"], false]);
+  assert.deepEqual([server.did, server.files.has(`${DIRECTORY}/leaving`)], [["drbdadm adjust md"], false]);
 });
 
 Deno.test("drbd: a failed disk and diverged replicas wait for an operator, and a foreign resource file is kept", async () => {
   for (const mark of ["disk-failed", "two-histories"]) {
     const server = new Played();
     server.becomes({ connection: "StandAlone" });
-    server.files.set(`${FOLDER}/${mark}`, "");
+    server.files.set(`${DIRECTORY}/${mark}`, "");
     await bringUp(server.context());
     assert.deepEqual(server.did, [], mark);
     assert.match(server.files.get("/etc/drbd.d/baton-md.res")!, /^ {2}disk \{[^}]*fencing/m);
-    assert.ok(server.files.has(`${FOLDER}/handler`) && server.files.has(`${FOLDER}/remove`));
+    assert.ok(server.files.has(`${DIRECTORY}/handler`) && server.files.has(`${DIRECTORY}/remove`));
     server.files.set("/etc/drbd.d/baton-md.res", "resource md {}");
     await assert.rejects(bringUp(server.context()), { symptom: "file-unusable", message: /baton-md\.res exists/ });
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
-import { FOLDER, Played } from "./played.ts";
+import { DIRECTORY, Played } from "./played.ts";
 
 const USED = "8f3a11c2d4e5f600";
 const NEW = "0000000000000004";
@@ -80,7 +80,7 @@ Deno.test("identity: a replica of 0.1.0 keeps its id, and a running agent sees t
   assert.equal((await readReplicaState(server.context())).volume, "server1");
   for (const [version, id] of [[8, "ba70ba0000000001"], [9, "ba70ba0000000002"]]) {
     server.disk.superblock = superblock(version, NEW, id);
-    server.files.set(`${FOLDER}/created`, id);
+    server.files.set(`${DIRECTORY}/created`, id);
     assert.equal((await readReplicaState(server.context())).volume, `${id} server1`);
   }
 });

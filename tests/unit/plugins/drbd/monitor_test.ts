@@ -4,7 +4,7 @@ import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../../plugins/mirror-disk/commands.ts";
 import { stalledMs } from "../../../../plugins/mirror-disk/progress.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
-import { FOLDER, Played, type PlayedState } from "./played.ts";
+import { DIRECTORY, Played, type PlayedState } from "./played.ts";
 
 const COPYING = { replication: "SyncSource", peerDisk: "Inconsistent", differingKiB: 65_516 };
 
@@ -30,14 +30,14 @@ Deno.test("mirror monitor: only a server that uses the data without a disk has a
 Deno.test("mirror monitor: it reports what the agent has seen, and a connection ends the divergence of the replicas", async () => {
   const server = new Played();
   server.becomes({ connection: "StandAlone" });
-  server.files.set(`${FOLDER}/two-histories`, "");
+  server.files.set(`${DIRECTORY}/two-histories`, "");
   await readReplicaState(server.context());
   server.becomes({ connection: "Connected", ...COPYING });
   const { symptom, measurements } = await check(server);
   assert.deepEqual([symptom, measurements?.connected], ["two-histories", 0]);
   await readReplicaState(server.context());
   assert.equal((await check(server)).symptom, "copying");
-  assert.equal(server.files.has(`${FOLDER}/two-histories`), false);
+  assert.equal(server.files.has(`${DIRECTORY}/two-histories`), false);
 });
 
 Deno.test("mirror monitor: a resynchronization without progress has stalled, unless an operator has suspended it", async () => {

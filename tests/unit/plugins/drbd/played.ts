@@ -13,7 +13,7 @@ import { parseOptions } from "../../../../core/plugin/option_values.ts";
 import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.ts";
 
 /** The directory of the mirror. */
-export const FOLDER = "/var/lib/baton/mirrors/md";
+export const DIRECTORY = "/var/lib/baton/mirrors/md";
 
 /** The state of the fake DRBD, in DRBD's own terms. */
 export interface PlayedState {
@@ -99,7 +99,7 @@ export class Played {
         imds: {} as PluginContext["imds"],
         memory: this.#memory,
         mirror: {
-          folder: FOLDER,
+          folder: DIRECTORY,
           secret: "0123",
           timing: TIMING_PRESETS.standard,
           servers: [server("server1", "10.0.0.1"), server("server2", "10.0.0.2")],

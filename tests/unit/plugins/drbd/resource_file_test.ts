@@ -6,18 +6,25 @@ import { MIRROR_DISK_OPTIONS } from "../../../../plugins/mirror-disk/options.ts"
 import { isOurs, resourceFile } from "../../../../plugins/mirror-disk/resource_file.ts";
 import { describeTimes, drbdTimes } from "../../../../plugins/mirror-disk/times.ts";
 
-function file(version: 8 | 9, written: Record<string, unknown> = {}, folder = "/var/lib/baton/mirrors/md"): string {
+function file(version: 8 | 9, written: Record<string, unknown> = {}, directory = "/var/lib/baton/mirrors/md"): string {
   const raw = { dataPartition: "/dev/vdb", mountPoint: "/data", ...written };
   const { values: options, problems } = parseOptions(MIRROR_DISK_OPTIONS, raw, { baseDir: "/" });
   assert.deepEqual(problems, []);
   const server = (name: string, address: string) => ({ name, hostname: `ip-${name}`, addresses: [address], options });
   const home = {
-    folder,
+    folder: directory,
     secret: "0123",
     timing: TIMING_PRESETS.standard,
     servers: [server("server1", "10.0.0.1"), server("server2", "fd00::2")],
   };
-  return resourceFile({ name: "md", server: "server1", home, hostname: "here", version, handler: handlerIn(folder) });
+  return resourceFile({
+    name: "md",
+    server: "server1",
+    home,
+    hostname: "here",
+    version,
+    handler: handlerIn(directory),
+  });
 }
 
 Deno.test("drbd: the resource file suspends writes after a loss of the peer, and never resolves a split brain automatically", () => {

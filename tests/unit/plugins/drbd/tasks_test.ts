@@ -4,7 +4,7 @@ import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/br
 import { mount } from "../../../../plugins/mirror-disk/linux/disks.ts";
 import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { timerTest } from "../../fake_clock.ts";
-import { FOLDER, Played } from "./played.ts";
+import { DIRECTORY, Played } from "./played.ts";
 
 /** A server with an empty partition. */
 function blank(): Played {
@@ -55,7 +55,7 @@ Deno.test("drbd: recover reconnects the replicas after a verification, if one of
 
 Deno.test("drbd: recover retries a failed disk and diverged replicas", async () => {
   const server = blank();
-  const marks = [`${FOLDER}/disk-failed`, `${FOLDER}/two-histories`];
+  const marks = [`${DIRECTORY}/disk-failed`, `${DIRECTORY}/two-histories`];
   for (const mark of marks) server.files.set(mark, "");
   server.does["drbdadm adjust md"] = () => server.becomes({ disk: "Inconsistent", connection: "Connecting" });
   await MIRROR_TASKS.recover.run(server.context());
@@ -88,12 +88,12 @@ timerTest("drbd: only the named server discards its writes, and not while it use
   for (const [victim, expected] of [["server1", [CUT, GIVE_UP]], ["server2", ["drbdadm adjust md"]]] as const) {
     const server = new Played();
     server.delay = byTimer;
-    server.files.set(`${FOLDER}/two-histories`, "");
+    server.files.set(`${DIRECTORY}/two-histories`, "");
     server.becomes({ connection: "Connecting" });
     server.does[CUT] = () => server.becomes({ connection: "StandAlone" });
     server.does[GIVE_UP] = () => server.becomes({ connection: "Connecting" });
     await discard(server.context(), victim);
-    assert.deepEqual([server.did, server.files.has(`${FOLDER}/two-histories`)], [expected, false]);
+    assert.deepEqual([server.did, server.files.has(`${DIRECTORY}/two-histories`)], [expected, false]);
   }
   const server = new Played();
   server.delay = byTimer;

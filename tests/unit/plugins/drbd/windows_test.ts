@@ -18,7 +18,7 @@ const wording = wordingOf(import.meta);
 
 const GUID = "0b098289-8295-11e7-bddb-0800274272c4";
 const WRITTEN = { dataPartition: GUID, mountPoint: "D:", fileSystem: "ntfs", device: "/dev/drbd3" };
-const FOLDER = "C:\\ProgramData\\baton\\mirrors\\md";
+const DIRECTORY = "C:\\ProgramData\\baton\\mirrors\\md";
 
 /** Returns a fake Windows server. Its disk appears at the second poll, with a drive letter that Windows has chosen. */
 function windows(more = {}, helper = "running", fsType = "") {
@@ -44,7 +44,7 @@ function windows(more = {}, helper = "running", fsType = "") {
   const played = server.context();
   return {
     server,
-    context: { ...played, os, mirror: { ...played.mirror, folder: FOLDER } } as unknown as MirrorContext,
+    context: { ...played, os, mirror: { ...played.mirror, folder: DIRECTORY } } as unknown as MirrorContext,
   };
 }
 
@@ -57,8 +57,8 @@ Deno.test("windrbd: its resource file is in the installation directory, and call
   assert.equal(server.files.get("e:\\win drbd\\etc\\drbd.d\\baton-md.res"), text);
   assert.ok(text.includes(String.raw`fence-peer "C:\\ProgramData\\baton\\mirrors\\md\\handler.cmd fence-peer 10";`));
   assert.match(text, new RegExp(`on WIN-1 {\\s+node-id 0;\\s+device minor 3;\\s+disk "${GUID}";`));
-  assert.match(server.files.get(`${FOLDER}/handler.cmd`)!, /"__windrbd" "C:.*md" %1 %2\r\n.*==204 exit 4\r\n/);
-  assert.match(server.files.get(`${FOLDER}/remove.cmd`)!, /"remove" "e:.*\.res"/);
+  assert.match(server.files.get(`${DIRECTORY}/handler.cmd`)!, /"__windrbd" "C:.*md" %1 %2\r\n.*==204 exit 4\r\n/);
+  assert.match(server.files.get(`${DIRECTORY}/remove.cmd`)!, /"remove" "e:.*\.res"/);
   assert.match(server.did.splice(0).at(-1)!, /adopt-marks$/);
   await writeFiles(context);
   assert.deepEqual(server.did, []);
@@ -77,7 +77,7 @@ Deno.test("windrbd: the volume gets its own drive letter once its disk has appea
     "mount data D:",
     "format DISK=WinDRBD3 ntfs",
   ]);
-  assert.equal(server.files.get(`${FOLDER}/volume`), "data");
+  assert.equal(server.files.get(`${DIRECTORY}/volume`), "data");
   assert.deepEqual(JSON.parse(WINDOWS.wayOut(context, "emergency-stop").at(-1)!), {
     minor: 3,
     mountPoint: "D:",
@@ -136,7 +136,7 @@ Deno.test("windrbd: as in the EXPRESSCLUSTER guide, the data partition gives its
   volumes.mountsOf = (volume, signal) =>
     volume.number === "1:1" ? Promise.resolve(hasLetter ? [{ path: "D:\\" }] : []) : mountsOf(volume, signal);
   const stat = context.files.stat;
-  context.files.stat = (path) => path === FOLDER ? Promise.resolve({ kind: "folder" }) : stat(path);
+  context.files.stat = (path) => path === DIRECTORY ? Promise.resolve({ kind: "folder" }) : stat(path);
   const before = await writeFiles(context);
   assert.match(before, new RegExp(`on WIN-1 \\{[^}]*disk "${GUID}"`));
   await promote(activateContext(context, "start", 1));
