@@ -415,7 +415,7 @@ export class Engine {
       standing,
       groups,
       leases,
-      dualActive,
+      dualActive: splitBrain,
     } = this.#parts;
     const heartbeat = peers.admit(received);
     if (!heartbeat) return;
@@ -439,7 +439,7 @@ export class Engine {
     reminders.receive(heartbeat);
     standing.receive(heartbeat);
     for (const { lease } of groups) if (lease) leases.receive(lease, heartbeat);
-    dualActive.receive(heartbeat);
+    splitBrain.receive(heartbeat);
   }
 
   #isRoutine(event: Event): boolean {

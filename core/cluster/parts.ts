@@ -62,7 +62,7 @@ import { Terminations } from "./stopping/termination.ts";
 import { Absence } from "./votes/absence.ts";
 import { Ballot } from "./votes/ballot.ts";
 import { Disk } from "./votes/disk.ts";
-import { DualActive } from "./votes/dual_active.ts";
+import { SplitBrain } from "./votes/dual_active.ts";
 import { FurtherVote } from "./votes/further_vote.ts";
 import { Leases } from "./votes/lease.ts";
 import { LeaseReport } from "./votes/lease_report.ts";
@@ -113,7 +113,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const intents = new Intents(state.intents, local);
   const reminders = new Reminders(state.freeze.since, local, intents);
   const standing = new StandingRequests(state.standing, local);
-  const dualActive = new DualActive(local, voter, intents, groups);
+  const splitBrain = new SplitBrain(local, voter, intents, groups);
   const fencing = new Fencing(state.fencing, local, peers, voterSet, presence, voter, groups);
   const leases = new Leases(local, peers, waits, resumeCheck, voter, voteTransfer, tieBreaker, fencing);
   const witness = new Witness(state.witness, local, disk, peers, waits, voter, leases, revisions);
@@ -235,7 +235,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     reminders,
     standing,
     draining,
-    dualActive,
+    dualActive: splitBrain,
     fencing,
     terminations: new Terminations(local, peers, presence, fencing),
     freeze,

@@ -18,7 +18,7 @@ import { mayBeActive } from "../groups/status.ts";
 import type { Voter } from "./voter.ts";
 
 /** Detects other servers that run a group that this server runs. */
-export class DualActive {
+export class SplitBrain {
   constructor(
     private readonly local: Local,
     private readonly voter: Voter,
