@@ -28,15 +28,15 @@ export interface Titled {
  * Returns where the group went, and how long clients were without it. `certain` matters if the group is not known to
  * have come online again: it says that the group is certainly down, which only an agent with quorum can know.
  */
-export function storyTitle(story: Titled, certain = false): string {
-  if (story.to === null) return downText(story, certain);
-  return `${changeText(story, story.to.server)} ${outageText(story)}`.trimEnd();
+export function outageTitle(facts: Titled, certain = false): string {
+  if (facts.to === null) return downText(facts, certain);
+  return `${changeText(facts, facts.to.server)} ${outageText(facts)}`.trimEnd();
 }
 
-/** Like {@linkcode storyTitle}, but gives an estimated outage as one figure or a range, without its assumptions. */
-export function briefTitle(story: Titled, certain = false): string {
-  const estimate = story.to && estimateText(story);
-  return estimate ? `${changeText(story, story.to!.server)} ${estimate}` : storyTitle(story, certain);
+/** Like {@linkcode outageTitle}, but gives an estimated outage as one figure or a range, without its assumptions. */
+export function briefTitle(facts: Titled, certain = false): string {
+  const estimate = facts.to && estimateText(facts);
+  return estimate ? `${changeText(facts, facts.to!.server)} ${estimate}` : outageTitle(facts, certain);
 }
 
 /** Bounds that differ by more than this share of the upper one are given as a range. */

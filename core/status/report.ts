@@ -10,7 +10,7 @@ import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { eligibleStandbysOf } from "../problems/reserve.ts";
 import { serves } from "../problems/troubles.ts";
-import { briefTitle, storyTitle, type Titled } from "../sentences/outage.ts";
+import { briefTitle, outageTitle, type Titled } from "../sentences/outage.ts";
 import { tellProblem } from "../sentences/problems/tell.ts";
 import type { LatestChange } from "../agent/reports.ts";
 import type { AgentView } from "../agent/agent.ts";
@@ -160,7 +160,14 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
       // Resources that are still down are reported in the list of problems instead.
       without: [],
     };
-    return { from, to, at: since(agoMs)!, outageMs, what: storyTitle(told, certain), brief: briefTitle(told, certain) };
+    return {
+      from,
+      to,
+      at: since(agoMs)!,
+      outageMs,
+      what: outageTitle(told, certain),
+      brief: briefTitle(told, certain),
+    };
   };
   const changes = view.groups.flatMap((group) => {
     const change = changeOf(group);

@@ -15,7 +15,7 @@ const MEASURE_EVERY_MS = 10;
 const REGAIN_MS = STANDARD.detectionMs + 500;
 
 /** The measurements. */
-export interface Story {
+export interface FailoverMeasurements {
   /** How long clients waited during each failover, in milliseconds. */
   took: Map<string, number>;
   /** The memory of both agents: the active server's and the standby's. */
@@ -28,7 +28,11 @@ async function ready(machine: Machine, asked: Machine): Promise<boolean> {
 }
 
 /** Runs all the failovers on one topology. */
-export async function failOver(kind: "vip" | "eip", executable: string, directory: string): Promise<Story> {
+export async function failOver(
+  kind: "vip" | "eip",
+  executable: string,
+  directory: string,
+): Promise<FailoverMeasurements> {
   const cluster = await DemoCluster.make(kind, directory, executable, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const took = new Map<string, number>();

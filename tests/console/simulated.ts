@@ -1,7 +1,7 @@
 /** Serves the real HTTP endpoint for a simulated cluster, so that every run shows the same state. */
-import { findStory } from "../../core/features/history/find_story.ts";
+import { findOutageReport } from "../../core/features/history/find_story.ts";
 import { foresee } from "../../core/features/whatif/hidden_command.ts";
-import { tellStory } from "../../core/features/history/story/story.ts";
+import { buildWhyReport } from "../../core/features/history/story/story.ts";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";
@@ -76,7 +76,7 @@ export async function serveSimulated(
         foresee({ spec: world.spec, times: DEFAULT_TIMES, ...asked }, group),
       );
     },
-    history: { read, why: (wanted) => findStory(read, wanted, tellStory) },
+    history: { read, why: (wanted) => findOutageReport(read, wanted, buildWhyReport) },
     ...own,
   });
   const at = { host: "127.0.0.1", port: 0 };

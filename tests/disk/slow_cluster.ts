@@ -130,7 +130,7 @@ export class SlowCluster {
   }
 
   /** Returns the journals, for a failure message. */
-  async story(): Promise<string> {
+  async journals(): Promise<string> {
     const texts = await Promise.all(this.servers.map(async (server) => {
       const text = await Deno.readTextFile(join(this.directory, server, "state", "journal.jsonl")).catch(() => "");
       return text.trim().split("\n").slice(-40).map((line) => `${server} ${line}`);
@@ -191,7 +191,7 @@ monitors:
     const startedMs = performance.now();
     while (!met()) {
       if (performance.now() - startedMs > withinMs) {
-        assert.fail(`not within ${withinMs} ms: ${what}\n${await this.story()}`);
+        assert.fail(`not within ${withinMs} ms: ${what}\n${await this.journals()}`);
       }
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { contains } from "./facts.ts";
 import { until } from "./waiting.ts";
-import { NAMES, newPorts, story } from "./edit_site.ts";
+import { editTest, NAMES, newPorts } from "./edit_site.ts";
 
-story("a rename takes effect only when all servers have restarted with it", async (site, active, standby) => {
+editTest("a rename takes effect only when all servers have restarted with it", async (site, active, standby) => {
   const text = site.file({ group: "shop" });
   await site.write(text);
   await site.restart(standby);
@@ -17,7 +17,7 @@ story("a rename takes effect only when all servers have restarted with it", asyn
   await site.runs(text);
 });
 
-story(
+editTest(
   "a server without a committed configuration does not start a renamed group beside the others",
   async (site, active, standby) => {
     await standby.stop();
@@ -33,7 +33,7 @@ story(
   },
 );
 
-story(
+editTest(
   "after a typo and a restart of both, the committed configuration runs, and the status names the line",
   async (site) => {
     await site.write(site.file().replace("timing: standard", "timing: standart"));
@@ -45,14 +45,14 @@ story(
   },
 );
 
-story("a stopped cluster starts with other addresses and another witness", async (site) => {
+editTest("a stopped cluster starts with other addresses and another witness", async (site) => {
   const text = site.file({ ports: newPorts(), bucket: "votes-two" });
   await site.write(text);
   await site.restart(...site.machines);
   await site.runs(text);
 });
 
-story("two servers are added at once", async (site, _active, _standby, sandbox) => {
+editTest("two servers are added at once", async (site, _active, _standby, sandbox) => {
   const text = site.file({ servers: [...NAMES, "server3", "server4"] });
   await site.write(text);
   await site.restart(...site.machines);
@@ -60,7 +60,7 @@ story("two servers are added at once", async (site, _active, _standby, sandbox) 
   await site.runs(text);
 });
 
-story("a local setting takes effect at the restart of one server", async (site, active, standby) => {
+editTest("a local setting takes effect at the restart of one server", async (site, active, standby) => {
   const text = `${site.file()}statusNames: [ha.example.com]\n`;
   await site.write(text, [standby]);
   await site.restart(standby);
@@ -71,7 +71,7 @@ story("a local setting takes effect at the restart of one server", async (site, 
   assert.deepEqual([site.active, site.starts], [active, 1]);
 });
 
-story(
+editTest(
   "reload on all servers at once changes the cluster once, ships a script, and stops nothing",
   async (site, active, standby) => {
     const reload = async () => {
@@ -105,7 +105,7 @@ story(
   },
 );
 
-story("curl gets the text of the status, a short summary, and the main routes", async (_site, active, standby) => {
+editTest("curl gets the text of the status, a short summary, and the main routes", async (_site, active, standby) => {
   const get = async (path) => await (await fetch(`${standby.statusUrl}${path}`)).text();
   await until("all is well", async () => (await get("/")).startsWith("edits: OK"));
   assert.match(await get("/"), new RegExp(`^web +online +${active.name} .*${standby.name}$`, "m"));

@@ -85,7 +85,7 @@ ${more}`;
   }
 }
 
-export function story(name, work) {
+export function editTest(name, work) {
   Deno.test(`edit in place: ${name}`, async () => {
     const kit = await Cluster.on(loopback);
     const sandbox = await startSandbox(vipTopology(), { buckets: ["votes-one", "votes-two"] });

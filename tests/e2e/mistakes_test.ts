@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { story } from "./edit_site.ts";
+import { editTest } from "./edit_site.ts";
 import { until } from "./waiting.ts";
 
 const read = ({ folder: directory }, name) => Deno.readTextFileSync(join(directory, name));
@@ -20,21 +20,24 @@ async function fails(running, pattern) {
   assert.match(text.replace(/\s+/g, " "), pattern);
 }
 
-story("a check that fails against the running service is refused, unless it only reports", async (site, _, standby) => {
-  const check = `type: tcp, host: 127.0.0.1, port: ${freePort()}`;
-  await site.write(site.file({ more: `        check: { ${check} }\n` }), [standby]);
-  await fails(site.baton(standby, "reload", "--dry-run"), /the new check "\S+" fails on server\d.*--force/);
-  await fails(site.baton(standby, "reload"), /nothing was changed/);
-  await succeeds(site.baton(standby, "reload", "--dry-run", "--force"));
-  await site.runs(site.file());
+editTest(
+  "a check that fails against the running service is refused, unless it only reports",
+  async (site, _, standby) => {
+    const check = `type: tcp, host: 127.0.0.1, port: ${freePort()}`;
+    await site.write(site.file({ more: `        check: { ${check} }\n` }), [standby]);
+    await fails(site.baton(standby, "reload", "--dry-run"), /the new check "\S+" fails on server\d.*--force/);
+    await fails(site.baton(standby, "reload"), /nothing was changed/);
+    await succeeds(site.baton(standby, "reload", "--dry-run", "--force"));
+    await site.runs(site.file());
 
-  const more = `monitors: { far: { ${check}, recovery: { target: LocalServer, finalAction: none } } }\n`;
-  await site.write(site.file({ more }), [standby]);
-  assert.match(await succeeds(site.baton(standby, "reload")), /warning: the new check "far" fails/);
-  assert.equal(site.starts, 1);
-});
+    const more = `monitors: { far: { ${check}, recovery: { target: LocalServer, finalAction: none } } }\n`;
+    await site.write(site.file({ more }), [standby]);
+    assert.match(await succeeds(site.baton(standby, "reload")), /warning: the new check "far" fails/);
+    assert.equal(site.starts, 1);
+  },
+);
 
-story("a change with which the group does not start is undone, and the edit is kept", async (site, active) => {
+editTest("a change with which the group does not start is undone, and the edit is kept", async (site, active) => {
   const wrong = site.file().replace("mkdir up 2>", "exit 3; mkdir up 2>");
   await site.write(wrong, [active]);
   await fails(site.baton(active, "reload", "--allow-restart"), /web failed to start on .*set-aside\.yaml/);
@@ -44,24 +47,27 @@ story("a change with which the group does not start is undone, and the edit is k
   assert.match(await succeeds(site.baton(active, "rollback", "--list")), /generation 1, .*\(undone\)/);
 });
 
-story("a rollback restores an earlier configuration, and obeys the refusals of an apply", async (site, _, standby) => {
-  await fails(site.baton(standby, "rollback"), /no earlier configuration/);
-  const changed = site.file().replace("echo >>starts", "echo  >>starts");
-  await site.write(changed, [standby]);
-  await succeeds(site.baton(standby, "reload", "--allow-restart"));
-  await fails(site.baton(standby, "rollback"), /--allow-restart/);
-  await site.runs(changed);
-  await succeeds(site.baton(standby, "rollback", "--allow-restart"));
-  await site.runs(site.file());
-  const { configurations } = JSON.parse(await succeeds(site.baton(standby, "rollback", "--list", "--json")));
-  assert.deepEqual(configurations.map(({ generation, keys }) => [generation, keys?.length]), [
-    [2, 1],
-    [1, 1],
-    [0, undefined],
-  ]);
-});
+editTest(
+  "a rollback restores an earlier configuration, and obeys the refusals of an apply",
+  async (site, _, standby) => {
+    await fails(site.baton(standby, "rollback"), /no earlier configuration/);
+    const changed = site.file().replace("echo >>starts", "echo  >>starts");
+    await site.write(changed, [standby]);
+    await succeeds(site.baton(standby, "reload", "--allow-restart"));
+    await fails(site.baton(standby, "rollback"), /--allow-restart/);
+    await site.runs(changed);
+    await succeeds(site.baton(standby, "rollback", "--allow-restart"));
+    await site.runs(site.file());
+    const { configurations } = JSON.parse(await succeeds(site.baton(standby, "rollback", "--list", "--json")));
+    assert.deepEqual(configurations.map(({ generation, keys }) => [generation, keys?.length]), [
+      [2, 1],
+      [1, 1],
+      [0, undefined],
+    ]);
+  },
+);
 
-story("a script that does not parse is not used, and a good edit is", async (site, active) => {
+editTest("a script that does not parse is not used, and a good edit is", async (site, active) => {
   const [script, seen] = [join(active.folder, "plugins/mine.sh"), join(site.kit.folder, "seen")];
   const save = (word, rest = "") => Deno.writeTextFile(script, `echo ${word} >${seen}.$BATON_SERVER\n${rest}`);
   const ran = async (word) => {
@@ -89,7 +95,7 @@ story("a script that does not parse is not used, and a good edit is", async (sit
   assert.equal(site.starts, 1);
 });
 
-story("a group and a resource restart in place, from any server", async (site, active, standby) => {
+editTest("a group and a resource restart in place, from any server", async (site, active, standby) => {
   assert.match(await succeeds(site.baton(standby, "restart", "web")), new RegExp(`restarted on ${active.name}`));
   assert.deepEqual([site.starts, site.active], [2, active]);
   await succeeds(site.baton(active, "restart", "app"));
@@ -100,7 +106,7 @@ story("a group and a resource restart in place, from any server", async (site, a
   await succeeds(site.baton(standby, "thaw", "--all"));
 });
 
-story("a server with an empty disk fetches the drop-ins from the cluster", async (site, active, standby) => {
+editTest("a server with an empty disk fetches the drop-ins from the cluster", async (site, active, standby) => {
   await Deno.mkdir(join(active.folder, "plugins"), { recursive: true });
   await Deno.writeTextFile(join(active.folder, "plugins/mine.sh"), "true\n");
   const text = site.file({ more: "monitors: { mine: { type: mine } }\n" });

@@ -137,11 +137,11 @@ class Site {
  * Runs a scenario with the example of `release`. `executable`: undefined for today's code. A released executable whose
  * runtime crashed gets another attempt; today's code never does.
  */
-export async function play(story, release, executable, attempts = executable === undefined ? 1 : ATTEMPTS) {
+export async function play(scenario, release, executable, attempts = executable === undefined ? 1 : ATTEMPTS) {
   let hasCrashed = false;
-  const played = playOnce(story, release, executable, (logs) => hasCrashed = RUNTIME_CRASH.test(logs));
+  const played = playOnce(scenario, release, executable, (logs) => hasCrashed = RUNTIME_CRASH.test(logs));
   await played.catch(() => {});
-  return hasCrashed && attempts > 1 ? play(story, release, executable, attempts - 1) : played;
+  return hasCrashed && attempts > 1 ? play(scenario, release, executable, attempts - 1) : played;
 }
 
 async function playOnce({ monitors = "", play }, release, executable, readLogs) {

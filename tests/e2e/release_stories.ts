@@ -10,7 +10,7 @@ const CALM_MS = 5_000;
  * `play` gets a cluster whose group runs on server1. `since`: the first release with the feature. `worse`: releases
  * with a bad outcome, for which `wanted` is the expected outcome instead.
  */
-export const STORIES = [{
+export const SCENARIOS = [{
   name: "the cluster starts",
   play: async (site) => ({ ...await site.outcome("server1"), status: await site.baton("server2", "status") }),
 }, {

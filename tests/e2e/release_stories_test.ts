@@ -5,23 +5,23 @@
 import assert from "node:assert/strict";
 import { executableOf, RELEASES } from "../releases/releases.ts";
 import { play } from "./release_site.ts";
-import { STORIES } from "./release_stories.ts";
+import { SCENARIOS } from "./release_stories.ts";
 
 for (const [index, release] of RELEASES.entries()) {
-  for (const story of STORIES) {
-    if (index < RELEASES.findIndex(({ name }) => name === story.since)) continue;
-    Deno.test(`the example of ${release.name}: ${story.name}`, async () => {
+  for (const scenario of SCENARIOS) {
+    if (index < RELEASES.findIndex(({ name }) => name === scenario.since)) continue;
+    Deno.test(`the example of ${release.name}: ${scenario.name}`, async () => {
       const executable = await executableOf(release);
-      const isWorse = story.worse?.includes(release.name);
+      const isWorse = scenario.worse?.includes(release.name);
       const both = await Promise.allSettled([
-        isWorse ? story.wanted : play(story, release, executable),
-        play(story, release),
+        isWorse ? scenario.wanted : play(scenario, release, executable),
+        play(scenario, release),
       ]);
       const [then, today] = both.map(({ status, value, reason }) =>
         status === "fulfilled" ? value : assert.ifError(reason)
       );
       assert.deepEqual(today, then);
-      if (story.wanted) assert.deepEqual(today, story.wanted);
+      if (scenario.wanted) assert.deepEqual(today, scenario.wanted);
       assert.ok(!("served" in today) || today.served?.startsWith("server"), JSON.stringify(today));
       assert.notEqual(today.tookEffect, false);
     });

@@ -11,7 +11,7 @@ import { nowMs, run, signalTo, sleep, until } from "./commands.ts";
 import { type Host, Network } from "./network.ts";
 import { Observer } from "./observer.ts";
 import { APP_PORT, appCommand, appPidFile } from "./server.ts";
-import { type Row, story } from "./trial.ts";
+import { describeActiveServers, type Row } from "./trial.ts";
 
 const SERVERS = [
   { name: "server1", ip: "10.0.110.100", priority: 150 },
@@ -82,7 +82,7 @@ class Pair {
       system: "keepalived",
       fault,
       expected: "moves",
-      carried: story({ observer: this.observer, servers: SERVERS }, startMs, endMs, "address"),
+      carried: describeActiveServers({ observer: this.observer, servers: SERVERS }, startMs, endMs, "address"),
       outageMs: Math.round(this.client.outageMs(startMs, endMs)),
       otherMs: rounded(this.client.firstOtherMs("server1", startMs)),
       // The service runs on both at all times; what counts here is who has the address.

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { findStory } from "../../core/features/history/find_story.ts";
+import { findOutageReport } from "../../core/features/history/find_story.ts";
 import { renderTold } from "../../core/features/history/why_text.ts";
 import { styleFor } from "../../core/base/style.ts";
 import { SWITCH_NEWS } from "../../core/cluster/stopping/stop_budget.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
-import { tellStory } from "../../core/features/history/story/story.ts";
+import { buildWhyReport } from "../../core/features/history/story/story.ts";
 import { apartMs, meantBy, spanText } from "../../sandbox/demo/told_outage.ts";
 import type { LabCluster } from "./cluster.ts";
 import { OUTAGE_MS } from "./bounds.ts";
@@ -43,7 +43,7 @@ export interface ToldFault {
 
 /** Queries `server` for what has happened since `startMs`. */
 export async function toldBy(server: LabServer, cluster: LabCluster, startMs: number): Promise<ToldFault> {
-  const { told, missing } = await findStory((query) => server.history(query), {}, tellStory);
+  const { told, missing } = await findOutageReport((query) => server.history(query), {}, buildWhyReport);
   const { client, observer } = cluster;
   const answered = client.acknowledged.map(({ atMs }) => atMs);
   const busy = [...client.pauses, ...observer.pauses, ...observer.starved];

@@ -98,7 +98,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
     system: LABELS[cluster.kind],
     fault: fault.name,
     expected,
-    carried: `${story(cluster, startMs, lastMs)}${rejoined}`,
+    carried: `${describeActiveServers(cluster, startMs, lastMs)}${rejoined}`,
     outageMs: Math.round(outageMs),
     otherMs: rounded(cluster.client.firstOtherMs(activeServer.name, startMs)),
     twoAnsweredMs: twoAnsweredMs > ANSWER_NOISE_MS ? twoAnsweredMs : 0,
@@ -163,7 +163,7 @@ export async function leftoversOf(cluster: LabCluster, expected: Expected = "mov
 }
 
 /** Describes the active servers with their times. */
-export function story(
+export function describeActiveServers(
   seen: { observer: Observer; servers: readonly { name: string }[] },
   startMs: number,
   endMs: number,

@@ -13,7 +13,7 @@ import { World } from "../../core/simulation/world.ts";
 export const WEAK_VOTE_SEED = 7;
 
 /** The result. */
-export interface WeakVoteStory {
+export interface WeakVoteResult {
   /** How long the group was active on both, in milliseconds of true time. */
   bothActiveMs: number;
   /** The time from the repair of the link until the group was down on both. */
@@ -22,7 +22,7 @@ export interface WeakVoteStory {
 }
 
 /** Runs the history and asserts each of its steps. */
-export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteStory {
+export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteResult {
   const world = new World(clusterOf("two-and-tie-breaker", 1), seed);
   const { timing } = world.spec;
   const group = world.spec.groups[0]!.name;

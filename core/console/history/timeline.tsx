@@ -1,7 +1,7 @@
 import { useState } from "hono/jsx/dom";
 import { exactly } from "../../base/durations.ts";
 import type { Phase, PhaseCause } from "../../features/history/story/phases.ts";
-import type { ToldStory } from "../../features/history/story/text.ts";
+import type { DescribedOutage } from "../../features/history/story/text.ts";
 import { timeText } from "../words.tsx";
 
 /** The label of each kind of phase in the diagram. */
@@ -30,11 +30,11 @@ const MARGIN = 9;
 const NAMED = 11;
 
 /**
- * Shows the phases of an outage as a diagram with one lane per server, and as a list. `story` is the outage report. A
+ * Shows the phases of an outage as a diagram with one lane per server, and as a list. `outageReport` is the outage report. A
  * `simulated` one has no time of day.
  */
 export function Timeline(
-  { story: { phases, from, to, servedMs }, simulated }: { story: ToldStory; simulated?: boolean },
+  { outageReport: { phases, from, to, servedMs }, simulated }: { outageReport: DescribedOutage; simulated?: boolean },
 ) {
   const [chosen, choose] = useState(-1);
   if (phases.length === 0) return null;

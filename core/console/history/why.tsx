@@ -20,21 +20,23 @@ export function Why({ summary, query }: { summary: Summary; query: URLSearchPara
     .map(({ state, latestChange }) => `${state} ${latestChange?.what}`).join();
   const { answer, problem } = useReading<WhyAnswer>("/api/v1/why", asked, news);
   if (answer === null) return <p class="card" role="status">{problem ?? "Loading the history from all servers…"}</p>;
-  const { story, earlier, missing, present } = answer;
-  if (story === null) return <p class="card">The history has no state change for {asked.group ?? "any group"}.</p>;
-  const beganMs = story.began?.ms ?? story.phases[0]?.fromMs ?? story.servedMs;
+  const { story: outageReport, earlier, missing, present } = answer;
+  if (outageReport === null) {
+    return <p class="card">The history has no state change for {asked.group ?? "any group"}.</p>;
+  }
+  const beganMs = outageReport.began?.ms ?? outageReport.phases[0]?.fromMs ?? outageReport.servedMs;
   return (
     <div>
       <section class="card story">
         {beganMs !== null && (
           <p>
-            <a href={whyLink(story.group, story.servedMs ?? beganMs + 1_000)}>{timeText(beganMs)}</a>
+            <a href={whyLink(outageReport.group, outageReport.servedMs ?? beganMs + 1_000)}>{timeText(beganMs)}</a>
           </p>
         )}
-        <h2>{story.brief ?? story.title}</h2>
-        {story.beginning.map((text) => <p key={text}>{text}</p>)}
-        <Timeline story={story} />
-        {story.drill?.result && <p>{story.drill.result.text}</p>}
+        <h2>{outageReport.brief ?? outageReport.title}</h2>
+        {outageReport.beginning.map((text) => <p key={text}>{text}</p>)}
+        <Timeline outageReport={outageReport} />
+        {outageReport.drill?.result && <p>{outageReport.drill.result.text}</p>}
         {present?.problems.map(({ what, why, todo }) => (
           <p key={what}>
             <strong>Now: {what}.</strong> {why} {todo.map((step) => `To do: ${step}.`).join(" ")}

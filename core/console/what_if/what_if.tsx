@@ -92,7 +92,7 @@ function Answer({ faults, group }: { faults: string; group: string }) {
           The timeline begins {measured(cutOffMs)} after the network failure, when the active server's lease expires.
         </p>
       )}
-      {chosen?.story && <Timeline story={chosen.story} simulated />}
+      {chosen?.story && <Timeline outageReport={chosen.story} simulated />}
       <p class="quiet">
         The simulation starts and stops services instantly. A real outage is longer by your services' start and stop
         times.

@@ -15,7 +15,7 @@ import type { JoinedHistory, JoinedQuery } from "../history/joined_history.ts";
 import { recordsIn } from "../history/record_schema.ts";
 import type { HistoryRecord } from "../history/story/record.ts";
 import { reasonIn } from "../history/story/serving.ts";
-import { tellStory, type Told } from "../history/story/story.ts";
+import { buildWhyReport, type Told } from "../history/story/story.ts";
 import type { DrillBegun, DrillRequest } from "./drills.ts";
 import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
 import type { Probe } from "./probe.ts";
@@ -208,7 +208,7 @@ async function historyOf(
     const history = await client.history({ limit: RECORDS }).catch(() => undefined);
     if (history !== undefined) {
       records = recordsIn(history.records);
-      const told = tellStory(records, history.server, { group, nowMs: history.nowMs });
+      const told = buildWhyReport(records, history.server, { group, nowMs: history.nowMs });
       if (told.story?.drill && (told.story.to?.epoch ?? 0) > epoch) return { told, missing: history.missing, records };
     }
     await pause(POLL_INTERVAL_MS, signal);

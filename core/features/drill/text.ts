@@ -54,7 +54,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
   const { group, how, promisedMs, maxOutageMs } = wish;
   const { probe, told, missing, movedBack, shortened, carrier: activeServer } = rehearsed;
   const { outageMs, limitMs, passed } = verdictOf(wish, rehearsed);
-  const { story } = told ?? {};
+  const { story: outageReport } = told ?? {};
   const tooLong = maxOutageMs !== null && (outageMs ?? Infinity) > maxOutageMs;
   const limit = limitMs >= promisedMs
     ? "baton check promises"
@@ -63,7 +63,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
     : "--max-outage allows";
   const found = outageMs === null ? "The actual outage is unknown" : `The actual outage was ${exactly(outageMs)}`;
   const paragraphs = [
-    ...(story ? [] : [
+    ...(outageReport ? [] : [
       `The drill's timeline is not available on this server. ` +
       `To see it, run \`baton why ${group}\` later or on another server.`,
     ]),
@@ -93,7 +93,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
   const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +
     `${noLess(limitMs)}. ${found}.`;
   return [
-    ...(story ? [renderTold(told!, missing, group, style, null, verbose), ""] : []),
+    ...(outageReport ? [renderTold(told!, missing, group, style, null, verbose), ""] : []),
     ...[...paragraphs, verdict].flatMap((text) => wrapped(text, "")),
   ].join("\n");
 }

@@ -14,7 +14,7 @@ import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
-import { findStory, type FoundStory, type WantedStory } from "./find_story.ts";
+import { findOutageReport, type FoundOutageReport, type OutageSelector } from "./find_story.ts";
 import { subjectOf } from "./check_evidence.ts";
 import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
@@ -187,15 +187,19 @@ export class AgentHistory {
   }
 
   /** Builds the requested outage report from the records of all servers. */
-  async why(wanted: WantedStory): Promise<FoundStory> {
+  async why(wanted: OutageSelector): Promise<FoundOutageReport> {
     // The more servers there are, the fewer records each may send, because all of them pass through this thread.
     const limit = Math.ceil(MOST_TOLD / (this.parts.others.length + 1));
     const ask = (query: HistoryQuery) => this.read({ ...query, limit: Math.min(query.limit, limit) });
-    return await findStory(
+    return await findOutageReport(
       ask,
       wanted,
       (records, reference, wanted) =>
-        bounded(this.#signal, ANSWER_MS, (within) => this.#file.findStory({ records, reference, wanted }, within)),
+        bounded(
+          this.#signal,
+          ANSWER_MS,
+          (within) => this.#file.findOutageReport({ records, reference, wanted }, within),
+        ),
     );
   }
 

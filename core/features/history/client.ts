@@ -5,7 +5,7 @@
  * @module
  */
 import { defined } from "../../base/defined.ts";
-import type { WantedStory } from "./find_story.ts";
+import type { OutageSelector } from "./find_story.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { recordsIn } from "./record_schema.ts";
 import { MOST_RECORDS } from "./questions.ts";
@@ -36,7 +36,7 @@ export async function askHistory(
 }
 
 /** Returns what happened to a group. Throws a {@linkcode WorkError}. */
-export async function askWhy(client: AgentClient, { group, atMs }: WantedStory): Promise<WhyAnswer> {
+export async function askWhy(client: AgentClient, { group, atMs }: OutageSelector): Promise<WhyAnswer> {
   const query = new URLSearchParams(defined({ group, at: atMs === undefined ? undefined : String(Math.round(atMs)) }));
   return await client.read(`/api/v1/why?${query}`, PATIENCE) as WhyAnswer;
 }

@@ -11,10 +11,10 @@ import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import type { HistoryQuery } from "./store.ts";
 
 /** Selects the outage to report. */
-export type WantedStory = Omit<Wanted, "nowMs">;
+export type OutageSelector = Omit<Wanted, "nowMs">;
 
 /** An outage report, and the servers whose records are missing. */
-export interface FoundStory {
+export interface FoundOutageReport {
   told: Told;
   missing: JoinedHistory["missing"];
   /** The journal entries of the latest shutdowns and reboots by Baton, the latest first. Absent if there are none. */
@@ -39,7 +39,7 @@ const POWER_ACTIONS = 3;
  * Returns the latest power actions without duplicates: if an agent stops soon after the boot, the next one reports the
  * action again.
  */
-function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundStory, "powerActions"> {
+function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundOutageReport, "powerActions"> {
   const found = new Map<string, Reason>();
   for (const { event } of records) {
     const reason = event.type === "reason" ? event.reason : undefined;
@@ -51,14 +51,14 @@ function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundStory, "po
 }
 
 /** Builds the outage report from the records that `ask` fetches. */
-export async function findStory(
+export async function findOutageReport(
   ask: (query: HistoryQuery) => Promise<JoinedHistory>,
-  wanted: WantedStory,
-  tellStory: Teller,
-): Promise<FoundStory> {
+  wanted: OutageSelector,
+  buildReport: Teller,
+): Promise<FoundOutageReport> {
   const { atMs } = wanted;
   const about = async ({ records, server, nowMs }: JoinedHistory, atMs: number | undefined) =>
-    await tellStory(records, server, { ...wanted, ...(atMs === undefined ? {} : { atMs }), nowMs });
+    await buildReport(records, server, { ...wanted, ...(atMs === undefined ? {} : { atMs }), nowMs });
   const history = await ask({ limit: RECORDS, ...(atMs === undefined ? {} : { toMs: atMs + AFTER_MS }) });
   const first = await about(history, atMs);
   // Records that were read without an agent don't show the current state.
@@ -76,6 +76,9 @@ export async function findStory(
 declare module "../../agent/extension.ts" {
   interface AgentApi {
     /** The records of this server and others. */
-    history: { read(query: JoinedQuery): Promise<JoinedHistory>; why(wanted: WantedStory): Promise<FoundStory> };
+    history: {
+      read(query: JoinedQuery): Promise<JoinedHistory>;
+      why(wanted: OutageSelector): Promise<FoundOutageReport>;
+    };
   }
 }

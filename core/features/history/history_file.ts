@@ -12,7 +12,7 @@ import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
 import { type HistoryRecord, recordKey } from "./story/record.ts";
 import type { Change, Told } from "./story/story.ts";
 import type { HistoryQuery, StoreLimits } from "./store.ts";
-import type { ChangesQuery, FromStore, StoreStart, StoryQuery, ToStore } from "./thread_messages.ts";
+import type { ChangesQuery, FromStore, OutageReportQuery, StoreStart, ToStore } from "./thread_messages.ts";
 
 /** The largest number of records that wait for the disk. */
 const MAX_WAITING = 5_000;
@@ -107,7 +107,7 @@ export class HistoryFile {
   }
 
   /** Builds an outage report from records, on the worker thread. Rejects like {@linkcode select}. */
-  async findStory(asked: StoryQuery, signal: AbortSignal): Promise<Told> {
+  async findOutageReport(asked: OutageReportQuery, signal: AbortSignal): Promise<Told> {
     const answer = await this.#ask({ do: "find-story", ...asked }, signal);
     if (!answer.ok) throw new Error(answer.fault.message);
     return answer.told!;

@@ -7,7 +7,7 @@
  */
 import { later, runNamed } from "../../base/callbacks.ts";
 import type { HistoryRecord } from "./story/record.ts";
-import { changesOf, tellStory } from "./story/story.ts";
+import { buildWhyReport, changesOf } from "./story/story.ts";
 import { faultOf, Store } from "./store.ts";
 import type { FromStore, StoreStart, ToStore } from "./thread_messages.ts";
 
@@ -57,7 +57,7 @@ function work(asked: ToStore): Omit<Extract<FromStore, { ok: true }>, "id" | "ok
     close();
     return {};
   }
-  if (asked.do === "find-story") return { told: tellStory(asked.records, asked.reference, asked.wanted) };
+  if (asked.do === "find-story") return { told: buildWhyReport(asked.records, asked.reference, asked.wanted) };
   store ??= Store.open(start!.dir, start!.limits);
   if (asked.do === "select") return { records: store.select(asked.query) };
   if (asked.do === "changes") {

@@ -17,7 +17,7 @@ export interface ChangesQuery {
 }
 
 /** Requests an outage report from the records of several servers. */
-export interface StoryQuery {
+export interface OutageReportQuery {
   records: HistoryRecord[];
   /** The server whose wall clock the times are given in. */
   reference: string;
@@ -31,7 +31,7 @@ export type ToStore =
     | { do: "append"; records: HistoryRecord[] }
     | { do: "select"; query: HistoryQuery }
     | { do: "changes" } & ChangesQuery
-    | { do: "find-story" } & StoryQuery
+    | { do: "find-story" } & OutageReportQuery
     | { do: "close" }
   );
 

@@ -35,8 +35,8 @@ Exit status: 0 success, 1 nothing was found in the history.`,
   async run(argv) {
     const options = readOptions("why", argv, why.options);
     // Imported late, because an agent does not need it.
-    const { printStory } = await import("./why_text.ts");
-    await printStory(options);
+    const { printOutageReport } = await import("./why_text.ts");
+    await printOutageReport(options);
     return 0;
   },
 };

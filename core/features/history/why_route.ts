@@ -6,10 +6,10 @@
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
 import { messageOf } from "../../sentences/reason.ts";
-import { briefTitle, storyTitle } from "../../sentences/outage.ts";
-import { type ToldStory, toldStory } from "./story/text.ts";
+import { briefTitle, outageTitle } from "../../sentences/outage.ts";
+import { type DescribedOutage, describeOutage } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
-import type { FoundStory } from "./find_story.ts";
+import type { FoundOutageReport } from "./find_story.ts";
 import { may } from "../../http/access.ts";
 import { type Present, presentOf } from "../../http/present.ts";
 import { Refused } from "../../http/refusal.ts";
@@ -22,9 +22,9 @@ import { shape } from "../../http/shapes.ts";
  *
  * @api Why
  */
-export type WhyAnswer = Omit<FoundStory["told"], "story" | "earlier"> & {
+export type WhyAnswer = Omit<FoundOutageReport["told"], "story" | "earlier"> & {
   /** Null if the history has no matching start, move or outage. */
-  story: ToldStory | null;
+  story: DescribedOutage | null;
   /** Up to five earlier moves or outages, latest first. */
   earlier: {
     /** A group. */
@@ -39,30 +39,37 @@ export type WhyAnswer = Omit<FoundStory["told"], "story" | "earlier"> & {
     brief?: string;
   }[];
   /** Up to three recent shutdowns and reboots by Baton, latest first. Earlier releases omit it. */
-  powerActions?: ToldStory["because"];
-  missing: FoundStory["missing"];
+  powerActions?: DescribedOutage["because"];
+  missing: FoundOutageReport["missing"];
   /** The problems that keep the group down now; null if the outage is over. */
   present: Present | null;
 };
 
 /** Builds the API response from an outage report. `status`: the agent's current view; absent if there is no agent. */
 export function whyAnswer(
-  { told, missing, powerActions: actions = [] }: FoundStory,
+  { told, missing, powerActions: actions = [] }: FoundOutageReport,
   group: string | undefined,
   status?: AgentView,
 ): WhyAnswer {
-  const { story } = told;
-  const open = story === null || story.to === null;
-  const present = open && status ? presentOf(status, story?.group ?? group) : null;
+  const { story: outageReport } = told;
+  const open = outageReport === null || outageReport.to === null;
+  const present = open && status ? presentOf(status, outageReport?.group ?? group) : null;
   const earlier = told.earlier.map((change) => ({
     group: change.group,
     ms: change.began?.ms ?? change.servedMs,
     outageMs: change.outageMs,
-    title: storyTitle(change),
+    title: outageTitle(change),
     brief: briefTitle(change),
   }));
   const powerActions = actions.map((reason) => ({ ...reason, text: messageOf(reason) }));
-  return { ...told, story: story && toldStory(story, present?.certain), earlier, powerActions, missing, present };
+  return {
+    ...told,
+    story: outageReport && describeOutage(outageReport, present?.certain),
+    earlier,
+    powerActions,
+    missing,
+    present,
+  };
 }
 
 export const why = route({

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { briefTitle, storyTitle } from "../../sentences/outage.ts";
+import { briefTitle, outageTitle } from "../../sentences/outage.ts";
 import type { JoinedHistory } from "./joined_history.ts";
-import { findStory, type WantedStory } from "./find_story.ts";
+import { findOutageReport, type OutageSelector } from "./find_story.ts";
 import { defined } from "../../base/defined.ts";
 import { exactly, measured as rounded } from "../../base/durations.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
-import { type Story, tellStory, type Told } from "./story/story.ts";
+import { buildWhyReport, type OutageReport, type Told } from "./story/story.ts";
 import type { Present } from "../../http/present.ts";
 import { type WhyAnswer, whyAnswer } from "./why_route.ts";
 import { messageOf } from "../../sentences/reason.ts";
@@ -31,12 +31,12 @@ const SHOWN_MS = 10;
 const CONFIRMED_MS = 50;
 
 /** Prints the outage report. Throws a {@linkcode WorkError} if there is none. */
-export async function printStory(options: Options): Promise<void> {
+export async function printOutageReport(options: Options): Promise<void> {
   const [group] = options.args;
   const at = options.string("at");
   const atMs = at === undefined || options.boolean("last") ? undefined : wholeTimeOption("at", at);
   const client = await AgentClient.find(options);
-  const told = await storyOf(client, defined({ group, atMs }));
+  const told = await outageReportOf(client, defined({ group, atMs }));
   const verbose = options.boolean("verbose");
   printResult(options, told, () => {
     if (told.story === null && atMs !== undefined) {
@@ -64,12 +64,15 @@ export function earlierLines(earlier: WhyAnswer["earlier"], verbose = false): st
 }
 
 /** Returns the outage report from the agent, or else from this server's database. Throws a {@linkcode WorkError}. */
-export async function storyOf(client: AgentClient, wanted: WantedStory): Promise<WhyAnswer> {
+export async function outageReportOf(client: AgentClient, wanted: OutageSelector): Promise<WhyAnswer> {
   try {
     return await askWhy(client, wanted);
   } catch (thrown) {
     const own = ownRecords(client, thrown);
-    return whyAnswer(await findStory((query) => Promise.resolve(own(query)), wanted, tellStory), wanted.group);
+    return whyAnswer(
+      await findOutageReport((query) => Promise.resolve(own(query)), wanted, buildWhyReport),
+      wanted.group,
+    );
   }
 }
 
@@ -78,7 +81,7 @@ export async function storyOf(client: AgentClient, wanted: WantedStory): Promise
  * definitions and caveats. Throws a {@linkcode WorkError} if there is no outage to report.
  */
 export function renderTold(
-  { story, now: online, reference, clocks }: Omit<Told, "earlier">,
+  { story: outageReport, now: online, reference, clocks }: Omit<Told, "earlier">,
   missing: JoinedHistory["missing"],
   group: string | undefined,
   style: Style,
@@ -86,18 +89,18 @@ export function renderTold(
   verbose = false,
 ): string {
   const now = problemLines((present?.problems ?? []).map((problem) => ({ ...problem, since: null })), style, 0);
-  if (story === null) {
+  if (outageReport === null) {
     const none = `the history has no start, move or outage of ${group ?? "any group"}`;
     if (now.length === 0) throw new WorkError(`${none}; baton status lists the groups`);
     return [style.bold(`T${none.slice(1)}.`), ...now].join("\n");
   }
   const differing = clocks.filter(({ aheadMs, measured }) => verbose && (!measured || Math.abs(aheadMs) >= CLOCKS_MS));
-  const beganMs = story.began?.ms ?? story.phases[0]?.fromMs ?? story.servedMs;
-  const summary = (verbose ? storyTitle : briefTitle)(story, present?.certain);
+  const beganMs = outageReport.began?.ms ?? outageReport.phases[0]?.fromMs ?? outageReport.servedMs;
+  const summary = (verbose ? outageTitle : briefTitle)(outageReport, present?.certain);
   const title = `${beganMs === null ? "" : `${localTime(beganMs)}: `}${summary}`;
   const more = [
-    ...(story.drill?.result ? wrapped(messageOf(story.drill.result), "") : []),
-    ...online.filter(({ group }) => group === story.group)
+    ...(outageReport.drill?.result ? wrapped(messageOf(outageReport.drill.result), "") : []),
+    ...online.filter(({ group }) => group === outageReport.group)
       .flatMap(({ group, server, sinceMs }) =>
         wrapped(`${group} has been online on ${server} since ${localTime(sinceMs)}.`, "")
       ),
@@ -112,7 +115,7 @@ export function renderTold(
   return [
     ...wrapped(title, "").map(style.bold),
     "",
-    ...timesOf(story, style, verbose),
+    ...timesOf(outageReport, style, verbose),
     ...now,
     ...more.length === 0 ? [] : ["", ...more],
   ].join("\n");
@@ -127,15 +130,15 @@ function clockText({ server, aheadMs, measured }: Told["clocks"][number], refere
 }
 
 /** Returns one line for each phase, with its duration; the durations add up to the last line. */
-function timesOf(story: Story, style: Style, verbose: boolean): string[] {
-  const { phases, servedMs, onlineMs, began } = story;
+function timesOf(outageReport: OutageReport, style: Style, verbose: boolean): string[] {
+  const { phases, servedMs, onlineMs, began } = outageReport;
   const line = (left: string, text: string) => {
     const [first = "", ...others] = wrapped(text, " ".repeat(16), `  ${left.padEnd(14)}`);
     return [first.replace(left, style.bold(left)), ...others];
   };
   const lines: string[] = [];
   const beganMs = began?.ms ?? phases[0]?.fromMs;
-  const beginning = (verbose ? beginningText : briefBeginningText)(story);
+  const beginning = (verbose ? beginningText : briefBeginningText)(outageReport);
   const describe = verbose ? phaseText : briefPhaseText;
   // An outage begins with a failure, or else with the stop at the end of the causes.
   const timed = began?.how === "failed" ? 0 : beginning.length - 1;
@@ -147,18 +150,18 @@ function timesOf(story: Story, style: Style, verbose: boolean): string[] {
   // The ends of the phases are rounded, not their durations, so that the durations add up to the last line.
   const sinceMs = (ms: number) => SHOWN_MS * Math.round((ms - (beganMs ?? 0)) / SHOWN_MS);
   for (const phase of phases) {
-    lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, describe(phase, story)));
+    lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, describe(phase, outageReport)));
   }
   if (servedMs !== null) {
-    const measured = beganMs !== undefined && (story.outageMs !== null || story.from === null);
+    const measured = beganMs !== undefined && (outageReport.outageMs !== null || outageReport.from === null);
     const total = measured ? `= ${exactly(sinceMs(servedMs))}` : bareClock(servedMs);
     const confirmedMs = (onlineMs ?? servedMs) - servedMs;
     const confirmed = confirmedMs < CONFIRMED_MS
       ? ""
       : ` Baton reported the group as online ${exactly(confirmedMs)} later.`;
-    const served = story.without.length > 0 ? `${story.group} was online` : "Clients were served";
-    const again = story.from === null ? "" : " again";
-    const brief = story.without.length > 0 ? `${story.group} online` : "clients served";
+    const served = outageReport.without.length > 0 ? `${outageReport.group} was online` : "Clients were served";
+    const again = outageReport.from === null ? "" : " again";
+    const brief = outageReport.without.length > 0 ? `${outageReport.group} online` : "clients served";
     const when = `${again} at ${bareClock(servedMs)}`;
     lines.push(...line(total, verbose ? `${served}${when}.${confirmed}` : `${brief}${when}`));
   }

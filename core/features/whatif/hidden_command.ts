@@ -12,8 +12,8 @@ import type { Machine } from "../../simulation/machine.ts";
 import type { World } from "../../simulation/world.ts";
 import { Recorder } from "../history/recorder.ts";
 import type { HistoryRecord } from "../history/story/record.ts";
-import { tellStory } from "../history/story/story.ts";
-import { toldStory } from "../history/story/text.ts";
+import { buildWhyReport } from "../history/story/story.ts";
+import { describeOutage } from "../history/story/text.ts";
 import { answer } from "./model/outcome.ts";
 import { nameOf, type Scenario } from "./model/question.ts";
 import { afterText, outageText, twoText } from "./model/tell.ts";
@@ -39,9 +39,12 @@ export function foresee(scenario: Scenario, wanted?: string): Foreseen {
   const chosen = groups.find(({ group }) => group === wanted) ?? groups.toSorted((a, b) => harm(b) - harm(a))[0];
   const { nowMs } = history.world!;
   const reference = scenario.spec.servers.find((server) => !off.includes(server)) ?? scenario.spec.servers[0]!;
-  const { story } = tellStory(history.records, reference, { nowMs, ...chosen && { group: chosen.group } });
+  const { story: outageReport } = buildWhyReport(history.records, reference, {
+    nowMs,
+    ...chosen && { group: chosen.group },
+  });
   // The simulated history also has the cluster's initial start, which is not the outage of interest.
-  const isNew = story !== null && chosen !== undefined && chosen.outages.length > 0 && chosen.before.length > 0;
+  const isNew = outageReport !== null && chosen !== undefined && chosen.outages.length > 0 && chosen.before.length > 0;
   return {
     question: withFullStop(nameOf(scenario)),
     groups: groups.map((one) => ({
@@ -55,7 +58,7 @@ export function foresee(scenario: Scenario, wanted?: string): Foreseen {
     chosen: chosen === undefined ? null : {
       group: chosen.group,
       decides: withFullStop(chosen.decides),
-      story: isNew ? { ...toldStory(story, true), because: [] } : null,
+      story: isNew ? { ...describeOutage(outageReport, true), because: [] } : null,
     },
   };
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ToldStory } from "../history/story/text.ts";
+import type { DescribedOutage } from "../history/story/text.ts";
 import type { Fault } from "./model/question.ts";
 import { Refused } from "../../http/refusal.ts";
 
@@ -29,7 +29,7 @@ export interface Foreseen {
    * The details for one group. `decides`: why it ends in that state. `story`: its outage report; null if clients would
    * notice nothing.
    */
-  chosen: { group: string; decides: string; story: ToldStory | null } | null;
+  chosen: { group: string; decides: string; story: DescribedOutage | null } | null;
 }
 
 /** The maximum number of faults in one request. */

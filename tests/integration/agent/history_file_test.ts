@@ -59,10 +59,10 @@ Deno.test("history file: the thread builds an outage report from records, even w
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
       const records: HistoryRecord[] = [{ ...line(1), event: { type: "reason", reason: online } }];
       const asked = { records, reference: "server1", wanted: { group: "web", nowMs: 1_000 } };
-      const { story, reference } = await file.findStory(asked, signal);
+      const { story, reference } = await file.findOutageReport(asked, signal);
       assert.deepEqual([story?.to, reference], [{ server: "server1", epoch: 3 }, "server1"]);
       file.end();
-      await assert.rejects(file.findStory(asked, signal), /the history is closed/);
+      await assert.rejects(file.findOutageReport(asked, signal), /the history is closed/);
     })
   ));
 

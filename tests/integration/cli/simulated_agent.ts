@@ -8,9 +8,9 @@ import { openConfig } from "../../../core/cli/config_file.ts";
 import { VERSION } from "../../../core/cli/version.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { toSpec } from "../../../core/config/spec.ts";
-import { findStory } from "../../../core/features/history/find_story.ts";
+import { findOutageReport } from "../../../core/features/history/find_story.ts";
 import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
-import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/story/story.ts";
 import { FEATURES } from "../../../core/features/registry.ts";
 import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
@@ -99,7 +99,7 @@ export class SimulatedAgent {
     const operations = operationsOf((request) => world.machine(server).deliver({ type: "operator", request })?.refused);
     return agentOf({
       view: () => this.#ages.view(),
-      history: { read, why: (wanted) => findStory(read, wanted, tellStory) },
+      history: { read, why: (wanted) => findOutageReport(read, wanted, buildWhyReport) },
       operations: {
         ...operations,
         execute: (request) => operations.execute(request, server).finally(() => this.run(OPERATION_MS)),

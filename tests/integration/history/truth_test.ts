@@ -1,6 +1,6 @@
 /** Compares the outage reports for the simulator's scenarios with what really happened in them. */
 import assert from "node:assert/strict";
-import { tellStory } from "../../../core/features/history/story/story.ts";
+import { buildWhyReport } from "../../../core/features/history/story/story.ts";
 import { parse } from "../../scenarios/transcript.ts";
 import { BEGIN_MS, Recorded } from "../../unit/history/recorded.ts";
 
@@ -25,7 +25,7 @@ Deno.test("outage report: no real outage is longer than the reported one, and no
     if (!cluster.world) continue;
     const { records } = cluster;
     const nowMs = BEGIN_MS + cluster.world.nowMs;
-    const { story } = tellStory(records, "server1", { nowMs });
+    const { story } = buildWhyReport(records, "server1", { nowMs });
     if (!story) continue;
     const services = cluster.services.get(story.group) ?? [];
     const [before, last] = services.slice(-2);

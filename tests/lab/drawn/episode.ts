@@ -9,7 +9,7 @@ import type { LabCluster } from "../cluster.ts";
 import { nowMs, sleep, until } from "../commands.ts";
 import { type Interval, pairwiseMs } from "../intervals.ts";
 import { WITNESS } from "../kinds.ts";
-import { story } from "../trial.ts";
+import { describeActiveServers } from "../trial.ts";
 import { longestAbleMs } from "./ability.ts";
 import { type Drawn, nameOf } from "./draw.ts";
 import type { Counted, Ledger } from "./ledger.ts";
@@ -109,7 +109,7 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
   for (const name of ended) problems.push(`the agent of ${name} ended by itself`);
   // Gives the lab time to read the client's latest records.
   await sleep(SLACK_MS);
-  const carried = story(cluster, startMs, endMs);
+  const carried = describeActiveServers(cluster, startMs, endMs);
   const lines = await scene.logs.next();
   const slow = slowDisks(scene);
   const outages = outagesSeen(scene, slow, sinceMs, endMs);

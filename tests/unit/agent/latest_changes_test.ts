@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
 import { isLasting } from "../../../core/features/history/story/record.ts";
-import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/story/story.ts";
 import { sleep } from "./helpers.ts";
 import { timerTest } from "../fake_clock.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
@@ -39,7 +39,7 @@ function changesAt(cluster: Recorded, server: string) {
     await changes.refresh();
     return changes.view()["failover1"]!;
   };
-  const told = () => tellStory(cluster.records, server, { group: "failover1", nowMs: wallMs() }).story!;
+  const told = () => buildWhyReport(cluster.records, server, { group: "failover1", nowMs: wallMs() }).story!;
   return { look: refresh, told, asked };
 }
 

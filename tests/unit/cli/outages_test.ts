@@ -5,7 +5,7 @@ import { renderTold } from "../../../core/features/history/why_text.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { tellStory } from "../../../core/features/history/story/story.ts";
+import { buildWhyReport } from "../../../core/features/history/story/story.ts";
 import { presentOf } from "../../../core/http/present.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { parse } from "../../scenarios/transcript.ts";
@@ -27,7 +27,7 @@ function outageIn(file: string) {
     if (view?.groups[0]?.carrier !== null) continue;
     const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
     const nowMs = cluster.recorders.get(server)!.alive().wallMs;
-    const told = tellStory(cluster.without(...silent), server, { group: GROUP, nowMs });
+    const told = buildWhyReport(cluster.without(...silent), server, { group: GROUP, nowMs });
     return { told, nowMs, status: statusOf({ ...NO_AGENT, server, view: toldView(view) }) };
   }
   assert.fail("the group is never down");

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { localTime } from "../../../core/base/local_time.ts";
 import { WorkError } from "../../../core/cli/command.ts";
-import { tellStory } from "../../../core/features/history/story/story.ts";
+import { buildWhyReport } from "../../../core/features/history/story/story.ts";
 import type { Phase } from "../../../core/features/history/story/phases.ts";
-import { toldStory } from "../../../core/features/history/story/text.ts";
+import { describeOutage } from "../../../core/features/history/story/text.ts";
 import { briefTitle, type OutageEvidence } from "../../../core/sentences/outage.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { findStory } from "../../../core/features/history/find_story.ts";
+import { findOutageReport } from "../../../core/features/history/find_story.ts";
 import { earlierLines, renderTold } from "../../../core/features/history/why_text.ts";
 import { presentOf } from "../../../core/http/present.ts";
 import { viewAfter } from "../problems/healthy.ts";
@@ -42,7 +42,7 @@ Deno.test("baton why: by default the steps are short, and a failure keeps its co
     { ...at, kind: "start", resource: "app", failure: { code: 5, message: "no such unit" } },
     { ...at, kind: "start", resource: "app" },
   ];
-  const { phases: described } = toldStory({ ...told.story!, phases });
+  const { phases: described } = describeOutage({ ...told.story!, phases });
   await wording(t, described.flatMap(({ brief, text }) => [brief!, `  ${text}`]));
   const text = renderTold({ ...told, story: { ...told.story!, phases } }, [], undefined, styleFor(false));
   for (const { brief } of described) assert.ok(text.includes(`${brief}\n`), text);
@@ -148,7 +148,7 @@ Deno.test("baton why: a group whose agent was replaced under a freeze long after
     );
     return Promise.resolve({ server: "server1", nowMs: BEGIN_MS + cluster.world!.nowMs, records, missing: [] });
   };
-  const { told: { story, now } } = await findStory(ask, {}, tellStory);
+  const { told: { story, now } } = await findOutageReport(ask, {}, buildWhyReport);
   assert.equal(asked, 2, "the second time for the records of that time");
   assert.deepEqual([story?.from?.server, story?.to?.server, now[0]?.server], ["server1", "server2", "server2"]);
 });
@@ -156,6 +156,6 @@ Deno.test("baton why: a group whose agent was replaced under a freeze long after
 Deno.test("baton why: for a recent outage the servers are asked only once", async () => {
   let asked = 0;
   const history = { server: "server2", nowMs: BEGAN_MS, records: [], missing: [] };
-  await findStory(() => Promise.resolve(history).finally(() => asked++), {}, () => told);
+  await findOutageReport(() => Promise.resolve(history).finally(() => asked++), {}, () => told);
   assert.equal(asked, 1);
 });

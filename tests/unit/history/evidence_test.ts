@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { subjectOf } from "../../../core/features/history/check_evidence.ts";
 import { recordsIn } from "../../../core/features/history/record_schema.ts";
 import { Recorder } from "../../../core/features/history/recorder.ts";
-import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
-import { type ToldStory, toldStory } from "../../../core/features/history/story/text.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/story/story.ts";
+import { type DescribedOutage, describeOutage } from "../../../core/features/history/story/text.ts";
 
 const OF_GROUP = { group: "g", epoch: 1 };
 const failure = { code: 5, message: "refused" };
@@ -72,8 +72,8 @@ class Server {
       .does(second + 1, "activate", "recover");
   }
 
-  get story(): ToldStory {
-    return toldStory(tellStory(recordsIn(this.#records), "a", { nowMs: 200_000 }).story!);
+  get story(): DescribedOutage {
+    return describeOutage(buildWhyReport(recordsIn(this.#records), "a", { nowMs: 200_000 }).story!);
   }
 
   /** The cause and the seconds of each phase. */

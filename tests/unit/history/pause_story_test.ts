@@ -1,7 +1,7 @@
 /** Tests the outage reports of pauses, using the histories of simulated clusters. */
 import assert from "node:assert/strict";
-import { tellStory } from "../../../core/features/history/story/story.ts";
-import { toldStory } from "../../../core/features/history/story/text.ts";
+import { buildWhyReport } from "../../../core/features/history/story/story.ts";
+import { describeOutage } from "../../../core/features/history/story/text.ts";
 import { BEGIN_MS, Recorded } from "./recorded.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -19,8 +19,8 @@ function after(...commands: string[]) {
   cluster.play(...FILE, ...commands);
   const { trace, nowMs } = cluster.world!;
   const lastMs = (...kinds: string[]) => trace.findLast(({ reason }) => kinds.includes(reason.kind))!.ms;
-  const told = tellStory(cluster.records, "server1", { nowMs: BEGIN_MS + nowMs });
-  const story = toldStory(told.story!);
+  const told = buildWhyReport(cluster.records, "server1", { nowMs: BEGIN_MS + nowMs });
+  const story = describeOutage(told.story!);
   const realMs = lastMs("resumed", "online") - lastMs("lease-lost");
   assert.ok(Math.abs(story.outageMs! - realMs) < 20, `told ${story.outageMs} ms of ${realMs}`);
   return { ...told, story, phases: story.phases.map(({ text }) => text).join("\n") };

@@ -1,7 +1,7 @@
 /** An outage lasts from the last check that has passed to the next one that does. */
 import assert from "node:assert/strict";
-import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
-import { toldStory } from "../../../core/features/history/story/text.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/story/story.ts";
+import { describeOutage } from "../../../core/features/history/story/text.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -25,7 +25,7 @@ function told(...lines: [number, object][]) {
     wallMs: second * 1_000,
     event: { type: "reason", reason: { group: "g", epoch: 1, monitor: "up", ...reason } },
   })) as never;
-  const story = toldStory(tellStory(records, "a", { nowMs: 1_000_000 }).story!);
+  const story = describeOutage(buildWhyReport(records, "a", { nowMs: 1_000_000 }).story!);
   return { story, outages: changesOf(records, "a", "g").slice(1).map(({ outageMs }) => outageMs) };
 }
 

@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
-import { type Story, tellStory } from "../../../core/features/history/story/story.ts";
-import { storyTitle } from "../../../core/sentences/outage.ts";
+import { buildWhyReport, type OutageReport } from "../../../core/features/history/story/story.ts";
+import { outageTitle } from "../../../core/sentences/outage.ts";
 import { messageOf } from "../../../core/sentences/reason.ts";
 import { beginningText, phaseText } from "../../../core/features/history/story/text.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "./recorded.ts";
@@ -19,7 +19,7 @@ function storyOf(
   { records, world }: { records: Recorded["records"]; world: Recorded["world"] },
   reference = "server2",
 ) {
-  const { story } = tellStory(records, reference, { nowMs: BEGIN_MS + APART_MS + world!.nowMs });
+  const { story } = buildWhyReport(records, reference, { nowMs: BEGIN_MS + APART_MS + world!.nowMs });
   assert.ok(story);
   const { phases, began, servedMs } = story;
   if (began && servedMs !== null) {
@@ -31,7 +31,7 @@ function storyOf(
 }
 
 /** Each phase with its length in milliseconds. */
-function lengths({ phases }: Story): string[] {
+function lengths({ phases }: OutageReport): string[] {
   return phases.map(({ kind, server, resource, fromMs, toMs }) =>
     `${kind} ${server}${resource === undefined ? "" : ` ${resource}`} ${Math.round(toMs - fromMs)}`
   );
@@ -48,7 +48,7 @@ Deno.test("outage report: a move by an operator combines the records of both ser
     "start server2 vip1 10",
     "start server2 app1 10",
   ]);
-  await wording(t, [storyTitle(story), ...beginningText(story)]);
+  await wording(t, [outageTitle(story), ...beginningText(story)]);
   assert.ok(Math.abs(story.began!.ms - (BEGIN_MS + APART_MS + 15_000)) < 5, "in the time of server2");
   // Every server gives the same report, on its own clock.
   const other = storyOf(cluster, "server1");
@@ -91,7 +91,7 @@ Deno.test("outage report: while an agent hangs, its dead man's switch stops the 
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server, story.began?.how], ["server1", "server2", "switch"]);
   assert.ok(story.outageMs! >= really && story.outageMs! < 3_000, `${story.outageMs} told, ${really} really`);
-  await wording(t, [storyTitle(story), ...beginningText(story)]);
+  await wording(t, [outageTitle(story), ...beginningText(story)]);
 
   const alone = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
   assert.ok(alone.outageMs! >= really, `${alone.outageMs} told by server2 alone, ${really} really`);
@@ -117,7 +117,7 @@ Deno.test("outage report: a drill is marked as one, whichever server recorded it
   cluster.play("kill server1", "run 5s");
   const killed = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual(killed.drill, { by: "ann", how: "agent", result: null });
-  await wording(t, storyTitle(killed));
+  await wording(t, outageTitle(killed));
   cluster.play("start server1", "run 20s", "move failover1 server1", "run 3s");
   assert.equal(storyOf(cluster).drill, null, "an operator moves it back");
 
@@ -217,12 +217,12 @@ Deno.test("outage report: a power loss is dated before the next heartbeat was du
   const away = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual([away.began!.how, away.began!.laterMs], ["silent", intervalMs]);
   assert.ok(reallyMs <= away.outageMs! && reallyMs >= away.outageMs! - intervalMs, `${away.outageMs}, ${reallyMs}`);
-  await wording(t, storyTitle(away));
+  await wording(t, outageTitle(away));
 
   cluster.play("start server1", "run 20s");
   const back = storyOf(cluster);
   assert.equal(back.began!.how, "ended");
-  await wording(t, storyTitle(back));
+  await wording(t, outageTitle(back));
   assert.ok(reallyMs <= back.outageMs! && reallyMs >= back.outageMs! - back.began!.laterMs!);
   await wording(t, beginningText(back));
 });
@@ -244,7 +244,7 @@ Deno.test("outage report: an agent that returns within the detection time", asyn
   cluster.play(...FILE, "kill server1", "run 1s", "start server1", "run 20s");
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server], ["server1", "server1"]);
-  await wording(t, storyTitle(story));
+  await wording(t, outageTitle(story));
 });
 
 Deno.test("outage report: an isolated active server self-fences, and its own history shortens the outage", async (t) => {
@@ -252,7 +252,7 @@ Deno.test("outage report: an isolated active server self-fences, and its own his
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server1 off", "run 5s");
   const known = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.equal(known.began!.how, "silent");
-  await wording(t, storyTitle(known));
+  await wording(t, outageTitle(known));
   const whole = storyOf(cluster);
   assert.equal(whole.began!.how, "stopped");
   assert.deepEqual(lengths(whole).map((text) => text.replace(/ \d+$/, "")), [
@@ -264,7 +264,7 @@ Deno.test("outage report: an isolated active server self-fences, and its own his
   ]);
   assert.ok(whole.outageMs! < known.outageMs! - 900);
   // It is unknown whether clients could reach the server meanwhile, so the report gives both figures.
-  await wording(t, storyTitle(whole));
+  await wording(t, outageTitle(whole));
   assert.ok(Math.abs(whole.outageMs! + whole.began!.cutOffMs - known.outageMs!) < 5);
 });
 
@@ -272,7 +272,7 @@ Deno.test("outage report: a group that came online without its service serves no
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2 tie-breaker", "group failover1 retries=0 activation-failovers=0");
   cluster.play("start all", "run 15s", "fail activation server2 app1 9 times", "move failover1 server2", "run 5s");
-  await wording(t, storyTitle(storyOf(cluster)));
+  await wording(t, outageTitle(storyOf(cluster)));
 });
 
 Deno.test("outage report: a split brain is the only cause of its stop, and a monitor's error is listed once", async (t) => {
@@ -342,12 +342,12 @@ Deno.test("outage report: an unreachable server may still be active, and its own
   // Only the active server reaches the tie-breaker.
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server2 off", "run 10s");
   const alone = storyOf({ records: cluster.without("server1"), world: cluster.world });
-  await wording(t, storyTitle(alone));
-  assert.equal(storyTitle(storyOf(cluster)).split(".")[0], "failover1 came online on server1");
+  await wording(t, outageTitle(alone));
+  assert.equal(outageTitle(storyOf(cluster)).split(".")[0], "failover1 came online on server1");
   // Once the server is reachable again, it is clear that there was no outage.
   cluster.play("mend server1 server2", "run 1s");
   const again = storyOf({ records: cluster.without("server1"), world: cluster.world });
-  assert.equal(storyTitle(again).split(".")[0], "failover1 came online on server1");
+  assert.equal(outageTitle(again).split(".")[0], "failover1 came online on server1");
 });
 
 Deno.test("outage report: if all servers lose power, the outage begins at the active server's last liveness record", () => {
@@ -366,8 +366,8 @@ Deno.test("outage report: an outage continues while no server runs the group", a
   cluster.play(...FILE, "stop failover1", "run 60s");
   const story = storyOf(cluster);
   assert.equal(story.to, null);
-  await wording(t, storyTitle(story, true));
-  await wording(t, storyTitle(story));
+  await wording(t, outageTitle(story, true));
+  await wording(t, outageTitle(story));
   assert.match(lengths(story).at(-1)!, /^waiting server2 59\d\d\d$/);
   await wording(t, beginningText(story));
 });
@@ -376,14 +376,14 @@ Deno.test("outage report: a time selects an earlier outage", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "move failover1 server2", "run 30s", "move failover1 server1", "run 30s");
   const at = (seconds: number) =>
-    tellStory(cluster.records, "server1", { atMs: BEGIN_MS + seconds * 1_000, nowMs: Infinity }).story;
+    buildWhyReport(cluster.records, "server1", { atMs: BEGIN_MS + seconds * 1_000, nowMs: Infinity }).story;
   assert.equal(at(20)!.to!.server, "server2");
   assert.equal(at(60)!.to!.server, "server1");
-  assert.equal(tellStory(cluster.records, "server1", { group: "failover2", nowMs: Infinity }).story, null);
+  assert.equal(buildWhyReport(cluster.records, "server1", { group: "failover2", nowMs: Infinity }).story, null);
   const earlier = (atMs: number) =>
-    tellStory(cluster.records, "server1", { atMs, nowMs: Infinity }).earlier.map(({ to }) => to!.server);
+    buildWhyReport(cluster.records, "server1", { atMs, nowMs: Infinity }).earlier.map(({ to }) => to!.server);
   assert.deepEqual([earlier(Infinity), earlier(BEGIN_MS + 20_000)], [["server2"], []], "a first start is no outage");
-  const { now } = tellStory(cluster.records, "server1", { nowMs: Infinity });
+  const { now } = buildWhyReport(cluster.records, "server1", { nowMs: Infinity });
   assert.deepEqual(now.map(({ group, server }) => `${group} ${server}`), ["failover1 server1"]);
 });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { WantedStory } from "../../../core/features/history/find_story.ts";
+import type { OutageSelector } from "../../../core/features/history/find_story.ts";
 import type { Told } from "../../../core/features/history/story/story.ts";
 import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
 import { viewOf } from "./agent_view.ts";
@@ -10,10 +10,10 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 function endpoint(told: Told = { ...toldOf(), earlier: [toldOf().story!] }) {
-  const asked: WantedStory[] = [];
+  const asked: OutageSelector[] = [];
   const history = {
     read: () => assert.fail("nobody asks this"),
-    why(wanted: WantedStory) {
+    why(wanted: OutageSelector) {
       asked.push(wanted);
       return Promise.resolve({ told, missing: [{ server: "server1", why: "no answer" }] });
     },

@@ -6,10 +6,10 @@
  */
 import { measured } from "../../../base/durations.ts";
 import type { Phase } from "./phases.ts";
-import type { Story } from "./story.ts";
+import type { OutageReport } from "./story.ts";
 
 /** Describes how the outage began; undefined if the full text has no shorter form. */
-export function briefBeginning({ group, began, from, because }: Story): string | undefined {
+export function briefBeginning({ group, began, from, because }: OutageReport): string | undefined {
   const server = from?.server ?? "the server";
   switch (began?.how) {
     case "agent-ended":
@@ -26,8 +26,8 @@ export function briefBeginning({ group, began, from, because }: Story): string |
 }
 
 /** Describes a phase in a few words. `full` is its full text, which serves if there is no shorter form. */
-export function briefPhase(phase: Phase, story: Story, full: string): string {
-  const brief = phase.failure === undefined ? briefAction(phase, story) : undefined;
+export function briefPhase(phase: Phase, outageReport: OutageReport, full: string): string {
+  const brief = phase.failure === undefined ? briefAction(phase, outageReport) : undefined;
   return brief ?? asStep(full);
 }
 
@@ -36,7 +36,7 @@ export function asStep(text: string): string {
   return text.includes(". ") ? text : text.replace(/\.$/, "");
 }
 
-function briefAction({ kind, cause, server, reason }: Phase, { group, from }: Story): string | undefined {
+function briefAction({ kind, cause, server, reason }: Phase, { group, from }: OutageReport): string | undefined {
   const former = from?.server ?? "the previously active server";
   if (cause !== undefined || reason?.monitor !== undefined) return undefined;
   if (kind === "votes" && reason?.kind === "won") {

@@ -15,7 +15,7 @@ import { type End, endOf, type Ownership, reasonIn, type Served, servedTimes } f
 import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./timeline.ts";
 
 /** The report of a period in which a group served no clients. */
-export interface Story {
+export interface OutageReport {
   /** The group. */
   group: string;
   /** The active server before the outage; null if there was none. */
@@ -43,7 +43,7 @@ export interface Story {
 
 /** Where a group moved, and how long the outage lasted: an outage report without its phases and causes. */
 export type Change = Pick<
-  Story,
+  OutageReport,
   "group" | "from" | "to" | "drill" | "without" | "resumed" | "began" | "servedMs" | "outageMs"
 >;
 
@@ -52,7 +52,7 @@ export interface Told {
   /** The responding server; all times are by its clock. */
   reference: string;
   /** The report of the selected outage; null if the records show none. */
-  story: Story | null;
+  story: OutageReport | null;
   /** Where each group has been online since then. */
   now: (Ownership & {
     /** A group. */
@@ -90,7 +90,11 @@ interface Gap {
 }
 
 /** Builds the report of the selected outage; without a group, of the latest one of any group. */
-export function tellStory(records: readonly HistoryRecord[], reference: string, { group, atMs, nowMs }: Wanted): Told {
+export function buildWhyReport(
+  records: readonly HistoryRecord[],
+  reference: string,
+  { group, atMs, nowMs }: Wanted,
+): Told {
   const timeline = timelineOf(records, reference);
   const known = new Set(timeline.placed.flatMap(({ record }) => reasonIn(record)?.group ?? []));
   const groups = (group === undefined ? [...known] : [group]).map((name) => gapsOf(timeline, name));
@@ -105,7 +109,7 @@ export function tellStory(records: readonly HistoryRecord[], reference: string, 
   });
   return {
     reference,
-    story: gap === undefined ? null : storyOf(timeline, gap, nowMs),
+    story: gap === undefined ? null : outageReportOf(timeline, gap, nowMs),
     now,
     earlier: earlier.map((one) => changeIn(timeline, one)),
     clocks: timeline.clocks,
@@ -168,7 +172,7 @@ function changeIn(timeline: Timeline, { group, before, end, next }: Gap): Change
   };
 }
 
-function storyOf(timeline: Timeline, gap: Gap, nowMs: number): Story {
+function outageReportOf(timeline: Timeline, gap: Gap, nowMs: number): OutageReport {
   const { group, before, end, next } = gap;
   const change = changeIn(timeline, gap);
   const { servedMs } = change;

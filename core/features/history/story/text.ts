@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { briefTitle, storyTitle } from "../../../sentences/outage.ts";
+import { briefTitle, outageTitle } from "../../../sentences/outage.ts";
 import { asStep, briefBeginning, briefPhase } from "./brief.ts";
 import type { Drill } from "./drill.ts";
 import type { Phase } from "./phases.ts";
-import type { Story } from "./story.ts";
+import type { OutageReport } from "./story.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 import { numbered } from "../../../cluster/numbers.ts";
 import { messageOf } from "../../../sentences/reason.ts";
@@ -21,7 +21,7 @@ import { explainedVoters } from "../../../sentences/why.ts";
  *
  * @api Story
  */
-export interface ToldStory extends Story {
+export interface DescribedOutage extends OutageReport {
   /** A summary of the change, in one or two sentences. */
   title: string;
   /** The title without caveats. Earlier releases omit it. */
@@ -47,22 +47,22 @@ export interface ToldPhase extends Phase {
   brief?: string;
 }
 
-/** Adds the messages to an outage report. For `certain` see `storyTitle`. */
-export function toldStory(story: Story, certain = false): ToldStory {
-  const result = story.drill?.result ?? null;
+/** Adds the messages to an outage report. For `certain` see `outageTitle`. */
+export function describeOutage(outageReport: OutageReport, certain = false): DescribedOutage {
+  const result = outageReport.drill?.result ?? null;
   return {
-    title: storyTitle(story, certain),
-    brief: briefTitle(story, certain),
-    beginning: beginningText(story),
-    ...story,
-    drill: story.drill && { ...story.drill, result: result && { ...result, text: messageOf(result) } },
-    without: [...story.without],
-    phases: story.phases.map((phase) => ({
+    title: outageTitle(outageReport, certain),
+    brief: briefTitle(outageReport, certain),
+    beginning: beginningText(outageReport),
+    ...outageReport,
+    drill: outageReport.drill && { ...outageReport.drill, result: result && { ...result, text: messageOf(result) } },
+    without: [...outageReport.without],
+    phases: outageReport.phases.map((phase) => ({
       ...phase,
-      text: phaseText(phase, story),
-      brief: briefPhaseText(phase, story),
+      text: phaseText(phase, outageReport),
+      brief: briefPhaseText(phase, outageReport),
     })),
-    because: story.because.map((reason) => ({ ...reason, text: messageOf(reason) })),
+    because: outageReport.because.map((reason) => ({ ...reason, text: messageOf(reason) })),
   };
 }
 
@@ -70,7 +70,7 @@ export function toldStory(story: Story, certain = false): ToldStory {
  * Describes how the outage began: the journal entries that led to it, or what is known about a server that recorded
  * nothing.
  */
-export function beginningText({ group, began, from, because }: Story): string[] {
+export function beginningText({ group, began, from, because }: OutageReport): string[] {
   const server = from?.server ?? "the server";
   switch (began?.how) {
     case "agent-ended":
@@ -107,26 +107,28 @@ export function beginningText({ group, began, from, because }: Story): string[] 
 }
 
 /** Like {@linkcode beginningText}, in short. It omits a move request that the following stop repeats. */
-export function briefBeginningText(story: Story): string[] {
-  const brief = briefBeginning(story);
+export function briefBeginningText(outageReport: OutageReport): string[] {
+  const brief = briefBeginning(outageReport);
   if (brief !== undefined) return [brief];
-  const isRepeated = story.because.some((reason) => reason.kind === "deactivating" && reason.why.kind === "moved");
-  const because = story.because.filter(({ kind }) => !isRepeated || kind !== "operator-moves");
-  return beginningText({ ...story, because }).map(asStep);
+  const isRepeated = outageReport.because.some((reason) =>
+    reason.kind === "deactivating" && reason.why.kind === "moved"
+  );
+  const because = outageReport.because.filter(({ kind }) => !isRepeated || kind !== "operator-moves");
+  return beginningText({ ...outageReport, because }).map(asStep);
 }
 
 /** Like {@linkcode phaseText}, in short. */
-export function briefPhaseText(phase: Phase, story: Story): string {
-  return briefPhase(phase, story, phaseText(phase, story));
+export function briefPhaseText(phase: Phase, outageReport: OutageReport): string {
+  return briefPhase(phase, outageReport, phaseText(phase, outageReport));
 }
 
 /** Describes what the time of a phase was spent on. */
-export function phaseText(phase: Phase, story: Story): string {
-  return waitText(phase, story) ?? actionText(phase, story);
+export function phaseText(phase: Phase, outageReport: OutageReport): string {
+  return waitText(phase, outageReport) ?? actionText(phase, outageReport);
 }
 
 /** Returns the message for a phase in which Baton neither started nor stopped anything. */
-function waitText({ kind, cause, server, reason }: Phase, { group }: Story): string | undefined {
+function waitText({ kind, cause, server, reason }: Phase, { group }: OutageReport): string | undefined {
   const goesOn = kind === "waiting";
   const waited = `${server} ${goesOn ? "is waiting" : "waited"} for`;
   switch (cause) {
@@ -158,7 +160,7 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: Story): str
   }
 }
 
-function actionText({ kind, cause, server, resource, failure, reason }: Phase, { group, from }: Story): string {
+function actionText({ kind, cause, server, resource, failure, reason }: Phase, { group, from }: OutageReport): string {
   const former = from?.server ?? "the previously active server";
   const failed = failure && ` ${numbered(failure.code, failure.message)}`;
   switch (kind) {
