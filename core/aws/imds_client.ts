@@ -6,7 +6,7 @@
  */
 import { directRequest } from "../base/direct_request.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { pause } from "../base/deadline.ts";
+import { delay } from "../base/deadline.ts";
 import { answeredWithin, DeadlineExceeded } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 
@@ -109,7 +109,7 @@ class ImdsClient {
           else if (error.status < 500 && error.status !== 429) throw error;
         }
         if (attempts >= MAX_ATTEMPTS) throw error;
-        await pause(BACKOFF_MS * attempts, signal);
+        await delay(BACKOFF_MS * attempts, signal);
       }
     }
   }

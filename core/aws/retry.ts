@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { pause } from "../base/deadline.ts";
+import { delay } from "../base/deadline.ts";
 import { answeredWithin, DeadlineExceeded } from "./aws_call.ts";
 import { type AwsFailure, classify } from "./failure.ts";
 
@@ -55,7 +55,7 @@ export async function withRetries<T>(
         const waitMs = backoffMs(failure, attempts);
         // AWS's message tells the operator more than a timeout a moment later.
         if (waitMs >= endsAt - performance.now()) throw error;
-        await pause(waitMs, within);
+        await delay(waitMs, within);
       }
     }
   };

@@ -7,7 +7,7 @@ import { elapsed } from "./deadline.ts";
 
 /** How long to retry, and the delay between attempts. */
 const LASTS_MS = 1_000;
-const PAUSE_MS = 20;
+const RETRY_DELAY_MS = 20;
 
 /** The retries are short, so they can't be aborted. */
 const NEVER = new AbortController().signal;
@@ -24,7 +24,7 @@ export async function bind<Socket>(open: () => Socket): Promise<Socket> {
       return open();
     } catch (error) {
       if (!(error instanceof Deno.errors.AddrInUse) || performance.now() >= endsAt) throw error;
-      await elapsed(PAUSE_MS, NEVER);
+      await elapsed(RETRY_DELAY_MS, NEVER);
     }
   }
 }

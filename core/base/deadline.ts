@@ -121,7 +121,7 @@ export function timeoutError(ms: number): DOMException {
 // Sleeping. On abort, `delay` throws the signal's reason, and `elapsed` returns false.
 
 /** Resolves after `ms` milliseconds, or rejects with the reason of `signal` as soon as it aborts. */
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+export async function delay(ms: number, signal: AbortSignal): Promise<void> {
   if (!await elapsed(ms, signal)) throw signal.reason;
 }
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pause } from "./deadline.ts";
+import { delay } from "./deadline.ts";
 
 /** How long to retry, and the delay between attempts. */
 const [PATIENCE_MS, AGAIN_MS] = [10_000, 20];
@@ -13,7 +13,7 @@ const HELD = /\(os error (?:5|32|33|1224)\)/;
 
 /** Runs `work`, and retries while another program has its file open. Throws the last error after 10 s. */
 export async function whenFree<T>(work: () => Promise<T>, signal = new AbortController().signal): Promise<T> {
-  for (const untilMs = performance.now() + PATIENCE_MS;; await pause(AGAIN_MS, signal)) {
+  for (const untilMs = performance.now() + PATIENCE_MS;; await delay(AGAIN_MS, signal)) {
     try {
       return await work();
     } catch (error) {

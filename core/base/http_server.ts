@@ -35,7 +35,7 @@ export interface HttpLimits {
 }
 
 /** The delay before the next attempt to accept a connection. */
-const PAUSE_MS = 10;
+const ACCEPT_DELAY_MS = 10;
 /** Closing a connection with unread data would discard the response in transit, so it stays open for this long. */
 const LINGER_MS = 1_000;
 /** The time that responses in progress get when the server closes. */
@@ -159,7 +159,7 @@ export class HttpServer {
     const { signal } = this.#closed;
     while (this.#listeners.includes(listener)) {
       if (!this.#allowance.take(performance.now())) {
-        await elapsed(PAUSE_MS, signal);
+        await elapsed(ACCEPT_DELAY_MS, signal);
         continue;
       }
       try {
@@ -167,7 +167,7 @@ export class HttpServer {
         runNamed("a connection", () => this.#admit(socket));
       } catch {
         // The listener is closed, or this process has too many open files, which is temporary.
-        await elapsed(PAUSE_MS, signal);
+        await elapsed(ACCEPT_DELAY_MS, signal);
       }
     }
   }

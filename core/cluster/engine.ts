@@ -206,7 +206,7 @@ export class Engine {
       case "gone":
         return this.#parts.replacements.gone(event.server);
       case "suspended":
-        return resumeCheck.suspended(event);
+        return resumeCheck.handleSleep(event);
       case "copy":
         return this.#parts.copies.observe(event);
       case "verdict":

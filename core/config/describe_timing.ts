@@ -23,7 +23,7 @@ import {
   attemptsMs,
   deactivationOf,
   longestOutage,
-  pausesMs,
+  retryDelaysMs,
   survivesLoss,
 } from "./longest_outage.ts";
 import { describeRecovery } from "./recovery_times.ts";
@@ -141,7 +141,7 @@ function sumOfAttempts({ resources }: GroupConfig, steps: readonly Attempts[]): 
 
 function attempts({ timeoutMs, retries }: Attempts): string {
   if (retries === 0) return `timeout ${duration(timeoutMs)}`;
-  return `${retries + 1} attempts * timeout ${duration(timeoutMs)} + retry delay ${duration(pausesMs(retries))}`;
+  return `${retries + 1} attempts * timeout ${duration(timeoutMs)} + retry delay ${duration(retryDelaysMs(retries))}`;
 }
 
 function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDelayMs }: MonitorConfig): string {

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { tryPauseMs } from "../cluster/groups/try_pause.ts";
+import { retryDelayMs } from "../cluster/groups/try_pause.ts";
 import { HEAD_START_MS } from "../cluster/stopping/fencing.ts";
 import { CLOCK_DRIFT, groupTiming, ROUND_TRIP_MS } from "../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "./config.ts";
@@ -53,12 +53,12 @@ export function deactivationOf({ resources }: GroupConfig): Attempts[] {
 
 /** Returns the time that all attempts take together, with the delays between them, in milliseconds. */
 export function attemptsMs(steps: readonly Attempts[]): number {
-  return steps.reduce((sum, { timeoutMs, retries }) => sum + timeoutMs * (retries + 1) + pausesMs(retries), 0);
+  return steps.reduce((sum, { timeoutMs, retries }) => sum + timeoutMs * (retries + 1) + retryDelaysMs(retries), 0);
 }
 
 /** Returns the sum of the delays between the attempts for one resource, in milliseconds. */
-export function pausesMs(retries: number): number {
-  return Array.from({ length: retries }, (_, index) => tryPauseMs(index + 2)).reduce((sum, ms) => sum + ms, 0);
+export function retryDelaysMs(retries: number): number {
+  return Array.from({ length: retries }, (_, index) => retryDelayMs(index + 2)).reduce((sum, ms) => sum + ms, 0);
 }
 
 /** Returns the longest outages of a group. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { duration, noLess } from "../base/durations.ts";
-import { GRACE_PAUSE, RESTART_BUDGET, restartBudgetMs } from "../cluster/recovery/grace.ts";
+import { GRACE_CHECK_DELAY, RESTART_BUDGET, restartBudgetMs } from "../cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { GroupConfig, MonitorConfig } from "./config.ts";
 
@@ -33,7 +33,7 @@ export function recoveryBound(monitor: Timed, usualMs: number): RecoveryBound {
   const errorMs = (intervalMs + timeoutMs) * (retries + 1);
   const restarts = checks || adaptive?.oneRestart ? Math.min(1, maxReactivations) : maxReactivations;
   // The restart is abandoned at the first failed check after its time budget has run out.
-  const budgetMs = restartBudgetMs(Math.max(usualMs, startDelayMs)) + GRACE_PAUSE.mostMs + timeoutMs;
+  const budgetMs = restartBudgetMs(Math.max(usualMs, startDelayMs)) + GRACE_CHECK_DELAY.mostMs + timeoutMs;
   const waitMs = graceMs === undefined ? startDelayMs : Math.min(graceMs, adaptive?.shortRestart ? budgetMs : Infinity);
   // Unless the monitor is a resource's `check`, the failures that `retries` tolerates may come after the wait.
   const restartMs = waitMs + (checks ? 0 : errorMs);

@@ -12,7 +12,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { every } from "../base/callbacks.ts";
-import { pause, until } from "../base/deadline.ts";
+import { delay, until } from "../base/deadline.ts";
 import { Fault } from "../base/fault.ts";
 import { DEACTIVATE_COMMAND, FORM, ownCommand } from "../base/own_command.ts";
 import type { JournalEvent } from "../cluster/reasons/happening.ts";
@@ -49,7 +49,7 @@ const LOAD_MS = 10_000;
 const WATCH_MS = 2_000;
 const MEASURE_MS = 250;
 /** The longest delay before restarting the host of a drop-in that affects decisions about a group. */
-const URGENT_PAUSE_MS = 1_000;
+const URGENT_RESTART_DELAY_MS = 1_000;
 /** The time that a replaced host gets to finish its calls. */
 const RETIRE_MS = 60_000;
 /** Resolved early: once an upgrade has replaced the executable, the system no longer reports a usable path. */
@@ -227,14 +227,14 @@ export class DropIns {
   }
 
   #cellFor(kind: PluginKind, file: string, settings: PluginSettings): HostSupervisor {
-    if (kind !== "monitor") return this.#newCell(file, URGENT_PAUSE_MS);
+    if (kind !== "monitor") return this.#newCell(file, URGENT_RESTART_DELAY_MS);
     const key = permissionKey(settings, file, realPath(file));
     // The supervisors created by a split have unique keys, so they accept no new drop-ins.
     return [...this.#cells].find((cell) => cell.key === key) ?? this.#newCell(key);
   }
 
-  #newCell(key: string, longestPauseMs?: number, alone?: boolean): HostSupervisor {
-    const cell = new HostSupervisor(key, (of) => this.#start(of), longestPauseMs, alone);
+  #newCell(key: string, maxRestartDelayMs?: number, alone?: boolean): HostSupervisor {
+    const cell = new HostSupervisor(key, (of) => this.#start(of), maxRestartDelayMs, alone);
     this.#cells.add(cell);
     return cell;
   }
@@ -332,7 +332,7 @@ export class DropIns {
   async #finish(host: HostProcess): Promise<void> {
     const untilMs = performance.now() + RETIRE_MS;
     try {
-      while (host.busy > 0 && performance.now() < untilMs) await pause(50, this.#stop.signal);
+      while (host.busy > 0 && performance.now() < untilMs) await delay(50, this.#stop.signal);
     } catch {
       // The agent is stopping.
     }

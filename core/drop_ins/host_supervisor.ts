@@ -9,8 +9,8 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { HostProcess } from "./host_process.ts";
 
 /** The first and the longest delay before a host is restarted. */
-const FIRST_PAUSE_MS = 250;
-const LONGEST_PAUSE_MS = 60_000;
+const FIRST_RESTART_DELAY_MS = 250;
+const MAX_RESTART_DELAY_MS = 60_000;
 
 /** Starts a host for a supervisor's drop-ins. */
 export type StartHost = (cell: HostSupervisor) => Promise<HostProcess>;
@@ -31,7 +31,7 @@ export class HostSupervisor {
   constructor(
     readonly key: string,
     private readonly start: StartHost,
-    private readonly longestPauseMs = LONGEST_PAUSE_MS,
+    private readonly maxRestartDelayMs = MAX_RESTART_DELAY_MS,
     readonly alone = false,
   ) {}
 
@@ -41,16 +41,18 @@ export class HostSupervisor {
   }
 
   /** The milliseconds until a host may be started again. */
-  get pauseMs(): number {
+  get restartDelayMs(): number {
     return Math.max(0, this.#notBeforeMs - performance.now());
   }
 
   /** Returns the host, and starts it if necessary. Throws during the backoff after a failure. */
   async host(): Promise<HostProcess> {
     if (this.#host) return this.#host;
-    const pauseMs = this.pauseMs;
-    if (pauseMs > 0) {
-      const message = `the drop-in plugin's process was killed (${this.#reason}) and restarts in ${measured(pauseMs)}`;
+    const restartDelayMs = this.restartDelayMs;
+    if (restartDelayMs > 0) {
+      const message = `the drop-in plugin's process was killed (${this.#reason}) and restarts in ${
+        measured(restartDelayMs)
+      }`;
       throw new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed", uncertain: true });
     }
     this.#starting ??= this.#begin();
@@ -73,9 +75,9 @@ export class HostSupervisor {
 
   /** Records that a host had to be killed. The first restart is immediate; later ones back off. */
   failed(reason: string): void {
-    const pauseMs = this.#fails === 0 ? 0 : FIRST_PAUSE_MS * 2 ** (this.#fails - 1);
+    const restartDelayMs = this.#fails === 0 ? 0 : FIRST_RESTART_DELAY_MS * 2 ** (this.#fails - 1);
     this.#fails = Math.min(this.#fails + 1, 20);
-    this.#notBeforeMs = performance.now() + Math.min(pauseMs, this.longestPauseMs);
+    this.#notBeforeMs = performance.now() + Math.min(restartDelayMs, this.maxRestartDelayMs);
     this.#reason = reason;
   }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { pause } from "../base/deadline.ts";
+import { delay } from "../base/deadline.ts";
 
 /**
  * The longest wait before SIGTERM. Orphans never exit by themselves, and the group is down meanwhile. A process that is
@@ -35,11 +35,11 @@ export async function awaitExit<Process>(
   signal: AbortSignal,
 ): Promise<Process[]> {
   const untilMs = performance.now() + ms;
-  for (let pauseMs = FIRST_POLL_MS;; pauseMs = Math.min(POLL_MS, 2 * pauseMs)) {
+  for (let intervalMs = FIRST_POLL_MS;; intervalMs = Math.min(POLL_MS, 2 * intervalMs)) {
     const left = await list();
     const leftMs = untilMs - performance.now();
     if (left.length === 0 || leftMs <= 0) return left;
-    await pause(Math.min(pauseMs, leftMs), signal);
+    await delay(Math.min(intervalMs, leftMs), signal);
   }
 }
 

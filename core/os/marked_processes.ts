@@ -17,7 +17,7 @@
  * @module
  */
 import { join } from "node:path";
-import { pause } from "../base/deadline.ts";
+import { delay } from "../base/deadline.ts";
 import { sharedRead } from "../base/shared_read.ts";
 import {
   cgroupOf,
@@ -112,7 +112,7 @@ export async function killMarked(mark: string, signal: AbortSignal, proc = "/pro
     for (const { pid } of left) kill(pid);
     if (left.length === 0 || signal.aborted) break;
     try {
-      await pause(ROUND_MS, signal);
+      await delay(ROUND_MS, signal);
     } catch {
       // Scan once more, to report what is left.
     }
@@ -140,7 +140,7 @@ export async function killSession(leader: number): Promise<void> {
     const left = (await processes("", "/proc").catch(() => [])).filter(({ session }) => session === leader);
     if (left.length === 0) return;
     for (const { pid } of left) kill(pid);
-    await pause(ROUND_MS, new AbortController().signal);
+    await delay(ROUND_MS, new AbortController().signal);
   }
 }
 
@@ -254,7 +254,7 @@ async function environmentOf(directory: string): Promise<string> {
     // Fields 3, 26, 50 and 51 of proc_pid_stat(5). The kernel sets `startcode` last.
     const { 0: state, 23: code, 47: from, 48: to } = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     if (state === "Z" || (code !== "0" && from === to)) return "";
-    await pause(1, new AbortController().signal);
+    await delay(1, new AbortController().signal);
   }
 }
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { measured } from "../base/durations.ts";
-import { pause } from "../base/deadline.ts";
+import { delay } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 
 /** One method of powering off or rebooting the machine. */
@@ -52,7 +52,7 @@ async function failureOf(step: PowerStep, ms: number): Promise<string> {
   try {
     return await Promise.race([
       failed,
-      pause(ms, patience.signal).then(() => `the machine was still running after ${measured(ms)}`),
+      delay(ms, patience.signal).then(() => `the machine was still running after ${measured(ms)}`),
     ]);
   } finally {
     patience.abort();

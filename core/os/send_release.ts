@@ -7,7 +7,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { pause } from "../base/deadline.ts";
+import { delay } from "../base/deadline.ts";
 import type { CommandLine } from "./exec.ts";
 import { marked } from "./marked_processes.ts";
 import { RELEASE_MS } from "./switch_lines.ts";
@@ -54,10 +54,10 @@ async function sendRelease({ addresses, mark, packets }: ReleaseOrder, signal: A
   if (Deno.networkInterfaces().some(({ address }) => addresses.includes(address))) return false;
   for (let attempt = 1; (await marked(mark, signal)).length > 0; attempt++) {
     if (attempt === MAX_PROCESS_CHECKS) return false;
-    await pause(APART_MS, signal);
+    await delay(APART_MS, signal);
   }
   for (let copy = 0; copy < SEND_COUNT; copy++) {
-    if (copy > 0) await pause(APART_MS, signal);
+    if (copy > 0) await delay(APART_MS, signal);
     // One path may be down.
     await Promise.allSettled(packets.map(send));
   }

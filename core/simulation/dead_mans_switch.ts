@@ -129,7 +129,7 @@ export class DeadMansSwitch {
     const { machine, world } = this;
     let isSet = true;
     const due = (): void => {
-      if (isSet && machine.asleep) world.after(Math.max(STEP_MS, machine.pausedForMs), due);
+      if (isSet && machine.asleep) world.after(Math.max(STEP_MS, machine.stalledForMs), due);
       else if (isSet) then();
     };
     world.after(Math.max(STEP_MS, ms), due);

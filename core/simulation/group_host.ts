@@ -126,7 +126,7 @@ export class GroupHost {
   }
 
   /** True if a pause has halted some processes, or has tried to. */
-  get mayBeFrozen(): boolean {
+  get mayBePaused(): boolean {
     return this.#freezing.size > 0;
   }
 
@@ -191,7 +191,7 @@ export class GroupHost {
    * Simulates an outsider unfreezing the paused processes. They count as acting unless they are killed within
    * `withinMs`.
    */
-  thaw(withinMs: number): void {
+  unfreezeExternally(withinMs: number): void {
     for (const [name, state] of this.#inert) {
       if (state !== "frozen") continue;
       this.#inert.set(name, "thawed");
@@ -212,7 +212,7 @@ export class GroupHost {
     let isCancelled = false;
     const call = (then: () => void): void => {
       if (isCancelled) return;
-      if (machine.paused && !job.othersMs) this.world.after(machine.pausedForMs, () => call(then));
+      if (machine.stalled && !job.othersMs) this.world.after(machine.stalledForMs, () => call(then));
       else then();
     };
     const resources = this.#plan.filter(({ name }) => name === (job.only ?? name))

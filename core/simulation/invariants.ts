@@ -236,7 +236,7 @@ export class Invariants {
   /**
    * Records that the group is frozen: it needs neither a lease nor an agent, because the voters remember where it is.
    */
-  freezes(machine: Server, group: string): void {
+  recordFreeze(machine: Server, group: string): void {
     this.#frozen.set(group, machine.name);
     this.#forgotten.delete(group);
   }
@@ -251,7 +251,7 @@ export class Invariants {
   heard(machine: Server, { reasons }: Pick<Output, "reasons">): void {
     for (const reason of reasons) {
       if (reason.kind === "final-action" && reason.why.kind === "sweep-failed") this.#ends(machine, reason.why.group);
-      if (reason.kind === "thawed") this.#thaws(machine, reason.group);
+      if (reason.kind === "thawed") this.#checkThaw(machine, reason.group);
       if (reason.kind === "operator-thaws" || reason.kind === "thawed" || reason.kind === "pin-ended") {
         this.#frozen.delete(reason.group);
       }
@@ -279,7 +279,7 @@ export class Invariants {
     }
   }
 
-  #thaws(machine: Server, group: string): void {
+  #checkThaw(machine: Server, group: string): void {
     const { engine, name } = machine;
     if (machine.active(group) && !machine.guarded(group)) this.#break(`${name} thaws ${group} without its switch`);
     const wanted = engine?.queries.intent(group)?.frozen !== undefined;

@@ -44,7 +44,7 @@ export class Machine implements Server {
   rate = 1;
   offsetMs = 0;
   /** The true time until which it is stalled (SIGSTOP, a VM pause); -1 if it runs. */
-  pausedUntilMs = -1;
+  stalledUntilMs = -1;
   disk: DurableState | null = null;
   /** The range of the random duration of each disk write, in milliseconds. */
   syncMs: readonly [number, number] = AT_ONCE;
@@ -156,13 +156,13 @@ export class Machine implements Server {
     return this.#writing !== null;
   }
 
-  get paused(): boolean {
-    return this.world.nowMs < this.pausedUntilMs;
+  get stalled(): boolean {
+    return this.world.nowMs < this.stalledUntilMs;
   }
 
   /** The remaining time of its stall, in milliseconds. */
-  get pausedForMs(): number {
-    return Math.max(0, this.pausedUntilMs - this.world.nowMs);
+  get stalledForMs(): number {
+    return Math.max(0, this.stalledUntilMs - this.world.nowMs);
   }
 
   get asleep(): boolean {
@@ -178,8 +178,8 @@ export class Machine implements Server {
   }
 
   /** Simulates an outsider unfreezing the services that are paused here. */
-  thaw(): void {
-    if (!this.asleep) this.#work.thaw();
+  unfreezeExternally(): void {
+    if (!this.asleep) this.#work.unfreezeExternally();
   }
 
   get boots(): number {
@@ -238,7 +238,7 @@ export class Machine implements Server {
     this.speaks = Math.max(this.installed, versionOf(this.disk ?? emptyDurableState()));
     this.#life += 1;
     this.#waiting = [];
-    this.pausedUntilMs = -1;
+    this.stalledUntilMs = -1;
     this.isPrevious = this.hasPrevious;
     this.engine = new (this.isPrevious ? this.world.previousEngine : Engine)({
       spec: this.isPrevious ? previousSpec(this.spec) : this.spec,
@@ -323,8 +323,8 @@ export class Machine implements Server {
   /**
    * Stalls the machine for `forMs`. `eventsFirst`: afterwards the engine gets the queued events before a clock tick.
    */
-  pause(forMs: number, eventsFirst = false): void {
-    if (!this.engine || this.paused) return;
+  stall(forMs: number, eventsFirst = false): void {
+    if (!this.engine || this.stalled) return;
     const ms = this.#beside(forMs);
     this.#standStill(ms, (waiting) => eventsFirst ? [...waiting, { type: "tick" }] : [{ type: "tick" }, ...waiting]);
   }
@@ -334,14 +334,14 @@ export class Machine implements Server {
    * `pauseMs` and the agent does not respond, its dead man's switches take the groups down.
    */
   hang(ms: number): void {
-    if (!this.engine || this.paused) return;
+    if (!this.engine || this.stalled) return;
     this.#work.unattended(ms + this.stepMs);
-    this.pause(ms);
+    this.stall(ms);
   }
 
   /** Puts the machine to sleep: it and its clock stop, while true time goes on. */
-  suspend(forMs: number): void {
-    if (!this.engine || this.paused) return;
+  sleep(forMs: number): void {
+    if (!this.engine || this.stalled) return;
     const ms = this.#beside(forMs);
     this.#standstillMs += ms;
     this.#asleepUntilMs = this.world.nowMs + ms;
@@ -356,13 +356,13 @@ export class Machine implements Server {
    * Keeps the agent from running for `ms`. `events` maps the queued events to those that the engine gets afterwards.
    */
   #standStill(ms: number, events: (waiting: Event[]) => Event[]): void {
-    this.pausedUntilMs = this.world.nowMs + ms;
+    this.stalledUntilMs = this.world.nowMs + ms;
     const life = this.#life;
     this.world.after(ms, () => {
       if (life !== this.#life) return;
       const due = events(this.#waiting);
       this.#waiting = [];
-      this.pausedUntilMs = -1;
+      this.stalledUntilMs = -1;
       for (const event of due) if (life === this.#life) this.deliver(event);
     });
   }
@@ -380,7 +380,7 @@ export class Machine implements Server {
   /** Passes an event to the engine and executes the resulting commands. */
   deliver(event: Event): Output | undefined {
     if (!this.engine) return undefined;
-    if (this.paused) {
+    if (this.stalled) {
       if (event.type !== "heartbeat" || this.#waiting.length < MAX_WAITING) this.#waiting.push(event);
       return undefined;
     }
@@ -484,7 +484,7 @@ export class Machine implements Server {
     this.#waiting = [];
     this.#processor.abandon();
     this.monitors.clear();
-    this.pausedUntilMs = -1;
+    this.stalledUntilMs = -1;
   }
 
   #wakeAt(clockMs: number): void {

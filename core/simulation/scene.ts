@@ -32,12 +32,12 @@ export interface Server {
   readonly speaks: number;
   readonly engine: Engine | null;
   readonly running: boolean;
-  readonly paused: boolean;
+  readonly stalled: boolean;
   /** True while the agent writes to its disk. */
   readonly writes: boolean;
   /** The remaining time of its stall, in milliseconds. */
-  readonly pausedForMs: number;
-  readonly pausedUntilMs: number;
+  readonly stalledForMs: number;
+  readonly stalledUntilMs: number;
   readonly retired: boolean;
   readonly powered: boolean;
   readonly clockMs: number;

@@ -129,7 +129,7 @@ export class Services {
     let passes = 0;
     const check = (): void => {
       if (life !== machine.life || this.#runs.get(key) !== run) return;
-      const waits = machine.paused || machine.holdsVerdict(name) || (isLate() && this.world.nowMs < firstMs);
+      const waits = machine.stalled || machine.holdsVerdict(name) || (isLate() && this.world.nowMs < firstMs);
       const status = waits ? undefined : this.#check(machine, name, group);
       if (status === "normal") passes += 1;
       const proves = status === "normal" && passes < (monitor.successes ?? 1);

@@ -88,7 +88,7 @@ export class SlowProcessor {
   #next(life: number): void {
     const { machine } = this;
     if (life !== machine.life) return;
-    if (machine.paused) return machine.after(machine.pausedForMs + this.stepMs, () => this.#next(life));
+    if (machine.stalled) return machine.after(machine.stalledForMs + this.stepMs, () => this.#next(life));
     this.#turning = false;
     const earlier = this.gathers && !machine.isPrevious ? this.#gathered() : this.#row.splice(0, 1);
     const event = earlier.pop();

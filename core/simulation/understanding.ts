@@ -50,7 +50,7 @@ export class Understanding {
     return () => {
       if (from.poses) return this.#pose(from, to, moment);
       if (key !== to.key) return void to.deliver(unclear(from.name, "key"));
-      if (to.running && !to.paused) this.#hear(to, from, moment);
+      if (to.running && !to.stalled) this.#hear(to, from, moment);
       if (!narrow) return void to.deliver({ type: "heartbeat", heartbeat: readBy(to, heartbeat) });
       to.deliver({ ...unclear(from.name, "size"), moment, ...(echo ? { echo } : {}) });
     };

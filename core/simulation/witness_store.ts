@@ -184,7 +184,7 @@ export class TieBreaker extends Reach {
       if (machine.retired) return;
       world.after(everyMs, ask);
       const tookMs = random.between(0.5, 5);
-      if (!machine.running || machine.paused) return;
+      if (!machine.running || machine.stalled) return;
       const startedMs = machine.clockMs;
       const { life } = machine;
       const reached = this.reachedBy(machine.name);

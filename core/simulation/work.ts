@@ -174,7 +174,7 @@ export class Work {
     machine.deliver({ type: "inherited", group, extension: { sinceMs, fencedMs: waiting.fencedMs } });
     const replace = (): void => {
       if (life !== machine.life) return;
-      if (machine.paused || machine.holdsEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
+      if (machine.stalled || machine.holdsEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
       if (machine.engine?.queries.sweeps(group)) return this.startupCleanup(group);
       if (this.#waiting.get(group) !== waiting) return;
       this.#waiting.delete(group);
@@ -190,7 +190,7 @@ export class Work {
     for (const { name } of this.machine.spec.groups) {
       if (!this.machine.isPrevious && this.machine.engine?.queries.kept(name)) this.#bequeath(name);
       if (!this.machine.engine?.queries.frozen(name)) continue;
-      this.world.invariants.freezes(this.machine, name);
+      this.world.invariants.recordFreeze(this.machine, name);
       this.#unguarded.add(name);
     }
   }
@@ -217,7 +217,7 @@ export class Work {
 
   /** Arms or disarms the dead man's switch of a group that is up. Each command supersedes the previous one. */
   guard(group: string, armed: boolean): void {
-    if (!armed) this.world.invariants.freezes(this.machine, group);
+    if (!armed) this.world.invariants.recordFreeze(this.machine, group);
     const order = ++this.#orderCount;
     this.#guarding.set(group, order);
     this.machine.after(this.random.between(...SHORT_TASK_MS), () => {
@@ -256,8 +256,10 @@ export class Work {
   }
 
   /** Simulates an outsider unfreezing all paused services. The agent or its switch has to kill them soon. */
-  thaw(): void {
-    for (const { host, guard } of this.#hosted.values()) host.thaw(guard.timing.leaseMs + 2 * guard.timing.pauseMs);
+  unfreezeExternally(): void {
+    for (const { host, guard } of this.#hosted.values()) {
+      host.unfreezeExternally(guard.timing.leaseMs + 2 * guard.timing.pauseMs);
+    }
   }
 
   /** Returns the group on this machine. `reset`: recreate it from the current configuration, with nothing up. */
@@ -502,8 +504,8 @@ export class Work {
   #whenPermitted(group: string, current: () => boolean, send: () => void, refuse: () => void): void {
     if (!current()) return;
     const { machine } = this;
-    if (machine.paused) {
-      const inMs = machine.pausedUntilMs - this.world.nowMs + RECHECK_DELAY_MS;
+    if (machine.stalled) {
+      const inMs = machine.stalledUntilMs - this.world.nowMs + RECHECK_DELAY_MS;
       this.world.after(inMs, () => this.#whenPermitted(group, current, send, refuse));
       return;
     }
@@ -546,7 +548,7 @@ export class Work {
     // The engine may still be in the step that issued the command.
     const soon = (then: () => void) => machine.after(0, () => current() && then());
     const current = this.#run(group, {
-      mode: pause ? "pause" : host.mayBeFrozen ? "kill" : selfFencingMode(timing),
+      mode: pause ? "pause" : host.mayBePaused ? "kill" : selfFencingMode(timing),
       budgetMs: agentSelfFenceMs(budgetMs, machine.spec.emergencyStop, timing.stopTimeMs),
       timing,
       // If the switch has already stopped the group, the agent reports that at once.
@@ -573,7 +575,7 @@ export class Work {
   resume({ group, epoch }: Extract<Command, { do: "resume" }>): void {
     const { host, guard } = this.#of(group);
     const fail = (message: string) => this.#answer({ type: "resumed", group, epoch }, { code: 5, message });
-    const thaw = () => {
+    const resumeProcesses = () => {
       const refusal = host.resume();
       if (refusal !== undefined) return fail(refusal);
       guard.state = "calm";
@@ -585,7 +587,7 @@ export class Work {
     this.#later(
       group,
       RESUME_MS,
-      (current) => this.#whenPermitted(group, current, thaw, () => fail("the lease has ended")),
+      (current) => this.#whenPermitted(group, current, resumeProcesses, () => fail("the lease has ended")),
     );
   }
 

@@ -7,7 +7,7 @@
 import { duration } from "../../core/base/durations.ts";
 import type { DnsRecord, Route53Records } from "../../core/aws/route53_client.ts";
 import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { pause, withDeadline } from "../../core/base/deadline.ts";
+import { delay, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { doubtful, fine } from "../../core/plugin/finding.ts";
 import { runCheck } from "../lib/aws_findings.ts";
@@ -31,8 +31,8 @@ export interface AwsDnsOptions extends DnsRecordOptions {
 }
 
 /** The first and the maximum interval between polls of whether all name servers have the change. */
-const FIRST_PAUSE_MS = 250;
-const LONGEST_PAUSE_MS = 4_000;
+const FIRST_POLL_INTERVAL_MS = 250;
+const MAX_POLL_INTERVAL_MS = 4_000;
 /** Only bounds the loop; the timeout expires long before. */
 const MAX_POLLS = 1_000;
 /** The time limit for deleting the record during startup cleanup. */
@@ -169,7 +169,7 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
   try {
     await withDeadline(signal, options.sync, async (both) => {
       for (let poll = 0; poll < MAX_POLLS; poll++) {
-        await pause(Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(poll, 8)), both);
+        await delay(Math.min(MAX_POLL_INTERVAL_MS, FIRST_POLL_INTERVAL_MS * 2 ** Math.min(poll, 8)), both);
         try {
           if (await records.isInSync(id, both)) {
             return log.info(

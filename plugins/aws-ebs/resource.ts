@@ -26,7 +26,7 @@ import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin 
 import { faultVerdict, normal } from "../../core/plugin/verdict.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
 import { volumesOf } from "../lib/mounted.ts";
-import { growingPause } from "../lib/retry.ts";
+import { backoff } from "../lib/retry.ts";
 import { type AwsEbsOptions, EBS_OPTIONS } from "../lib/aws_options.ts";
 import { EBS_READS, ebsChanges, ebsPreflight, refuseUnusableKey } from "./preflight.ts";
 import { diskOf, goneFault, refuseElsewhere } from "./disk.ts";
@@ -136,7 +136,7 @@ async function reached({ signal, log }: Pick<PluginContext, "signal" | "log">, s
       if (fault.message !== last?.message) log.info(fault.message);
       last = fault;
     }
-    await growingPause(round, signal).catch(() => {});
+    await backoff(round, signal).catch(() => {});
     if (signal.aborted) throw last;
   }
 }
@@ -215,6 +215,6 @@ async function release(context: DeactivateContext<AwsEbsOptions>, signal: AbortS
     const own = attachments.find((one) => one.instanceId === instanceId);
     if (own === undefined) return log.info(`${volumeId} is not attached to ${instanceId}`);
     if (own.state !== "detaching") await ec2.releaseVolume({ volumeId, instanceId }, { signal });
-    await growingPause(round, signal);
+    await backoff(round, signal);
   }
 }

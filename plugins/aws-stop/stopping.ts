@@ -12,7 +12,7 @@ import { measured } from "../../core/base/durations.ts";
 import { classify, isForbidden } from "../../core/aws/failure.ts";
 import type { Ec2, InstanceState } from "../../core/aws/ec2.ts";
 import type { FenceContext } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type AwsStopOptions, unknownInstance } from "./instances.ts";
 
@@ -55,7 +55,7 @@ export class AwsFence {
       while (this.#polls++ < MAX_POLLS) {
         const proof = await this.#tryPoll();
         if (proof !== undefined) return proof;
-        if (!this.#pollAtOnce) await pause(options.pollInterval, signal);
+        if (!this.#pollAtOnce) await delay(options.pollInterval, signal);
         this.#pollAtOnce = false;
       }
     } catch (error) {

@@ -9,7 +9,7 @@ import type { PluginLog } from "../../core/plugin/contract.ts";
 import { isHopeless } from "../../core/aws/failure.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { hostBlock } from "../../core/base/ip_address.ts";
-import { growingPause } from "../lib/retry.ts";
+import { backoff } from "../lib/retry.ts";
 import { stepOf, type VipRoute } from "./plan.ts";
 import {
   type Asking,
@@ -55,7 +55,7 @@ export async function pointRoutes(
         log.debug(`${table.id} still routes ${route.ip} to ${targetOf(table, route.ip) ?? "nowhere"}`);
       }
       // EC2 is eventually consistent.
-      if (stray.length > 0) await growingPause(round, signal);
+      if (stray.length > 0) await backoff(round, signal);
     }
   } catch (error) {
     if (!signal.aborted) throw error;

@@ -6,7 +6,7 @@
  */
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { defined } from "../../core/base/defined.ts";
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { runCheck } from "../lib/aws_findings.ts";
@@ -69,10 +69,10 @@ export default bgp;
 async function announced(context: PluginContext<BgpOptions>): Promise<string[]> {
   let sessions = await sessionsOf(context);
   try {
-    for (let pauseMs = FIRST_POLL_INTERVAL_MS;; pauseMs = Math.min(MAX_POLL_INTERVAL_MS, 2 * pauseMs)) {
+    for (let intervalMs = FIRST_POLL_INTERVAL_MS;; intervalMs = Math.min(MAX_POLL_INTERVAL_MS, 2 * intervalMs)) {
       const peers = await announcedTo(context, sessions);
       if (peers.length > 0) return peers;
-      await pause(pauseMs, context.signal);
+      await delay(intervalMs, context.signal);
       sessions = await sessionsOf(context);
     }
   } catch (thrown) {

@@ -12,7 +12,7 @@
  *
  * @module
  */
-import { isTimeout, pause, withDeadline } from "../../core/base/deadline.ts";
+import { delay, isTimeout, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { defined } from "../../core/base/defined.ts";
 import type { BlockDevice, Mount, Volumes } from "../../core/os/volumes.ts";
@@ -125,7 +125,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
           });
         }
       }
-      await pause(AGAIN_MS, signal).catch(() => {});
+      await delay(AGAIN_MS, signal).catch(() => {});
       if (signal.aborted) throw busy;
     }
   },

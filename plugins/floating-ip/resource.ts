@@ -7,7 +7,7 @@
 import { defined } from "../../core/base/defined.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { ActivateContext, PluginContext, PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { unusable } from "../../core/base/ip_address.ts";
@@ -40,7 +40,7 @@ export const FLOATING_IP_OPTIONS: OptionSpecs = {
 };
 
 /** The interval between announcements. They are repeated because a neighbour may miss the first. */
-const ANNOUNCE_PAUSE_MS = 200;
+const ANNOUNCE_INTERVAL_MS = 200;
 
 /** The resource types that certainly change nothing in EC2. */
 const LOCAL_TYPES = ["service", "filesystem", "mirror-disk", "floating-ip"];
@@ -103,7 +103,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     if (!await announce(context, nic.name)) return;
     const repeat = async (own: AbortSignal): Promise<void> => {
       for (let count = 1; count < options.announcements; count++) {
-        await pause(ANNOUNCE_PAUSE_MS, own);
+        await delay(ANNOUNCE_INTERVAL_MS, own);
         // After a stall, another server may have the address.
         if ((context.leaseRemainingMs?.() ?? Infinity) <= 0) return;
         await announce({ ...context, signal: own }, nic.name);

@@ -6,12 +6,12 @@
  */
 import { isHopeless } from "../../core/aws/failure.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 
 /** The first and the maximum delay between attempts. The delay doubles each time. */
-const FIRST_PAUSE_MS = 200;
-const LONGEST_PAUSE_MS = 2_000;
+const FIRST_DELAY_MS = 200;
+const MAX_DELAY_MS = 2_000;
 
 /** The part of the context that retries need. */
 type Trying = Pick<PluginContext, "signal" | "log">;
@@ -20,9 +20,9 @@ type Trying = Pick<PluginContext, "signal" | "log">;
  * Waits before retry number `round` (from 1): exponential backoff with jitter (50 to 100%), so that servers don't retry
  * in step.
  */
-export function growingPause(round: number, signal: AbortSignal): Promise<void> {
-  const ms = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(round - 1, 8));
-  return pause(ms * (0.5 + Math.random() / 2), signal);
+export function backoff(round: number, signal: AbortSignal): Promise<void> {
+  const ms = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** Math.min(round - 1, 8));
+  return delay(ms * (0.5 + Math.random() / 2), signal);
 }
 
 /**
@@ -43,7 +43,7 @@ export async function persist<T>(what: string, { signal, log }: Trying, attempt:
       latest = fault;
     }
     try {
-      await growingPause(round, signal);
+      await backoff(round, signal);
     } catch (error) {
       throw tooLate(what, error, latest, signal);
     }

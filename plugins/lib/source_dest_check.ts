@@ -6,7 +6,7 @@
  */
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import { Fault } from "../../core/base/fault.ts";
 import { freshInterface } from "./eni_waiting.ts";
 
@@ -37,7 +37,7 @@ export async function switchOffCheck(ec2: Ec2, context: PluginContext<{ eni: str
     } catch (error) {
       if (signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
     }
-    await pause(POLL_INTERVAL_MS, signal);
+    await delay(POLL_INTERVAL_MS, signal);
   }
   log.warn(`the source/destination check of ${eni} was switched off, but EC2 still shows it as on`);
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
@@ -109,7 +109,7 @@ export async function reach(
   for (let time = 0; state === undefined || !wanted(state); time++) {
     if (time === tries) throw commandFault(args, running.name, said, state);
     // DRBD's own waits can't be aborted by the signal, so each attempt is short.
-    if (time > 0) await pause(AGAIN_MS, running.signal);
+    if (time > 0) await delay(AGAIN_MS, running.signal);
     said = await running.exec(["drbdadm", ...args, running.name]);
     state = await readState(running);
   }

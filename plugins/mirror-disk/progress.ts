@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { readState, type Running } from "./commands.ts";
 import { isResyncing, type MirrorState } from "./state.ts";
@@ -22,7 +22,7 @@ export async function connectedState(running: Running): Promise<MirrorState | un
   // DRBD reports "Connected" before it knows the state of the peer's replica.
   while (state?.peer.replication === "Off" || state?.peer.disk === "DUnknown") {
     if (performance.now() >= untilMs) break;
-    await pause(POLL_INTERVAL_MS, running.signal);
+    await delay(POLL_INTERVAL_MS, running.signal);
     state = await readState(running);
   }
   return state;
@@ -33,7 +33,7 @@ export async function isTurnedAway(running: Running): Promise<boolean> {
   for (
     const untilMs = performance.now() + MEET_MS;
     performance.now() < untilMs;
-    await pause(POLL_INTERVAL_MS, running.signal)
+    await delay(POLL_INTERVAL_MS, running.signal)
   ) {
     const peer = (await readState(running))?.peer;
     if (peer?.connection === "StandAlone") return true;
@@ -50,7 +50,7 @@ export async function follow(running: Running, seen: (state: MirrorState) => voi
     state = await readState(running)
   ) {
     seen(state);
-    await pause(POLL_INTERVAL_MS, running.signal);
+    await delay(POLL_INTERVAL_MS, running.signal);
   }
 }
 

@@ -10,7 +10,7 @@
  */
 import type { ActivateContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import { hasAllVolumes, returned, withoutReconnecting } from "./bring_up.ts";
 import { reach, readState } from "./commands.ts";
 import { isMarked } from "./folder.ts";
@@ -97,7 +97,7 @@ async function released(context: ActivateContext<MirrorDiskOptions>, before: Mir
     if (context.lostServer !== undefined) {
       return await reach(context, ["disconnect", "--force"], ({ peer }) => peer.connection !== "Connected");
     }
-    await pause(POLL_INTERVAL_MS, context.signal);
+    await delay(POLL_INTERVAL_MS, context.signal);
     state = await readState(context) ?? before;
   }
   return state;

@@ -12,7 +12,7 @@ import type {
   StopOptions,
   TableQuery,
 } from "../../core/aws/ec2.ts";
-import { pause } from "../../core/base/deadline.ts";
+import { delay } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 
 /** The names of the EC2 calls. */
@@ -245,8 +245,8 @@ export class FakeEc2 implements Ec2 {
   async #answer<T>(call: Call, { signal }: CallOptions, act: () => T): Promise<T> {
     this.calls.push(call);
     signal.throwIfAborted();
-    if (this.hanging.has(call)) await pause(600_000, signal);
-    if (this.latencyMs > 0) await pause(this.latencyMs, signal);
+    if (this.hanging.has(call)) await delay(600_000, signal);
+    if (this.latencyMs > 0) await delay(this.latencyMs, signal);
     const failure = this.failing.get(call);
     if (failure !== undefined) throw failure;
     return act();

@@ -52,7 +52,7 @@ Deno.test("two servers and a tie-breaker at fast: the standby's sync takes 4 s, 
   withCluster(2, "fast", async (cluster) => {
     const [activeServer] = cluster.activeServers();
     await cluster.disk(cluster.servers.find((server) => server !== activeServer)!, 4_000);
-    await cluster.pause(activeServer!, 1_300);
+    await cluster.stall(activeServer!, 1_300);
     const seen = await cluster.watch(WATCH_MS);
     console.log(`figure slow standby, fast, 4000 ms: down in ${(100 * seen.downShare).toFixed(1)} % of all looks`);
     // A stall longer than a lease ends in self-fencing; afterwards the server runs the group again.

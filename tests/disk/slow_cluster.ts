@@ -72,7 +72,7 @@ export class SlowCluster {
   }
 
   /** SIGSTOP, and SIGCONT after `ms`. */
-  async pause(server: string, ms: number): Promise<void> {
+  async stall(server: string, ms: number): Promise<void> {
     const pid = this.kit.host(server).pid!;
     Deno.kill(pid, "SIGSTOP");
     await new Promise((resolve) => setTimeout(resolve, ms));

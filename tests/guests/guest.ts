@@ -24,7 +24,7 @@ const UP_MS = 120_000;
 const COMMAND_MS = 60_000;
 
 /** Returns a bash command that sleeps without starting a program, which is slow in user-mode Linux. */
-export function pauseIn(seconds: number): string {
+export function sleepCommand(seconds: number): string {
   return `[ -p /run/lab.idle ] || mkfifo /run/lab.idle; read -t ${seconds} <>/run/lab.idle || :`;
 }
 
@@ -92,7 +92,7 @@ export abstract class Guest {
     const endsAt = performance.now() + withinMs;
     let last = "no answer";
     // The guest polls by itself, because sending it a command costs more than most conditions.
-    const polling = `until { ${condition}; } >/run/lab.seen 2>&1; do ${pauseIn(0.5)}; done`;
+    const polling = `until { ${condition}; } >/run/lab.seen 2>&1; do ${sleepCommand(0.5)}; done`;
     while (performance.now() < endsAt) {
       try {
         if ((await this.try(polling, endsAt - performance.now())).status === 0) return;

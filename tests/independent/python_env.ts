@@ -21,7 +21,7 @@ const REQUIREMENTS = fileURLToPath(new URL("./requirements.txt", import.meta.url
 /** The time that pip has to download about 100 MB and to unpack them, in milliseconds. */
 const INSTALL_MS = 600_000;
 /** The interval between two attempts to take the lock while another run installs. */
-const LOCK_PAUSE_MS = 500;
+const LOCK_RETRY_MS = 500;
 
 /** `BATON_VENV`, or `baton/venv` in the user's cache directory. */
 function envDirectory(): string {
@@ -88,9 +88,9 @@ async function run(command: string, args: string[], otherwise: string): Promise<
 /** Takes the lock, so that two concurrent runs install only once. */
 async function locked(path: string): Promise<Deno.FsFile> {
   const file = await Deno.open(path, { create: true, write: true });
-  for (let waitedMs = 0; waitedMs < INSTALL_MS; waitedMs += LOCK_PAUSE_MS) {
+  for (let waitedMs = 0; waitedMs < INSTALL_MS; waitedMs += LOCK_RETRY_MS) {
     if (await file.tryLock(true)) return file;
-    await new Promise((resolve) => setTimeout(resolve, LOCK_PAUSE_MS));
+    await new Promise((resolve) => setTimeout(resolve, LOCK_RETRY_MS));
   }
   file.close();
   throw new Error(`another run has held ${path} for ${INSTALL_MS / 1_000} s; end it, or set BATON_VENV`);

@@ -14,7 +14,7 @@ import { MIRROR_TASKS } from "../../plugins/mirror-disk/tasks.ts";
 import mirrorDisk from "../../plugins/mirror-disk/resource.ts";
 import { until } from "../lab/commands.ts";
 import { failDisk, mendDisk } from "./lab/drbd.ts";
-import { type Guest, pauseIn } from "../guests/guest.ts";
+import { type Guest, sleepCommand } from "../guests/guest.ts";
 import { startKernels } from "../guests/kernel.ts";
 import { addressOf } from "../guests/network.ts";
 import { contextInGuest } from "./lab/plugin_in_guest.ts";
@@ -33,7 +33,7 @@ const POLL_INTERVAL_MS = 500;
 const AGENT = `read -r line </proc/$$/stat
 set -- \${line##*) }
 echo "$$ \${20}" >${DIRECTORY}/agent
-while ${pauseIn(0.1)}; do
+while ${sleepCommand(0.1)}; do
   for asked in ${DIRECTORY}/asked.*; do
     if [ -e "$asked" ] && [ ! -e /root/no ]; then : >"${DIRECTORY}/yes.\${asked##*.}"; fi
   done

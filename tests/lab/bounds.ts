@@ -54,4 +54,4 @@ export const RECOVERY_MS = Math.ceil(
 export const OUTAGE_MS = TIMING.pauseMs;
 
 /** The longest stall of a whole machine that the timing tolerates. */
-export const COVERED_PAUSE_MS = TIMING.pauseMs;
+export const TOLERATED_STALL_MS = TIMING.pauseMs;

@@ -210,8 +210,8 @@ const COMMANDS: Readonly<Record<string, Act>> = {
       if (event) to.deliver(event);
     }
   },
-  pause: (world, { plain }) => world.machine(plain[0] ?? "").pause(durationOf(plain[1])),
-  suspend: (world, { plain }) => world.machine(plain[0] ?? "").suspend(durationOf(plain[1])),
+  pause: (world, { plain }) => world.machine(plain[0] ?? "").stall(durationOf(plain[1])),
+  suspend: (world, { plain }) => world.machine(plain[0] ?? "").sleep(durationOf(plain[1])),
   /** `cut a b`: both ways; `cut a > b`: what a sends is lost. */
   cut: (world, { plain }) => {
     for (const [from, to] of ways(world, plain)) world.cut(from, to);
@@ -352,7 +352,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** `freezes server1 5s`: the cgroup freezer needs that long to pause processes. */
   freezes: (world, { plain }) => void (world.machine(plain[0] ?? "").manners.freezeMs = durationOf(plain[1])),
   /** An outsider unfreezes the paused services of a server. */
-  "foreign-thaw": (world, { plain }) => world.machine(plain[0] ?? "").thaw(),
+  "foreign-thaw": (world, { plain }) => world.machine(plain[0] ?? "").unfreezeExternally(),
   /** The next agent of a server is release 0.2.0. */
   "previous-release": (world, { plain }) => void (world.machine(plain[0] ?? "").hasPrevious = true),
   /** How long a write to a disk takes from here on: `disk server1 1500ms`, `disk server1 well`. */

@@ -13,7 +13,7 @@ import { ask } from "./client.ts";
 
 const PORT = 2223;
 /** The interval between two samples. */
-const PAUSE_MS = 200;
+const SAMPLE_INTERVAL_MS = 200;
 /** The timeout of a sample. */
 const SAMPLE_TIMEOUT_MS = 5_000;
 /** A server that has not responded for this long is assumed to be in its last known state. */
@@ -83,13 +83,13 @@ export class Observer implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    for (; !this.#ended; await sleep(PAUSE_MS)) {
+    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
       if (this.guest.isOn) await this.#watch().catch(() => {});
     }
   }
 
   async #followPower(): Promise<void> {
-    for (; !this.#ended; await sleep(PAUSE_MS)) {
+    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
       const isUnseen = nowMs() - this.seenMs > STALE_MS;
       if (this.guest.isOn && !isUnseen) continue;
       this.address.note(this.address.isThere && this.guest.isOn, nowMs());
@@ -100,7 +100,7 @@ export class Observer implements AsyncDisposable {
   async #watch(): Promise<void> {
     const hostname = addressOf(this.guest.number, "shell");
     using connection = await connectTcp(hostname, PORT, AbortSignal.timeout(1_000));
-    for (; !this.#ended; await sleep(PAUSE_MS)) {
+    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
       const askedMs = nowMs();
       const answer = await ask(connection, Uint8Array.of(10), [/\n/], SAMPLE_TIMEOUT_MS);
       const [has, pid = 0] = answer.trim().split(" ").map(Number);

@@ -86,7 +86,7 @@ export class Applies {
     for (const machine of world.machines) machine.names = [`instance:${machine.name}`];
     const poll = () => {
       this.#forgetLostEpochs();
-      for (const machine of world.machines) if (machine.running && !machine.paused) this.#poll(machine);
+      for (const machine of world.machines) if (machine.running && !machine.stalled) this.#poll(machine);
       world.after(POLL_INTERVAL_MS, poll);
     };
     world.after(POLL_INTERVAL_MS, poll);
@@ -153,7 +153,7 @@ export class Applies {
     const { engine, name: me, applied } = machine;
     const { presented = false } = manner;
     const before = { spec: machine.file, place: applied.place };
-    if (!engine || machine.paused || !file.spec.servers.includes(me) || machine.spec !== machine.file) return false;
+    if (!engine || machine.stalled || !file.spec.servers.includes(me) || machine.spec !== machine.file) return false;
     const view = engine.view();
     if (view.leaving && !machine.isPrevious) return false;
     // 0.2.0 commits no manual edit, and its rules for the first cluster version are known to be wrong.
@@ -182,7 +182,7 @@ export class Applies {
     });
     const keepsAll = presented && before.spec.servers.every((server) => servers.includes(server));
     const isReady = (one: Machine) =>
-      one.running && !one.paused && (one === machine || this.#hears(machine, one)) && !one.poses &&
+      one.running && !one.stalled && (one === machine || this.#hears(machine, one)) && !one.poses &&
       !this.#isHeld(one) && (one.isPrevious || !one.engine!.proposals.keepsPrepared([me, ...gone])) &&
       (one.isPrevious || !decision.proposal?.strict || !one.engine!.view().leaving) &&
       (keepsAll || this.#isNear(one, file)) &&
@@ -393,8 +393,8 @@ export class Applies {
     };
     const poll = (): void => {
       if (life !== machine.life) return;
-      const state = machine.paused ? "waits" : proposal ? machine.engine!.proposals.stamping : "done";
-      if (state === "waits" && (machine.paused || world.nowMs < untilMs)) {
+      const state = machine.stalled ? "waits" : proposal ? machine.engine!.proposals.stamping : "done";
+      if (state === "waits" && (machine.stalled || world.nowMs < untilMs)) {
         return world.after(STAMP_POLL_INTERVAL_MS, poll);
       }
       if (state === "overtaken" || (state === "waits" && proposal?.strict)) return abort();

@@ -2,7 +2,7 @@
  * A simulated service whose check runs at its configured interval. The service and the check can break independently.
  */
 import type { Command, EngineVerdict } from "../../core/cluster/events.ts";
-import { GRACE_PAUSE } from "../../core/cluster/recovery/grace.ts";
+import { GRACE_CHECK_DELAY } from "../../core/cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../../core/cluster/spec.ts";
 import type { Scene, Server } from "../../core/simulation/scene.ts";
 import { Services } from "../../core/simulation/services.ts";
@@ -77,7 +77,10 @@ export class CheckedService extends Services {
       machine.after(took.ms, () => {
         if (life !== machine.life || this.#loops.get(machine) !== loop) return;
         machine.deliver({ type: "verdict", monitor, verdict: { status, message: status, took, ...fault } });
-        machine.after(Math.min(Math.max(0, intervalMs - took.ms), loop.grace ? GRACE_PAUSE.mostMs : Infinity), check);
+        machine.after(
+          Math.min(Math.max(0, intervalMs - took.ms), loop.grace ? GRACE_CHECK_DELAY.mostMs : Infinity),
+          check,
+        );
       });
     };
     machine.after(0, check);

@@ -266,7 +266,7 @@ class Faults {
       () => this.#goesDown("kill"),
       () => this.#outage(),
       () => this.#loseDisk(rolling),
-      () => this.#pauseAtTheEnd(),
+      () => this.#stallAtLeaseEnd(),
       () => network.partition(),
       () => network.partial(),
       () => this.#manners(),
@@ -312,7 +312,7 @@ class Faults {
   }
 
   /** A server is cut off and then stalls just when its lease expires. */
-  #pauseAtTheEnd(): void {
+  #stallAtLeaseEnd(): void {
     const server = this.#someone();
     this.#network.isolate(server);
     this.#pause(server, this.#timing.leaseMs - this.draft.between(0, 400));

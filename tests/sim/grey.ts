@@ -129,7 +129,7 @@ function poke(world: World, slow: readonly Machine[], spare: number, random: Ran
     if (monitor) failService(world, activeServer, { monitor: monitor.name, status: "error", times: VERDICTS });
   } else if (what === "operator") {
     activeServer.deliver({ type: "operator", request: { op: "move", group, to, by: "operator" } });
-  } else if (what === "pause") activeServer.pause(pauseMs);
+  } else if (what === "pause") activeServer.stall(pauseMs);
   else if (!slow.includes(activeServer)) {
     activeServer.crash();
     world.after(world.spec.timing.detectionMs * 2, () => activeServer.start());

@@ -47,7 +47,7 @@ export function quiet(world: World, applies?: Applies): boolean {
   world.tearing = 0;
   if (world.releases) world.releases.fires = 0;
   // Wait until all stalls are over.
-  world.runUntil(Math.max(world.nowMs, ...world.machines.map(({ pausedUntilMs }) => pausedUntilMs)));
+  world.runUntil(Math.max(world.nowMs, ...world.machines.map(({ stalledUntilMs }) => stalledUntilMs)));
   for (const machine of world.machines) {
     machine.manners = { ...CALM };
     machine.trouble.sweep.clear();

@@ -7,7 +7,7 @@
  *
  * They come in random order, together with one fault for which Baton must not give the service up.
  */
-import { GRACE_PAUSE } from "../../core/cluster/recovery/grace.ts";
+import { GRACE_CHECK_DELAY } from "../../core/cluster/recovery/grace.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { recoveryBound } from "../../core/config/recovery_times.ts";
@@ -108,7 +108,7 @@ export class RecoveryStories {
       const isMeasured = active.engine!.state().monitors[0]!.startTookMs !== null;
       const monitor = fault.timedOut ? service.monitor : { ...service.monitor, timeoutMs: 0 };
       // The first pass comes up to one check interval late, and a mirror is promoted before the service starts.
-      const usualMs = service.usualMs + GRACE_PAUSE.mostMs + (this.world.mirrors.size > 0 ? 500 : 0);
+      const usualMs = service.usualMs + GRACE_CHECK_DELAY.mostMs + (this.world.mirrors.size > 0 ? 500 : 0);
       const { totalMs } = recoveryBound(monitor, isMeasured ? usualMs : Infinity);
       // A standby of 0.2.0 may fail back at once.
       const { length } = service.starts;

@@ -215,13 +215,13 @@ const ACTS: Readonly<Record<string, Act>> = {
     }
   },
   pause: ({ params, servers }) => {
-    for (const machine of servers()) machine.pause(params.number("for"), params.has("events-first"));
+    for (const machine of servers()) machine.stall(params.number("for"), params.has("events-first"));
   },
   hang: ({ params, servers }) => {
     for (const machine of servers()) machine.hang(params.number("for"));
   },
   suspend: ({ params, servers }) => {
-    for (const machine of servers()) machine.suspend(params.number("for"));
+    for (const machine of servers()) machine.sleep(params.number("for"));
   },
   /** Steps the system's clock, which looks as if the machine had slept. */
   step: ({ params, servers }) => {
@@ -345,7 +345,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   },
   /** An outsider unfreezes the paused services without the agent's knowledge. */
   "foreign-thaw": ({ servers }) => {
-    for (const machine of servers()) machine.thaw();
+    for (const machine of servers()) machine.unfreezeExternally();
   },
   /** Installs 0.2.0 for the next agent of a server, or with `upgraded` this release again. */
   "previous-release": ({ params, servers }) => {

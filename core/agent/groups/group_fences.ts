@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { TrackingGap } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
@@ -49,7 +49,7 @@ export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig,
 }
 
 export class GroupFences {
-  readonly #frozen = new Set<ServiceFence>();
+  readonly #paused = new Set<ServiceFence>();
   readonly #dropped = new Map<string, DroppedAddress>();
   /** For each resource that has started: why Baton can't track all of its processes, or undefined if it can. */
   readonly #trackingGap = new Map<string, TrackingGap | undefined>();
@@ -72,7 +72,7 @@ export class GroupFences {
   starting({ name }: ResourceConfig): void {
     this.#trackingGap.delete(name);
     for (const one of this.#watched.keys()) if (one.name === name) this.#watched.delete(one);
-    this.#frozen.clear();
+    this.#paused.clear();
     this.#dropped.clear();
     this.#wasKilled = false;
   }
@@ -144,7 +144,7 @@ export class GroupFences {
       }
       const unpausable = this.unpausable(resource);
       if (!fence || unpausable !== undefined) return unpausable;
-      this.#frozen.add(fence);
+      this.#paused.add(fence);
       fence.freeze();
       return undefined;
     } catch (error) {
@@ -161,8 +161,8 @@ export class GroupFences {
   }
 
   /** The services that are paused. */
-  get frozen(): ServiceFence[] {
-    return [...this.#frozen];
+  get paused(): ServiceFence[] {
+    return [...this.#paused];
   }
 
   /**
@@ -175,12 +175,12 @@ export class GroupFences {
     }
     const dropped = [...this.#dropped];
     for (const [, address] of dropped) address.restore();
-    for (const fence of this.#frozen) fence.thaw();
+    for (const fence of this.#paused) fence.thaw();
     this.#dropped.clear();
-    this.#frozen.clear();
+    this.#paused.clear();
     return async (signal) => {
       for (let round = 0; round < ANNOUNCEMENTS && dropped.length > 0; round++) {
-        if (round > 0) await pause(ANNOUNCE_MS, signal);
+        if (round > 0) await delay(ANNOUNCE_MS, signal);
         await Promise.allSettled(
           dropped.flatMap(([ip, { nics }]) => nics.map((nic) => this.os.announceAddress(nic, ip, signal))),
         );

@@ -13,7 +13,7 @@ import { atMost, bounded, elapsed, isTimeout, until } from "../../base/deadline.
 import { defined } from "../../base/defined.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
-import { tryPauseMs } from "../../cluster/groups/try_pause.ts";
+import { retryDelayMs } from "../../cluster/groups/try_pause.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import { selfFencingMode, type StopProgress } from "../../cluster/stopping/executor.ts";
@@ -468,7 +468,7 @@ export class GroupOrders {
     const { resource } = order;
     const config = this.#resource(resource);
     if (order.do === "deactivate" && order.confirmed) await this.#confirm(signal);
-    await elapsed(tryPauseMs(order.attempt), signal);
+    await elapsed(retryDelayMs(order.attempt), signal);
     if (order.do === "deactivate") {
       const failure = await this.#takeDown(config, order, signal);
       return { event: { type: "deactivated", group, resource, epoch, ...defined({ failure }) } };
@@ -693,7 +693,7 @@ export class GroupOrders {
     const stopped: string[] = [];
     const stopping = this.#stops.run({
       // A graceful stop would resume a paused service.
-      mode: order.pause ? "pause" : this.#fences.frozen.length > 0 ? "kill" : selfFencingMode(timing),
+      mode: order.pause ? "pause" : this.#fences.paused.length > 0 ? "kill" : selfFencingMode(timing),
       reason: "emergency-stop",
       resources: this.#plan(),
       budgetMs: agentSelfFenceMs(order.budgetMs, action, timing.stopTimeMs),

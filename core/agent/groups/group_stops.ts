@@ -7,7 +7,7 @@
  * @module
  */
 import { later, onAbort } from "../../base/callbacks.ts";
-import { atMost, bounded, pause, remainingMs, until } from "../../base/deadline.ts";
+import { atMost, bounded, delay, remainingMs, until } from "../../base/deadline.ts";
 import {
   runStop,
   type StopFailure,
@@ -146,7 +146,7 @@ export class GroupStops {
       case "reap-members":
         return await within((own) => this.#reap(own));
       case "confirm-freeze":
-        return void await within((own) => Promise.all(fences.frozen.map((fence) => fence.confirm(own))));
+        return void await within((own) => Promise.all(fences.paused.map((fence) => fence.confirm(own))));
       case "hold":
         throw new Error(await this.#hold(signal));
     }
@@ -223,7 +223,7 @@ export class GroupStops {
   }
 
   async #emptied(signal: AbortSignal): Promise<void> {
-    while (inCgroup(this.parts.mark!).length > 0) await pause(EXIT_POLL_MS, signal);
+    while (inCgroup(this.parts.mark!).length > 0) await delay(EXIT_POLL_MS, signal);
   }
 
   /** Returns the processes that have been sent SIGKILL and have not exited yet. */
@@ -233,7 +233,7 @@ export class GroupStops {
   }
 
   async #reap(signal: AbortSignal): Promise<void> {
-    for (let left; (left = await this.#killMarked(signal)).length > 0; await pause(REAP_AGAIN_MS, signal)) {
+    for (let left; (left = await this.#killMarked(signal)).length > 0; await delay(REAP_AGAIN_MS, signal)) {
       if ((remainingMs(signal) ?? 0) <= 2 * REAP_AGAIN_MS) {
         throw new Error(`processes were killed but have not exited: ${named(left)}`);
       }
@@ -245,7 +245,7 @@ export class GroupStops {
     const over = new AbortController();
     const own = AbortSignal.any([signal, over.signal]);
     try {
-      return await Promise.race([...this.parts.fences.frozen.map((fence) => fence.hold(own)), this.#obstruction(own)]);
+      return await Promise.race([...this.parts.fences.paused.map((fence) => fence.hold(own)), this.#obstruction(own)]);
     } finally {
       over.abort();
     }
@@ -262,7 +262,7 @@ export class GroupStops {
     if (left.length > 0) {
       return `a recovery script started processes that Baton can't pause: ${named(left)}`;
     }
-    for (; switchFiring() === undefined; await pause(CHECK_EVERY_MS, signal)) {
+    for (; switchFiring() === undefined; await delay(CHECK_EVERY_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
         const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
         const why = await bounded(signal, CHECK_MS, ask, 0).catch(messageOf);

@@ -47,7 +47,7 @@ const UNANSWERED = 3;
 /** Heartbeats up to this size pass wherever beacons pass. */
 const SMALL_BYTES = 500;
 /** The minimum interval between two events for the same server and cause. */
-const PAUSE_MS = 100;
+const MIN_EVENT_INTERVAL_MS = 100;
 
 /** Sends and receives the beacons of one server. */
 export class Beacons {
@@ -220,7 +220,7 @@ export class Beacons {
     // their own rate limit, so that unauthenticated packets can't crowd them out.
     const key = `${more.blind ? "blind" : cause} ${server}`;
     const nowMs = performance.now();
-    if (nowMs - (this.#toldMs.get(key) ?? -Infinity) < PAUSE_MS) return false;
+    if (nowMs - (this.#toldMs.get(key) ?? -Infinity) < MIN_EVENT_INTERVAL_MS) return false;
     this.#toldMs.set(key, nowMs);
     this.settings.onUnclear({ type: "unclear", server, cause, message, ...more });
     return true;

@@ -10,7 +10,7 @@ import { defined } from "../../base/defined.ts";
 import type { JournalEvent, Trouble } from "../../cluster/reasons/happening.ts";
 
 /** The same refusal is logged again after this time, with the number of repetitions. */
-const PAUSE_MS = 60_000;
+const REPORT_INTERVAL_MS = 60_000;
 /** The number of kinds that are told apart. Further ones are counted together. */
 const MAX_KINDS = 20;
 /**
@@ -48,7 +48,9 @@ export class Refusals {
     let kind = this.#kinds.get(key);
     if (!kind && this.#kinds.size >= MAX_KINDS) {
       // Only kinds that have not come for long make room for new ones.
-      for (const [old, { latestMs }] of this.#kinds) if (nowMs - latestMs >= PAUSE_MS) this.#kinds.delete(old);
+      for (const [old, { latestMs }] of this.#kinds) {
+        if (nowMs - latestMs >= REPORT_INTERVAL_MS) this.#kinds.delete(old);
+      }
       if (this.#kinds.size >= MAX_KINDS) {
         trouble = OTHERS;
         from = undefined;
@@ -59,7 +61,7 @@ export class Refusals {
     if (!kind) this.#kinds.set(key, kind = { saidMs: -Infinity, latestMs: nowMs, unsaid: 0 });
     kind.latestMs = nowMs;
     kind.unsaid += 1;
-    if (nowMs - kind.saidMs < PAUSE_MS || !this.#lines.take(nowMs)) return;
+    if (nowMs - kind.saidMs < REPORT_INTERVAL_MS || !this.#lines.take(nowMs)) return;
     const times = kind.unsaid;
     Object.assign(kind, { saidMs: nowMs, unsaid: 0 });
     this.say({ ...trouble, ...defined({ from }), times } as JournalEvent);

@@ -14,7 +14,7 @@ import { bounded, elapsed, isTimeout, until } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
-import { GRACE_PAUSE } from "../../cluster/recovery/grace.ts";
+import { GRACE_CHECK_DELAY } from "../../cluster/recovery/grace.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import { startingFor } from "../../os/programs.ts";
@@ -184,7 +184,7 @@ export class MonitorRunner {
   /** Returns when a start that waits for the monitor wants the next check; Infinity if none waits. */
   #nextInGraceMs(): number {
     if (this.#graceSinceMs === null) return Infinity;
-    const { share, leastMs, mostMs } = GRACE_PAUSE;
+    const { share, leastMs, mostMs } = GRACE_CHECK_DELAY;
     const nowMs = performance.now();
     return nowMs + Math.min(mostMs, Math.max(leastMs, share * (nowMs - this.#graceSinceMs)));
   }

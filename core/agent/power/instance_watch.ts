@@ -38,7 +38,7 @@ export interface InstanceWatchPorts {
  * last heartbeat. So changes are noticed soon, and a server that has long been gone costs no more calls than a healthy
  * one.
  */
-const PAUSES = { shortestMs: 1_000, longestMs: 30_000 };
+const POLL_INTERVALS = { shortestMs: 1_000, longestMs: 30_000 };
 /** The timeout of one poll. */
 const POLL_TIMEOUT_MS = 20_000;
 
@@ -51,7 +51,7 @@ export class InstanceWatch {
   constructor(
     public others: readonly string[],
     private readonly ports: InstanceWatchPorts,
-    private readonly pauses = PAUSES,
+    private readonly intervals = POLL_INTERVALS,
   ) {}
 
   /** Watches until `signal` aborts. Never rejects. */
@@ -60,8 +60,8 @@ export class InstanceWatch {
     do {
       const heard = this.#heard();
       const about = heard.map(({ instance, silentMs }) => `${instance} ${silentMs === null}`).join();
-      const pauseMs = Math.min(this.pauses.longestMs, ...heard.map(({ silentMs }) => (silentMs ?? Infinity) / 4));
-      if (this.ports.isolated() || (about === polledKey && performance.now() - polledMs < pauseMs)) continue;
+      const intervalMs = Math.min(this.intervals.longestMs, ...heard.map(({ silentMs }) => (silentMs ?? Infinity) / 4));
+      if (this.ports.isolated() || (about === polledKey && performance.now() - polledMs < intervalMs)) continue;
       try {
         this.view = {
           failure: null,
@@ -71,7 +71,7 @@ export class InstanceWatch {
         this.view = { failure: saidOf(thrown), servers: [] };
       }
       [polledMs, polledKey] = [performance.now(), about];
-    } while (await elapsed(this.pauses.shortestMs, signal));
+    } while (await elapsed(this.intervals.shortestMs, signal));
   }
 
   #heard(): (LastHeard & { server: string; instance: string })[] {

@@ -41,7 +41,7 @@ function missing(error: unknown): undefined {
  * longer, because a child process has copies of all open files until it executes its program.
  */
 const GRANT_MS = 500;
-const PAUSE_MS = 20;
+const LOCK_RETRY_DELAY_MS = 20;
 
 /**
  * Takes the exclusive lock of a file, which lasts until the file is closed or the process is gone. Returns false if
@@ -50,7 +50,7 @@ const PAUSE_MS = 20;
 export async function lockFile(file: Deno.FsFile): Promise<boolean> {
   for (const startedMs = performance.now(); !await file.tryLock(true);) {
     if (performance.now() - startedMs >= GRANT_MS) return false;
-    await new Promise<void>((resolve) => later("the wait for a lock", PAUSE_MS, resolve));
+    await new Promise<void>((resolve) => later("the wait for a lock", LOCK_RETRY_DELAY_MS, resolve));
   }
   return true;
 }

@@ -157,7 +157,7 @@ async function run(name: string, options: Options, runFlag: RunFlag): Promise<nu
       const fate = (view: ToldView) => drainProgress(view, about, options.string("wait") !== undefined);
       return await reach(client, [{ about, missing: `${about} is not drained`, fate }], waitMs, options);
     }
-    if (waitsFor === "suspension") await tellSuspension(client, about, options);
+    if (waitsFor === "suspension") await printSuspension(client, about, options);
     else if (waitsFor === "resumption") await tellResumption(client, about, options);
     else if (waitsFor === "version") await tellVersion(client, options);
     else {printDone(options, {
@@ -234,7 +234,7 @@ async function tellResumption(client: AgentClient, name: string, options: Option
   printDone(options, { about: name, state: "accepted", text });
 }
 
-async function tellSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
+async function printSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
   const monitors = await client.waiting.for("all servers to confirm the suspension", () => heard(client, name));
   const meant = monitorsMeant(monitors, name);
   // Report the shortest suspension: a monitor that another suspension also covers may stay suspended for longer.

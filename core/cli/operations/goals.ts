@@ -79,7 +79,7 @@ export async function awaitGoals(
     const askedMs = passedMs();
     const { view } = await client.status();
     // Back off if the agent responds slowly: it needs its CPU for the operation.
-    const pauseMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, 4 * (passedMs() - askedMs)));
+    const delayMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, 4 * (passedMs() - askedMs)));
     let extraMs = 0;
     left = left.filter((one) => {
       const { about } = one.goal;
@@ -87,7 +87,7 @@ export async function awaitGoals(
       one.failedPolls = fate.is === "over" ? one.failedPolls + 1 : 0;
       one.text = fate.text;
       one.line = fate.is === "in progress" && !options.boolean("verbose") ? fate.brief ?? fate.text : fate.text;
-      if (isPatient && fate.is === "in progress" && fate.isAdvancing) extraMs = pauseMs + passedMs() - askedMs;
+      if (isPatient && fate.is === "in progress" && fate.isAdvancing) extraMs = delayMs + passedMs() - askedMs;
       if (fate.is === "done") {
         end(about, "done", fate.text);
         printStep(options, `${fate.text}, after ${measured(passedMs())}`);
@@ -98,7 +98,7 @@ export async function awaitGoals(
     });
     limitMs += extraMs;
     if (passedMs() >= QUIET_MS) left.forEach((one) => showProgress(one, passedMs()));
-    if (left.length > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    if (left.length > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
   }
   for (const { goal: { about, missing }, text } of left) {
     if (waitMs > 0) {

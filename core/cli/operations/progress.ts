@@ -37,7 +37,7 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   if (!group) return { is: "over", text: `group ${name} no longer exists: the configuration has changed`, final: true };
   const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
   const where = group.carrier === null ? "" : ` on ${group.carrier}, epoch ${group.epoch}`;
-  if (wish.op === "freeze" || wish.op === "thaw") return freezeFate(group, wish.op);
+  if (wish.op === "freeze" || wish.op === "thaw") return freezeProgress(group, wish.op);
   const cleaning = wish.op === "stop" && !group.intent.run && !group.blocked ? cleaningUp(group) : undefined;
   if (cleaning !== undefined) return { is: "in progress", text: `${cleaning} is still cleaning up ${name}` };
   if (isDone(group, wish, status)) return { is: "done", text: `${name} is ${status}${where}` };
@@ -115,7 +115,7 @@ function advanceOf(groups: readonly ToldGroup[]): { isAdvancing?: true } {
 }
 
 /** Returns the state of a freeze or a thaw. */
-function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" | "thaw"): Progress {
+function freezeProgress({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" | "thaw"): Progress {
   if (op === "thaw") {
     if (frozen === undefined) return { is: "done", text: `${name} is no longer frozen` };
     if (!frozen.ending) {

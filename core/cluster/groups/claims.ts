@@ -144,7 +144,7 @@ export class Claims {
   lose(run: GroupRun, why: Why): void {
     this.local.say(info({ kind: "claim-lost", group: run.name, epoch: run.epoch, why }));
     run.release(why);
-    run.pause(this.local.spec.timing.intervalMs * (1 + 3 * this.local.random()));
+    run.delayNextClaim(this.local.spec.timing.intervalMs * (1 + 3 * this.local.random()));
   }
 
   #win(run: GroupRun): void {

@@ -124,7 +124,7 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Postpones the next claim by `ms`. */
-  pause(ms: number): void {
+  delayNextClaim(ms: number): void {
     this.state.nextClaimMs = this.local.nowMs + ms;
   }
 
@@ -696,8 +696,8 @@ export class GroupRun extends GroupFacts {
 
   #fail(): void {
     this.state.errors += 1;
-    const pauseMs = Math.min(MAX_COOL_DOWN_MS, COOL_DOWN_MS * 2 ** Math.min(16, this.errors - 1));
-    this.state.coolUntilMs = this.local.nowMs + pauseMs;
+    const coolDownMs = Math.min(MAX_COOL_DOWN_MS, COOL_DOWN_MS * 2 ** Math.min(16, this.errors - 1));
+    this.state.coolUntilMs = this.local.nowMs + coolDownMs;
   }
 
   #selfFencingFailed(why: Why, hooks: GroupHooks): void {

@@ -10,6 +10,6 @@ const FIRST_MS = 500;
 const LONGEST_MS = 10_000;
 
 /** Returns the delay before attempt number `attempt` (the first is 1). */
-export function tryPauseMs(attempt: number): number {
+export function retryDelayMs(attempt: number): number {
   return attempt < 2 ? 0 : Math.min(LONGEST_MS, FIRST_MS * 2 ** Math.min(attempt - 2, 16));
 }

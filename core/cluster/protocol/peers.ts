@@ -84,7 +84,7 @@ export class Peers {
     if (peer.heartbeat && peer.heartbeat.incarnation !== heartbeat.incarnation) {
       peer.former = [...peer.former, peer.heartbeat.incarnation].slice(-MAX_FORMER);
     }
-    this.#followPauses(peer, heartbeat);
+    this.#trackPausesAndWaivers(peer, heartbeat);
     peer.heartbeat = heartbeat;
     if (this.confirmedMs(peer.name) > before) {
       peer.advancedMs = this.local.nowMs;
@@ -104,7 +104,7 @@ export class Peers {
    * Records lease waivers (`votes/waivers.ts`), and responds at once when the peer reports a paused group: each round
    * trip until the group resumes is downtime.
    */
-  #followPauses(peer: Peer, { groups }: Heartbeat): void {
+  #trackPausesAndWaivers(peer: Peer, { groups }: Heartbeat): void {
     let waives = false;
     for (const { name } of this.local.spec.groups) {
       const news = groups[name];

@@ -29,7 +29,7 @@ import type { Why } from "../reasons/why.ts";
 import { switchActedMs } from "../stopping/stop_budget.ts";
 import { extendedUntilMs } from "../votes/lease_record.ts";
 
-type Suspension = Extract<Event, { type: "suspended" }>;
+type SleepEvent = Extract<Event, { type: "suspended" }>;
 
 /** The times of the latest steps. */
 export interface ResumeState {
@@ -63,9 +63,9 @@ export class ResumeCheck {
     // A normal gap between two steps is at most this long, unless the server has just woken up.
     const rested = awayMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
     if (!slept && !rested) this.peers.unheard(awayMs);
-    const suspended = event.type === "suspended" && !this.#isShort(event);
-    if (tieBreaker && (suspended || slept)) this.state.untilMs = nowMs + timing.stopMs;
-    if (event.type === "suspended" && !suspended) {
+    const isLongSleep = event.type === "suspended" && !this.#isShort(event);
+    if (tieBreaker && (isLongSleep || slept)) this.state.untilMs = nowMs + timing.stopMs;
+    if (event.type === "suspended" && !isLongSleep) {
       const isExtended = this.groups.some(({ lease }) => lease?.extension);
       const recent = this.state.suspensions.filter(({ atMs }) => isExtended || nowMs - atMs < timing.detectionMs);
       this.state.suspensions = [...recent, { atMs: nowMs, forMs: event.forMs }];
@@ -75,14 +75,14 @@ export class ResumeCheck {
   }
 
   /** Returns how much time the clock has missed since `ms` because of short sleeps. */
-  suspendedSince(ms: number): number {
+  sleptSinceMs(ms: number): number {
     let sumMs = 0;
     // A heartbeat sent in the step that noticed a sleep is later than that sleep, and needlessly loses a little time.
     for (const { atMs, forMs } of this.state.suspensions) if (atMs >= ms) sumMs += forMs;
     return sumMs;
   }
 
-  #isShort({ forMs, atLeast }: Suspension): boolean {
+  #isShort({ forMs, atLeast }: SleepEvent): boolean {
     return !atLeast && forMs <= this.local.spec.timing.pauseMs;
   }
 
@@ -105,11 +105,11 @@ export class ResumeCheck {
    * Handles a sleep of the machine, which this server's clock has missed. Any peer may have sent a heartbeat just now,
    * and after a long sleep every lease has expired.
    */
-  suspended(suspension: Suspension): void {
-    const { forMs } = suspension;
+  handleSleep(sleep: SleepEvent): void {
+    const { forMs } = sleep;
     this.local.say(warning({ kind: "suspended", forMs: Math.round(forMs) }));
     this.peers.startAnew();
-    if (this.#isShort(suspension)) return;
+    if (this.#isShort(sleep)) return;
     for (const run of this.groups) {
       // Heartbeats from before the sleep confirm nothing now, even for a group that is already stopping.
       run.doubtLease();

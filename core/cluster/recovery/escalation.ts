@@ -174,7 +174,7 @@ export class Escalation {
   /** Takes one step, unless the previous step, or another monitor's step for the same target, is still in flight. */
   escalate(why: MonitorError, steps: Steps = "all"): void {
     const { target, before } = this.spec.recovery;
-    if (this.state.waiting || this.hands.leaving() || this.#frozen()) return;
+    if (this.state.waiting || this.hands.leaving() || this.#skipIfFrozen()) return;
     if (target.kind !== "local-server" && this.hands.targetMoving(target)) return;
     const other = this.hands.sharedWith(this.spec.name, target);
     if (other !== undefined) return this.#skipOnce({ kind: "recovery-shared", monitor: this.spec.name, other });
@@ -231,7 +231,7 @@ export class Escalation {
         ? warning({ kind: "recovery-script-failed", ...facts, failure })
         : info({ kind: "recovery-script-ended", ...facts }),
     );
-    if (step === "script" || this.hands.leaving() || this.#frozen()) return;
+    if (step === "script" || this.hands.leaving() || this.#skipIfFrozen()) return;
     if (this.hands.suspended(name)) return this.#skip({ kind: "recovery-suspended", monitor: name, skipped: step });
     if (taken.cancelled) return this.#skip({ kind: "recovery-not-needed", monitor: name, skipped: step });
     if (!this.#reachable() || (target.kind !== "local-server" && this.hands.targetMoving(target))) {
@@ -245,7 +245,7 @@ export class Escalation {
     this.local.say(warning({ kind: "recovery", monitor: this.spec.name, taken: step, first }));
   }
 
-  #frozen(): boolean {
+  #skipIfFrozen(): boolean {
     const group = this.hands.frozen(this.spec.recovery.target);
     if (group !== undefined) this.#skipOnce({ kind: "recovery-frozen", monitor: this.spec.name, group });
     return group !== undefined;

@@ -27,7 +27,7 @@ import type { ClusterSpec, MonitorSpec } from "../spec.ts";
 const TIMEOUT_CODE = 6;
 
 /** During a grace period, the delay between two checks is this share of the wait so far, within these bounds. */
-export const GRACE_PAUSE = { share: 0.1, leastMs: 25, mostMs: 1_000 } as const;
+export const GRACE_CHECK_DELAY = { share: 0.1, leastMs: 25, mostMs: 1_000 } as const;
 /** The budgets of a local restart and of a start during an incident, as multiples of the usual start time. */
 export const RESTART_BUDGET = { factor: 3, leastMs: 5_000 } as const;
 const INCIDENT_BUDGET = { factor: 1.5, leastMs: 8_000 } as const;

@@ -14,7 +14,7 @@ import type { Peers } from "../protocol/peers.ts";
 import type { MonitorSpec } from "../spec.ts";
 
 /** The first and the longest delay before another attempt to recover a service that is left running. It doubles. */
-export const RETRY_PAUSE = { firstMs: 60_000, mostMs: 3_600_000 } as const;
+export const INCIDENT_RETRY_DELAY = { firstMs: 60_000, mostMs: 3_600_000 } as const;
 
 /** The incident of one monitor, as one server knows it. */
 export interface Incident {
@@ -39,7 +39,8 @@ export function addFailed(incident: Incident, server: string): void {
 
 /** Returns whether the delay before the next attempt is over. The first call starts the delay. */
 export function isRetryDue(incident: Incident, nowMs: number): boolean {
-  incident.retryMs ??= nowMs + Math.min(RETRY_PAUSE.mostMs, RETRY_PAUSE.firstMs * 2 ** incident.retries);
+  incident.retryMs ??= nowMs +
+    Math.min(INCIDENT_RETRY_DELAY.mostMs, INCIDENT_RETRY_DELAY.firstMs * 2 ** incident.retries);
   return nowMs >= incident.retryMs;
 }
 

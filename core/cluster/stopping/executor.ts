@@ -205,7 +205,7 @@ class StopRun {
   }
 
   *pause(): Phase {
-    const message = this.#freeze() ?? (yield* this.#hold());
+    const message = this.#pauseProcesses() ?? (yield* this.#hold());
     // From now on only the kill counts.
     this.#isFenced = false;
     this.port.report({ kind: "pause-failed", message });
@@ -215,7 +215,7 @@ class StopRun {
    * Pauses the processes before it removes the addresses, so that the service never sees them missing. Returns why it
    * can't.
    */
-  #freeze(): string | undefined {
+  #pauseProcesses(): string | undefined {
     const { resources } = this.request;
     const unpausable = resources.find((resource) => !isPausable(resource));
     if (unpausable) return `the resource "${unpausable.name}" can't be paused`;

@@ -76,8 +76,8 @@ export function firingDeadlineMs(
 ): number {
   if (deadlineMs === 0) return nowMs + sharesMs + poolMs;
   // A switch that is this late has slept with its machine. Like an agent that wakes up, it counts from now.
-  const wasSuspended = mayEndMachine && !fenced && !hurried && deadlineMs - nowMs < sharesMs / 2;
-  return wasSuspended ? nowMs + sharesMs + stopTimeMs : deadlineMs;
+  const hasSlept = mayEndMachine && !fenced && !hurried && deadlineMs - nowMs < sharesMs / 2;
+  return hasSlept ? nowMs + sharesMs + stopTimeMs : deadlineMs;
 }
 
 /** A switch that has fired. */
@@ -148,9 +148,9 @@ class Firing implements SwitchFiring {
     const leftMs = this.#deadlineMs - this.port.nowMs();
     const poolMs = Math.max(0, Math.min(wholePoolMs, leftMs - sharesMs));
     // A stop command would resume a paused service.
-    const mayBeFrozen = fenced || (hurried && stopTimeMs === 0);
+    const mayBePaused = fenced || (hurried && stopTimeMs === 0);
     return {
-      mode: !mayBeFrozen && (poolMs >= MIN_POOL_MS || !(hurried || killsFirst)) ? "graceful" : "kill",
+      mode: !mayBePaused && (poolMs >= MIN_POOL_MS || !(hurried || killsFirst)) ? "graceful" : "kill",
       budgetMs: poolMs + (this.#hasLastResort ? Math.max(0, Math.min(sharesMs, leftMs)) : sharesMs),
       timing: { stopTimeMs: poolMs, killsFirst },
     };

@@ -61,7 +61,7 @@ export class Leases {
     private readonly local: Local,
     private readonly peers: Peers,
     private readonly waits: GroupWaits,
-    private readonly resumeCheck: Pick<ResumeCheck, "suspendedSince">,
+    private readonly resumeCheck: Pick<ResumeCheck, "sleptSinceMs">,
     private readonly voter: Voter,
     private readonly voteTransfer: VoteTransfer,
     private readonly tieBreaker: TieBreaker,
@@ -99,7 +99,7 @@ export class Leases {
 
   /** Returns the votes whose confirmations have not expired. */
   confirming(lease: Lease): string[] {
-    const lasts = (ms: number) => ms + lease.timing.leaseMs - this.resumeCheck.suspendedSince(ms) > this.local.nowMs;
+    const lasts = (ms: number) => ms + lease.timing.leaseMs - this.resumeCheck.sleptSinceMs(ms) > this.local.nowMs;
     return [...this.#votes(lease)].filter(([, ms]) => lasts(ms)).map(([vote]) => vote);
   }
 
@@ -142,10 +142,10 @@ export class Leases {
     const tieBreakerMs = this.#tieBreakerMs(lease);
     if (tieBreakerMs !== undefined) putInOrder(times, tieBreakerMs);
     const confirmedMs = Math.max(times[this.local.majority - 1] ?? -Infinity, lease.heldMs ?? -Infinity);
-    const untilMs = confirmedMs + lease.timing.leaseMs - this.resumeCheck.suspendedSince(confirmedMs);
+    const untilMs = confirmedMs + lease.timing.leaseMs - this.resumeCheck.sleptSinceMs(confirmedMs);
     const { extension, timing } = lease;
     if (!extension) return untilMs;
-    return Math.max(untilMs, extendedUntilMs(extension, timing) - this.resumeCheck.suspendedSince(extension.sinceMs));
+    return Math.max(untilMs, extendedUntilMs(extension, timing) - this.resumeCheck.sleptSinceMs(extension.sinceMs));
   }
 
   /**

@@ -519,9 +519,9 @@ export class Applying {
     if (this.#undoing && performance.now() < this.#undoing.notBeforeMs) return;
     const isMine = failure.server === host.server;
     if (!this.#undoing && isMine) host.record([error({ kind: "change-failed", generation, failure })]);
-    const waitFor = (rollback: Rollback, pauseMs = 0): void => {
+    const waitFor = (rollback: Rollback, delayMs = 0): void => {
       if (this.versions.applied.generation !== generation) return;
-      this.#undoing = { waits: { kind: "group-fails", failure, rollback }, notBeforeMs: performance.now() + pauseMs };
+      this.#undoing = { waits: { kind: "group-fails", failure, rollback }, notBeforeMs: performance.now() + delayMs };
     };
     const files = [{ ...this.news, server: host.server }, ...this.board.all()];
     const next = undoOf(watch, applied, host.view(), files);

@@ -40,7 +40,7 @@ export interface PresenterHost {
 /** Manages the presented configuration of one agent. */
 export class Presenter {
   #holdsUntilMs: number | undefined;
-  #refusal: { message: string; pauseMs: number; untilMs: number } | undefined;
+  #refusal: { message: string; delayMs: number; untilMs: number } | undefined;
 
   constructor(
     private readonly host: PresenterHost,
@@ -96,8 +96,8 @@ export class Presenter {
         by: "a restart of all servers",
       });
     } catch (thrown) {
-      const pauseMs = Math.min(AGAIN_MS.longest, this.#refusal ? 2 * this.#refusal.pauseMs : AGAIN_MS.first);
-      this.#refusal = { message: firstLineOf(thrown), pauseMs, untilMs: performance.now() + pauseMs };
+      const delayMs = Math.min(AGAIN_MS.longest, this.#refusal ? 2 * this.#refusal.delayMs : AGAIN_MS.first);
+      this.#refusal = { message: firstLineOf(thrown), delayMs, untilMs: performance.now() + delayMs };
     }
   }
 

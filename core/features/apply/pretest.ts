@@ -32,7 +32,7 @@ import { PRETEST_MS, type PretestResult } from "./questions.ts";
 import { namesakeIn } from "./watch_plan.ts";
 
 /** A check must fail this many times in a row, with this delay between the attempts. */
-const [TRIES, PAUSE_MS] = [2, 250];
+const [TRIES, RETRY_DELAY_MS] = [2, 250];
 
 /** What the test needs from the agent. */
 export interface PretestHost {
@@ -180,7 +180,7 @@ class Pretest {
     const isRequired = this.after.groups.some(({ healthy }) => healthy?.monitors.includes(name));
     let failure = { message: "the check did not finish in time for this test", counts: false };
     for (let tries = 0; tries < TRIES; tries++) {
-      if (tries > 0) await elapsed(PAUSE_MS, this.signal);
+      if (tries > 0) await elapsed(RETRY_DELAY_MS, this.signal);
       const { verdict, timedOut } = await checkOnce(
         monitor,
         (signal) => this.#contexts.of({ name, options, ...group && { group } }, signal),

@@ -30,8 +30,8 @@ import {
 } from "./sending.ts";
 import { find } from "./startup.ts";
 
-/** A reload retries for `inAll` while another apply is in progress, with random delays of up to `pause`. */
-const CONTENTION_MS = { inAll: 90_000, pause: 1_000 };
+/** A reload retries for `inAll` while another apply is in progress, with random delays of up to `maxDelay`. */
+const CONTENTION_MS = { inAll: 90_000, maxDelay: 1_000 };
 
 /** `baton reload`. */
 export const reload: Command = {
@@ -130,7 +130,7 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
       if (thrown.code !== FAULT_CODES.noAgent && !isContention(refusalIn(thrown))) throw thrown;
     }
     waiting.tell("a configuration change from another server to finish");
-    await new Promise((resolve) => setTimeout(resolve, Math.random() * CONTENTION_MS.pause));
+    await new Promise((resolve) => setTimeout(resolve, Math.random() * CONTENTION_MS.maxDelay));
   }
 }
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pause, until } from "../../base/deadline.ts";
+import { delay, until } from "../../base/deadline.ts";
 import { defined } from "../../base/defined.ts";
 import { duration, measured, noLess } from "../../base/durations.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
@@ -100,7 +100,7 @@ export async function rehearse(
     await probe?.stop();
     // An isolated server can send its records only after the isolation.
     const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
-    await client.waiting.for(`the isolation of ${activeServer} to end`, () => pause(silentMs, signal));
+    await client.waiting.for(`the isolation of ${activeServer} to end`, () => delay(silentMs, signal));
     const { told, missing, records } = await client.waiting.for(
       "the servers to send their history",
       () => until(historyOf(client, group, epoch, signal), signal),
@@ -191,7 +191,7 @@ async function untilBack(
       const moved = client.operate("move", { group, to: activeServer });
       await until(moved.catch((thrown: Error) => printMessage(thrown.message)), signal);
     }
-    await pause(POLL_INTERVAL_MS, signal);
+    await delay(POLL_INTERVAL_MS, signal);
   }
 }
 
@@ -211,7 +211,7 @@ async function historyOf(
       const told = buildWhyReport(records, history.server, { group, nowMs: history.nowMs });
       if (told.story?.drill && (told.story.to?.epoch ?? 0) > epoch) return { told, missing: history.missing, records };
     }
-    await pause(POLL_INTERVAL_MS, signal);
+    await delay(POLL_INTERVAL_MS, signal);
   }
   return { told: null, missing: [], records };
 }

@@ -29,7 +29,7 @@ export interface LatestChangesParts {
 }
 
 /** The interval between two refreshes, and the delay after a failed one. */
-const PAUSE_MS = 2_000;
+const REFRESH_INTERVAL_MS = 2_000;
 const AGAIN_MS = 30_000;
 /** A refresh starts no further group after this time, so that a busy cluster gets few queries. */
 const REFRESH_BUDGET_MS = 100;
@@ -116,13 +116,13 @@ export class LatestChanges {
 
   /** Refreshes periodically until `signal` aborts. */
   async watch(signal: AbortSignal, calm?: Calm): Promise<void> {
-    for (let pauseMs = FIRST_MS; await elapsed(pauseMs, signal);) {
+    for (let delayMs = FIRST_MS; await elapsed(delayMs, signal);) {
       // Wait for low load, unless the refresh is behind: a server that stays overloaded would otherwise summarize only
       // a few groups per minute.
       await calm?.(signal, this.#isBehind ? 0 : undefined);
       if (signal.aborted) return;
       // A refresh fails if the database is unusable, which the problem list already reports.
-      pauseMs = await this.refresh() ? PAUSE_MS : AGAIN_MS;
+      delayMs = await this.refresh() ? REFRESH_INTERVAL_MS : AGAIN_MS;
     }
   }
 

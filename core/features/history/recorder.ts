@@ -318,7 +318,7 @@ interface Range {
 const DRIFT = 0.000_1;
 /** The delay before an incarnation's first offset is recorded, and the minimum interval between later ones. */
 const FIRST_MS = 2_000;
-const PAUSE_MS = 10_000;
+const OFFSET_INTERVAL_MS = 10_000;
 /** An offset is recorded again when it has changed by this much. */
 const CHANGE_MS = 5;
 
@@ -349,7 +349,7 @@ export class PeerClocks {
     const { told, sinceMs, highMs, lowMs: aheadMs } = range;
     const due = told === undefined
       ? nowMs - sinceMs >= FIRST_MS
-      : nowMs - told.ms >= PAUSE_MS && Math.abs(told.aheadMs - aheadMs) >= CHANGE_MS;
+      : nowMs - told.ms >= OFFSET_INTERVAL_MS && Math.abs(told.aheadMs - aheadMs) >= CHANGE_MS;
     if (!due) return;
     range.told = { aheadMs, ms: nowMs };
     // The lower bound is close to the truth: its error is the one-way latency, while the upper bound includes the wait

@@ -23,7 +23,7 @@ import { VERSION } from "../../cli/version.ts";
 import { Waiting } from "../../cli/waiting.ts";
 
 /** If this command leaves a group frozen for longer than this, the status shows a warning. */
-const FROZEN_MS = 15 * 60_000;
+const FREEZE_WARNING_MS = 15 * 60_000;
 /** The interval between status requests to an agent that is starting. */
 const POLL_INTERVAL_MS = 200;
 
@@ -131,7 +131,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     for (const group of groups) {
       // Note the group first, because the request may take effect even if its response is lost.
       asked.push(group);
-      await client.operate("freeze", { group, forMs: FROZEN_MS, reason: `baton restart on ${view.me}` });
+      await client.operate("freeze", { group, forMs: FREEZE_WARNING_MS, reason: `baton restart on ${view.me}` });
     }
     await all((group) => groupGoal(group, { op: "freeze" }));
   } catch (thrown) {

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { bounded, elapsed, pause } from "../../base/deadline.ts";
+import { bounded, delay, elapsed } from "../../base/deadline.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import { type Alert, EVENT_MS, isFor, type Notification, notificationOf } from "./alert.ts";
 import { Ledger, type SharedLedger } from "./ledger.ts";
@@ -186,7 +186,7 @@ export class Receiver {
         return others;
       }
       if (busy.some(([name, { turn }]) => turn === "sends" || name < server)) this.#turn = "none";
-      await pause(this.#times.pollMs, signal);
+      await delay(this.#times.pollMs, signal);
     }
   }
 

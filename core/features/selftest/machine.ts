@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { duration, measured } from "../../base/durations.ts";
 import { ownCommand, SELFTEST_COMMAND } from "../../base/own_command.ts";
 import { checked } from "../../os/exec.ts";
@@ -120,7 +120,7 @@ async function deadMan({ os, directory, signal }: Context): Promise<string> {
   const { stdout, stderr } = await os.exec(helper("die", directory), { env, signal });
   expect(stdout.startsWith("armed"), `the dead man's switch could not be armed: ${stderr}`);
   const diedMs = performance.now();
-  while (await readIfThere(join(directory, "fired")) === undefined) await pause(POLL_INTERVAL_MS, signal);
+  while (await readIfThere(join(directory, "fired")) === undefined) await delay(POLL_INTERVAL_MS, signal);
   const tied = stdout.slice("armed".length).trim();
   return "the dead man's switch reacted " +
     `${measured(performance.now() - diedMs)} after a test process died` +

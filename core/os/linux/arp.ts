@@ -9,7 +9,7 @@
  */
 import { Buffer } from "node:buffer";
 import { ipBytes } from "../../base/ip_address.ts";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { PacketSocket, SENDER_IP_AT } from "./packet_socket.ts";
 
 const MAC_BYTES = 6;
@@ -25,7 +25,7 @@ export async function probe(nic: string, ip: string, timeoutMs: number, signal: 
   if (socket.mac.length !== MAC_BYTES) return null;
   for (let sent = 0; sent < PROBES; sent++) {
     socket.broadcast(request(socket.mac, "0.0.0.0", ip));
-    await pause(Math.ceil(timeoutMs / PROBES), signal);
+    await delay(Math.ceil(timeoutMs / PROBES), signal);
     const mac = socket.receive()?.subarray(SENDER_IP_AT - MAC_BYTES, SENDER_IP_AT);
     if (mac && !mac.equals(socket.mac)) return mac.toString("hex").replace(/..\B/g, "$&:");
   }

@@ -20,10 +20,10 @@
  * @module
  */
 import { basename, dirname, join } from "node:path";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 
 /** The name of the child that holds paused processes. */
-const PAUSED = "baton-paused";
+const PAUSED_CHILD = "baton-paused";
 const CONFIRM_POLL_MS = 2;
 /**
  * The number of threads or processes handled per turn of the event loop. One turn for each would be slow under load.
@@ -69,7 +69,7 @@ export async function confirmFrozen(cgroup: string, signal: AbortSignal): Promis
   const waiting = all.flatMap((one) => ids(one, "cgroup.threads"));
   while (waiting.length > 0 && !isReported()) {
     waiting.push(...waiting.splice(0, BATCH).filter(isRunnable));
-    if (waiting.length > 0) await pause(CONFIRM_POLL_MS, signal);
+    if (waiting.length > 0) await delay(CONFIRM_POLL_MS, signal);
   }
   if (!isFrozen(cgroup) && isPopulated(cgroup)) {
     throw new Error(`another program unfroze the cgroup of ${basename(cgroup)}`);
@@ -83,8 +83,8 @@ function isRunnable(thread: number): boolean {
 
 /** Moves the processes of a frozen cgroup into frozen children. */
 export async function secure(cgroup: string, signal: AbortSignal): Promise<void> {
-  for (const parent of tree(cgroup).filter((one) => basename(one) !== PAUSED)) {
-    const child = join(parent, PAUSED);
+  for (const parent of tree(cgroup).filter((one) => basename(one) !== PAUSED_CHILD)) {
+    const child = join(parent, PAUSED_CHILD);
     for (let round = 0, pids; round < ROUNDS && (pids = ids(parent, "cgroup.procs")).length > 0; round++) {
       signal.throwIfAborted();
       Deno.mkdirSync(child, { recursive: true });
@@ -127,7 +127,7 @@ export function killEach(cgroup: string): void {
 }
 
 function pausedChildren(cgroup: string): string[] {
-  return tree(cgroup).filter((one) => basename(one) === PAUSED);
+  return tree(cgroup).filter((one) => basename(one) === PAUSED_CHILD);
 }
 
 function tree(cgroup: string): string[] {

@@ -10,7 +10,7 @@
  */
 import type { ExecResult } from "../exec_result.ts";
 import { dirname, join } from "node:path";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { exec } from "../exec.ts";
 import { SWITCH_NAME } from "../switch_lines.ts";
 import {
@@ -99,7 +99,7 @@ async function movedSoon(pid: number, proc: string): Promise<boolean> {
   for (const untilMs = performance.now() + SYSTEMD_MS; performance.now() < untilMs;) {
     const still = await Promise.all((await places(proc)).map((place) => isWithin(proc, pid, place)));
     if (!still.includes(true)) return true;
-    await pause(POLL_INTERVAL_MS, new AbortController().signal);
+    await delay(POLL_INTERVAL_MS, new AbortController().signal);
   }
   return false;
 }

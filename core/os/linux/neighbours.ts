@@ -5,7 +5,7 @@
  * @module
  */
 import { createSocket } from "node:dgram";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { sharedRead } from "../../base/shared_read.ts";
 import { checked, exec } from "../exec.ts";
@@ -40,9 +40,9 @@ export async function whoHas(nic: string, ip: string, timeoutMs: number, signal:
   await exec(commands.askForNeighbour(nic, ip), { env: ENGLISH, signal });
   const untilMs = performance.now() + timeoutMs;
   // Back off quickly: a response comes immediately if at all, and each poll spawns a program.
-  for (let pauseMs = POLL_INTERVAL_MS;; pauseMs *= 4) {
-    const last = performance.now() + pauseMs >= untilMs;
-    await pause(Math.max(0, Math.min(pauseMs, Math.ceil(untilMs - performance.now()))), signal);
+  for (let intervalMs = POLL_INTERVAL_MS;; intervalMs *= 4) {
+    const last = performance.now() + intervalMs >= untilMs;
+    await delay(Math.max(0, Math.min(intervalMs, Math.ceil(untilMs - performance.now()))), signal);
     const mac = parseNeighbour(await checked(commands.showNeighbour(nic, ip), { env: ENGLISH, signal }));
     if (mac !== null || last) return mac;
   }
@@ -72,7 +72,7 @@ export async function awaitDetection(nic: string, ip: string, signal: AbortSigna
         remedy: `remove ${ip} from that machine, or choose another address`,
       });
     }
-    await pause(POLL_INTERVAL_MS, signal);
+    await delay(POLL_INTERVAL_MS, signal);
   }
   throw new Fault(FAULT_CODES.internal, `duplicate address detection for ${ip} on ${nic} did not finish`, {
     symptom: "command-failed",

@@ -13,7 +13,7 @@
  *
  * @module
  */
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import type { ServiceFence } from "../fencing.ts";
 import { cgroupOf, killCgroup, loginsOf } from "./cgroups.ts";
 import { fenceFileOf, publishFence } from "./fence_file.ts";
@@ -80,7 +80,7 @@ export class ProgramFence implements ServiceFence {
     const [own, ...sessions] = this.#frozen;
     // Systemd thaws a session's cgroup before it stops the session.
     for (const cgroup of sessions) await freezer.secure(cgroup, signal);
-    for (let locksDueMs = 0;; await pause(KERNEL_POLL_MS, signal)) {
+    for (let locksDueMs = 0;; await delay(KERNEL_POLL_MS, signal)) {
       const populated = this.#frozen.filter(freezer.isPopulated);
       if (populated.length === 0) return "the processes of the resource have exited, so it can no longer be resumed";
       if (populated.some((cgroup) => !freezer.isFrozen(cgroup) || (cgroup !== own && !freezer.isSecured(cgroup)))) {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { commandFault, type CommandLine, exec } from "../exec.ts";
 import type { ExecResult } from "../exec_result.ts";
 import { showUnits } from "./commands.ts";
@@ -25,7 +25,7 @@ export async function systemctl(
   for (let attempt = 1;; attempt++) {
     const result = await exec(command, { env: ENGLISH, signal });
     if (result.status === 0 || attempt === ATTEMPTS || !LOST_CONNECTION.test(result.stderr)) return result;
-    await pause(RETRY_MS, signal);
+    await delay(RETRY_MS, signal);
     if (await hasEnded?.()) return { ...result, status: 0 };
   }
 }

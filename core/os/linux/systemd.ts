@@ -8,7 +8,7 @@
  * @module
  */
 import { every } from "../../base/callbacks.ts";
-import { elapsed, pause, remainingMs, until, withDeadline } from "../../base/deadline.ts";
+import { delay, elapsed, remainingMs, until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { withLogQuote } from "../../base/log_quote.ts";
 import { endProcesses } from "../end_processes.ts";
@@ -319,7 +319,7 @@ export class Systemd implements ServiceControl {
       throw log && reason ? startFault(service, unit, reason, log) : commandFault(command, result);
     }
     let first: number | undefined;
-    for (;; await pause(ASK_MS, signal)) {
+    for (;; await delay(ASK_MS, signal)) {
       const family = await this.#familyOf(service, signal);
       const { state, unit = service, detail, restarts } = healthOf(family);
       first ??= restarts;
@@ -533,7 +533,7 @@ function startFault(service: string, unit: string, reason: string, log: string):
 
 /** Waits until the main processes run their programs. Returns false if one has exited instead. */
 async function haveBegun(units: readonly Unit[], signal: AbortSignal): Promise<boolean> {
-  for (const untilMs = performance.now() + EXEC_MS;; await pause(KERNEL_POLL_MS, signal)) {
+  for (const untilMs = performance.now() + EXEC_MS;; await delay(KERNEL_POLL_MS, signal)) {
     const states = await Promise.all(units.map(mainProcessOf));
     if (states.includes("ended")) return false;
     if (!states.includes("forked") || performance.now() > untilMs) return true;
@@ -553,7 +553,7 @@ function send(pids: readonly number[], name: Deno.Signal): void {
 /** Waits for the processes that a stop has left, and terminates them if they take too long. */
 async function endLeftovers(list: () => Promise<number[]>, signal: AbortSignal): Promise<void> {
   const kill = async () => {
-    for (let pids; (pids = await list()).length > 0; await pause(KERNEL_POLL_MS, signal)) send(pids, "SIGKILL");
+    for (let pids; (pids = await list()).length > 0; await delay(KERNEL_POLL_MS, signal)) send(pids, "SIGKILL");
   };
   await endProcesses({ list, terminate: (pids) => send(pids, "SIGTERM"), kill }, signal, remainingMs(signal));
 }

@@ -22,7 +22,7 @@
  * @module
  */
 import { every, later, soon } from "../../base/callbacks.ts";
-import { pause, withDeadline } from "../../base/deadline.ts";
+import { delay, withDeadline } from "../../base/deadline.ts";
 import type { ServiceFence } from "../fencing.ts";
 import { fenceFileOf, publishFence } from "./fence_file.ts";
 import * as freezer from "./freezer.ts";
@@ -265,7 +265,7 @@ export class UnitFence implements ServiceFence {
     if (this.#fenced !== "paused") return "the service is not paused";
     const watched = this.#all.map((unit) => ({ ...unit, before: new Set(freezer.processesOf(unit.cgroup)) }));
     for (const { cgroup } of watched) await freezer.secure(cgroup, signal);
-    for (;; await pause(KERNEL_POLL_MS, signal)) {
+    for (;; await delay(KERNEL_POLL_MS, signal)) {
       signal.throwIfAborted();
       const [login] = this.#findExtras();
       if (login) return `${login.Id} opened a login session while it was paused`;
@@ -287,7 +287,7 @@ export class UnitFence implements ServiceFence {
 
   /** Repeats its check, because a request that was in flight can still be granted. */
   async #watchLocks(signal: AbortSignal): Promise<string> {
-    for (;; await pause(SYSTEMD_POLL_MS, signal)) {
+    for (;; await delay(SYSTEMD_POLL_MS, signal)) {
       for (const { Id, cgroup } of this.#all) {
         const path = await networkLockOf(freezer.processesOf(cgroup));
         if (path !== undefined) return `${Id} holds a network file lock on ${path}, which would block a failover`;
@@ -299,7 +299,7 @@ export class UnitFence implements ServiceFence {
   async #watchSystemd(signal: AbortSignal): Promise<string> {
     const names = [...coreOf(this.#targets).map(({ Id }) => Id), SHUTDOWN];
     for (;;) {
-      await pause(SYSTEMD_POLL_MS, signal);
+      await delay(SYSTEMD_POLL_MS, signal);
       const units = await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source!.show(names, within))
         .catch(() => []);
       if (units.some(({ Id, Job }) => Id === SHUTDOWN && Job !== "")) return "the machine is shutting down";

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
 import * as commands from "./commands.ts";
 import { systemctl, systemctlOutput } from "./systemctl.ts";
@@ -47,7 +47,7 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
     const pids = await processesOfUnits(killable, [...extras, ...extraCgroupsOf(targetsOf(killable))]);
     if (pids.every((pid) => signalled.includes(pid))) {
       if (!mayBegin) break;
-      await pause(POLL_MS, signal);
+      await delay(POLL_MS, signal);
       continue;
     }
     if (++round === ROUNDS) throw new Error("the service keeps starting new processes");

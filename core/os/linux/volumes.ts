@@ -4,7 +4,7 @@
  * @module
  */
 import { basename, join } from "node:path";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { symptomIn } from "../../base/outside_text.ts";
 import type { Symptom } from "../../base/symptom.ts";
@@ -163,7 +163,7 @@ export class LinuxVolumes implements Volumes {
       });
     }
     // An earlier probe still hangs in the kernel, and another one would too.
-    if (this.#hanging.has(path)) return await pause(LONGEST_MS, signal);
+    if (this.#hanging.has(path)) return await delay(LONGEST_MS, signal);
     const hangs = (ended: Promise<unknown>) => {
       this.#hanging.add(path);
       ended.finally(() => this.#hanging.delete(path)).catch(() => {});

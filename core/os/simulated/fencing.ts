@@ -5,7 +5,7 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import type { DroppedAddress, ServiceFence } from "../fencing.ts";
 
 /** The content of a paused service's state file. */
@@ -31,7 +31,7 @@ export class SimulatedFence implements ServiceFence {
   }
 
   async hold(signal: AbortSignal): Promise<string> {
-    while (this.#state === PAUSED) await pause(CHECK_EVERY_MS, signal);
+    while (this.#state === PAUSED) await delay(CHECK_EVERY_MS, signal);
     return "another program resumed or stopped the paused service";
   }
 

@@ -19,7 +19,7 @@
  */
 import type { ExecResult } from "../exec_result.ts";
 import { join } from "node:path";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { type CommandLine, exec } from "../exec.ts";
 import { Supervisor } from "../linux/supervisor.ts";
@@ -137,7 +137,7 @@ export class SimulatedOs implements Os {
 
   async whoHas(_nic: string, ip: string, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
     const answer = (await readIfThere(join(this.#machine, "neighbours", fileName(ip))))?.trim();
-    if (answer === undefined) await pause(timeoutMs, signal);
+    if (answer === undefined) await delay(timeoutMs, signal);
     signal.throwIfAborted();
     return answer ?? null;
   }
@@ -152,10 +152,10 @@ export class SimulatedOs implements Os {
     const answer = await readIfThere(join(this.#machine, "reach", fileName(ip)));
     const roundTripMs = answer === undefined ? Infinity : Number(answer.trim() || "0");
     if (!(roundTripMs <= timeoutMs)) {
-      await pause(timeoutMs, signal);
+      await delay(timeoutMs, signal);
       return null;
     }
-    await pause(roundTripMs, signal);
+    await delay(roundTripMs, signal);
     return roundTripMs;
   }
 

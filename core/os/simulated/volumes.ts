@@ -13,7 +13,7 @@
  */
 import { join } from "node:path";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { pause } from "../../base/deadline.ts";
+import { delay } from "../../base/deadline.ts";
 import type { CommandLine } from "../exec.ts";
 import { entryNames, readIfThere, removeIfThere } from "../machine_files.ts";
 import { removeCommand } from "./commands.ts";
@@ -51,7 +51,7 @@ export class SimulatedVolumes implements Volumes {
   }
 
   repair(_device: BlockDevice, _fsType: string | undefined, signal: AbortSignal): Promise<void> {
-    return pause(0, signal);
+    return delay(0, signal);
   }
 
   async mount({ device, path, fsType, options }: MountPlan, signal: AbortSignal): Promise<void> {
@@ -82,7 +82,7 @@ export class SimulatedVolumes implements Volumes {
 
   async ask({ path }: Mount, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    if (await readIfThere(this.#file("silent", path)) !== undefined) await pause(FOR_EVER_MS, signal);
+    if (await readIfThere(this.#file("silent", path)) !== undefined) await delay(FOR_EVER_MS, signal);
   }
 
   unmountCommand(path: string): CommandLine {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { atMost, pause, until } from "../../base/deadline.ts";
+import { atMost, delay, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { canonicalIp, ipBytes } from "../../base/ip_address.ts";
 import type { Nic } from "../machine_state.ts";
@@ -70,7 +70,7 @@ export async function addAddress(nic: string, ip: string, signal: AbortSignal, {
   const error = await until(adding, signal);
   if (error !== 0 && error !== ERROR.exists) throw windowsFault(`add ${ip} to ${nic}`, error);
   const stateNow = async () => (await rowsOf(ip, signal))[0]?.number("DadState");
-  while (await stateNow() === DAD.tentative) await pause(POLL_INTERVAL_MS, signal);
+  while (await stateNow() === DAD.tentative) await delay(POLL_INTERVAL_MS, signal);
   if (await stateNow() !== DAD.duplicate) return;
   await removeAddress(ip, signal);
   throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} already uses ${ip}`, {
@@ -159,7 +159,7 @@ let inFlight = 0;
 
 /** Sends one echo request. Returns the round trip in milliseconds, or null without an answer within `timeoutMs`. */
 export async function ping(ip: string, timeoutMs: number, signal: AbortSignal): Promise<number | null> {
-  while (inFlight >= MOST_AT_ONCE) await pause(PING_SLOT_POLL_MS, signal);
+  while (inFlight >= MOST_AT_ONCE) await delay(PING_SLOT_POLL_MS, signal);
   inFlight++;
   return await until(echo(ip, Math.max(1, Math.ceil(timeoutMs))).finally(() => inFlight--), signal);
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { pause, remainingMs, until } from "../../base/deadline.ts";
+import { delay, remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { manualStartCommand } from "../../base/windows_commands.ts";
 import { advapi32 } from "../../win32/advapi32.ts";
@@ -167,7 +167,7 @@ export async function stopService(
     withService(one, MAY.stop, signal, async (service) => {
       stopped.add(one);
       await processesOf(one, signal);
-      for (;; await pause(POLL_INTERVAL_MS, signal)) {
+      for (;; await delay(POLL_INTERVAL_MS, signal)) {
         // Dependent services keep running after a crash of the service.
         for (const dependent of await dependentsOf(service, SERVICE_ACTIVE)) await stop(dependent);
         if (await settled(service, signal) === STATE.stopped) return;
@@ -180,7 +180,7 @@ export async function stopService(
     for (
       let pids;
       (pids = await until(serviceProcesses(one), signal)).length > 0;
-      await pause(POLL_INTERVAL_MS, signal)
+      await delay(POLL_INTERVAL_MS, signal)
     ) {
       if (performance.now() >= killAtMs) pids.forEach(killProcess);
     }
@@ -228,7 +228,7 @@ async function killOne(name: string, signal: AbortSignal): Promise<void> {
     const killed = new Set<number>();
     while (pids.length > 0) {
       for (const pid of pids) if (killProcess(pid)) killed.add(pid);
-      if (!pids.every((pid) => killed.has(pid))) await pause(POLL_INTERVAL_MS, signal);
+      if (!pids.every((pid) => killed.has(pid))) await delay(POLL_INTERVAL_MS, signal);
       pids = (await until(serviceProcesses(name), signal)).filter((pid) => !killed.has(pid));
     }
   }
@@ -286,7 +286,7 @@ async function removeRecovery(name: string, signal: AbortSignal): Promise<void> 
 
 /** Waits until a service is not between two states. */
 async function settled(service: Handle, signal: AbortSignal): Promise<number> {
-  for (;; await pause(POLL_INTERVAL_MS, signal)) {
+  for (;; await delay(POLL_INTERVAL_MS, signal)) {
     const state = await stateOf(service);
     signal.throwIfAborted();
     if (state === STATE.stopped || state === STATE.running || state === STATE.paused) return state;

@@ -158,7 +158,7 @@ async function endOf(process: Handle, job: Job | undefined, group: Job | undefin
 /** The buffer size of a pipe. */
 const PIPE_BUFFER_BYTES = 1 << 20;
 /** The bounds of the polling interval. */
-const PAUSE_MS = { min: 2, max: 100 } as const;
+const POLL_INTERVAL_MS = { min: 2, max: 100 } as const;
 
 /**
  * Polls until `check` returns a value, at a tenth of the time waited so far. Returns undefined when `signal` aborts.
@@ -168,9 +168,10 @@ async function poll<T>(
   signal = new AbortController().signal,
 ): Promise<T | undefined> {
   const sinceMs = performance.now();
-  const pauseMs = () => Math.min(PAUSE_MS.max, Math.max(PAUSE_MS.min, (performance.now() - sinceMs) / 10));
+  const intervalMs = () =>
+    Math.min(POLL_INTERVAL_MS.max, Math.max(POLL_INTERVAL_MS.min, (performance.now() - sinceMs) / 10));
   // The delay comes first, so that a program that prints endlessly can't monopolize the event loop.
-  while (await elapsed(pauseMs(), signal) && !signal.aborted) {
+  while (await elapsed(intervalMs(), signal) && !signal.aborted) {
     const seen = check();
     if (seen !== undefined) return seen;
   }

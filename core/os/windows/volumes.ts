@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { pause, withDeadline } from "../../base/deadline.ts";
+import { delay, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { Symptom } from "../../base/symptom.ts";
 import { commandFault, type CommandLine, exec } from "../exec.ts";
@@ -24,8 +24,8 @@ import {
 /** The timeout for taking a volume offline after its repair, even an aborted one. */
 const OFFLINE_MS = 10_000;
 
-/** After a disk comes online, its volume is polled for this many times (`looks`), at this interval (`pauseMs`). */
-const APPEARS = { polls: 40, pauseMs: 250 } as const;
+/** After a disk comes online, its volume is polled for this many times (`looks`), at this interval (`intervalMs`). */
+const APPEARS = { polls: 40, intervalMs: 250 } as const;
 
 /** The volumes of this machine. */
 export class WindowsVolumes implements Volumes {
@@ -57,7 +57,7 @@ export class WindowsVolumes implements Volumes {
       );
       if (found && !found.offline) return await this.#removePaths(found, signal);
       if (attempt === APPEARS.polls) throw absent(device);
-      await pause(APPEARS.pauseMs, signal);
+      await delay(APPEARS.intervalMs, signal);
     }
   }
 

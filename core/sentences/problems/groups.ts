@@ -117,7 +117,7 @@ export const GROUP_WORDS: Words<Kinds> = {
       "as the active server.",
     todo: [strayRemedy(name, server, is)],
   }),
-  "group-frozen": (facts, { name }) => frozenWords(facts, name),
+  "group-frozen": (facts, { name }) => describeFreeze(facts, name),
   "agent-restarting": ({ server, leftMs }, { name }) => ({
     what: `${name} is not monitored while the agent of ${server} restarts`,
     why: `Unless the agent returns first, ${name} will be stopped on ${server} and will fail over. ` +
@@ -132,7 +132,7 @@ export const GROUP_WORDS: Words<Kinds> = {
 };
 
 /** Describes the freeze of `group`. */
-function frozenWords(facts: Frozen, group: string): Told {
+function describeFreeze(facts: Frozen, group: string): Told {
   const { server, confirmed, ending, missing, reason, away, leftMs } = facts;
   const by = asker(facts.by);
   const over = leftMs !== null && leftMs <= 0;

@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { atMost, pause } from "../../../core/base/deadline.ts";
+import { atMost, delay } from "../../../core/base/deadline.ts";
 import { readState, type Running } from "../commands.ts";
 import { LEAVING_FILE, volumeFile } from "../metadata.ts";
 
@@ -58,7 +58,7 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
     demoting ??= demote(mirror, plan);
     if (!await atMost(POLL_INTERVAL_MS, demoting)) continue;
     [refusal, demoting] = [await demoting, undefined];
-    if (refusal !== "") await pause(POLL_INTERVAL_MS, signal);
+    if (refusal !== "") await delay(POLL_INTERVAL_MS, signal);
   }
   // The state is also undefined if `drbdsetup` fails, so check the mounts.
   const [left] = state === undefined ? await mounted(mirror, plan) : [];
@@ -104,7 +104,7 @@ async function giveUp(mirror: Mirror, { minor, more = [], closingMs }: LeavingPl
   };
   let disk = await diskNow();
   for (const untilMs = performance.now() + closingMs; CLOSING.includes(disk) && performance.now() < untilMs;) {
-    await pause(POLL_INTERVAL_MS, signal);
+    await delay(POLL_INTERVAL_MS, signal);
     disk = await diskNow();
   }
   if (!CLOSING.includes(disk) && disk !== "Diskless") {

@@ -6,7 +6,7 @@
  * @module
  */
 import { dirname, join } from "node:path";
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { readState } from "../commands.ts";
 import { DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, REPLICA_MARKERS, TWO_HISTORIES_FILE } from "../metadata.ts";
@@ -45,7 +45,7 @@ async function mayGoOn({ files, directory, signal, isRunning }: HelperParts, wit
     for (
       const untilMs = performance.now() + withinMs;
       performance.now() < untilMs;
-      await pause(POLL_INTERVAL_MS, signal)
+      await delay(POLL_INTERVAL_MS, signal)
     ) {
       const agent = Number.parseInt(await files.read(join(directory, "agent")) ?? "");
       if (!(agent > 0 && isRunning(agent)) || await files.stat(file("no"))) return false;

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
 import type { BlockDevice } from "../../../core/os/volumes.ts";
@@ -188,7 +188,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
 // A promoted mirror appears as a disk on Windows. The functions below handle the volume on that disk.
 
 /** The number of polls, and the interval between them, within which Windows detects a new disk. */
-const APPEARS = { polls: 120, pauseMs: 250 } as const;
+const APPEARS = { polls: 120, intervalMs: 250 } as const;
 
 /** Returns a volume by any of its names, or undefined if it is not here. */
 async function volumeNamed({ os, signal }: MirrorContext, name: string): Promise<BlockDevice | undefined> {
@@ -251,7 +251,7 @@ async function onceThere<T>(signal: AbortSignal, work: () => Promise<T>): Promis
       return await work();
     } catch (thrown) {
       if (!isAbsent(thrown) || polls === APPEARS.polls) throw thrown;
-      await pause(APPEARS.pauseMs, signal);
+      await delay(APPEARS.intervalMs, signal);
     }
   }
 }

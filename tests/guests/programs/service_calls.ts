@@ -2,7 +2,7 @@
  * Calls the service manager of a guest. Each argument is a call, "VERB NAME", and gets one line of output. One runtime
  * makes many calls, because it starts slowly in user-mode Linux.
  */
-import { atMost, pause, until, withDeadline } from "../../../core/base/deadline.ts";
+import { atMost, delay, until, withDeadline } from "../../../core/base/deadline.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { Systemd } from "../../../core/os/linux/systemd.ts";
 import { removeBars } from "../../../core/os/linux/unit_bar.ts";
@@ -38,7 +38,7 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   work: async (name, signal) => (await systemd.serviceHealth(name, signal)).work ?? "none",
   log: (name, signal) => systemd.serviceLog(name, signal),
   async untilDown(name, signal) {
-    while ((await systemd.serviceHealth(name, signal)).state !== "down") await pause(100, signal);
+    while ((await systemd.serviceHealth(name, signal)).state !== "down") await delay(100, signal);
   },
   /** Runs a command while the service is watched, and returns whether a crash was reported. */
   async crashes(words, signal) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { GroupOrder } from "../../../core/agent/groups/group_orders.ts";
-import { tryPauseMs } from "../../../core/cluster/groups/try_pause.ts";
+import { retryDelayMs } from "../../../core/cluster/groups/try_pause.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { down, recording, selfFencing, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
@@ -106,7 +106,7 @@ timerTest("a drop-in that throws synchronously, or returns no promise, fails or 
 });
 
 timerTest("retries of a start or stop have growing delays, and a later command cuts a delay short", async () => {
-  assert.deepEqual([1, 2, 3, 4, 7, 99].map(tryPauseMs), [0, 500, 1_000, 2_000, 10_000, 10_000]);
+  assert.deepEqual([1, 2, 3, 4, 7, 99].map(retryDelayMs), [0, 500, 1_000, 2_000, 10_000, 10_000]);
   const calls: string[] = [];
   await withOrders(recording(calls, ["a"]), async ({ order, answers }) => {
     await order(up("a"));

@@ -1,6 +1,6 @@
 /** How self-fencing uses its group's time limits, and the ordinary stop that may replace it. */
 import assert from "node:assert/strict";
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import { startUpGroup } from "../../../core/agent/groups/group_startup.ts";
@@ -23,7 +23,7 @@ function slow(said: string[], times: Record<string, number>) {
       kill: () => Promise.resolve((said.push(`kill ${name}`), [])),
       async deactivate({ signal }) {
         said.push(`stop ${name}`);
-        await pause(ms, signal);
+        await delay(ms, signal);
         said.push(`${name} is down`);
       },
     }, { deactivateTimeoutMs: 60_000 })

@@ -261,8 +261,8 @@ timerTest(
     await sleep(100_000);
     await runner.close();
     contexts.close();
-    const pauses = starts.slice(1).map((ms, index) => Math.round(ms - starts[index]!));
-    assert.deepEqual([pauses[0], pauses[58], ...pauses.slice(59)], [25, 1_000, 60_000]);
+    const gaps = starts.slice(1).map((ms, index) => Math.round(ms - starts[index]!));
+    assert.deepEqual([gaps[0], gaps[58], ...gaps.slice(59)], [25, 1_000, 60_000]);
   },
 );
 

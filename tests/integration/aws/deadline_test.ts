@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { answeredWithin } from "../../../core/aws/aws_call.ts";
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { type Bench, faultOf, withBench } from "./helpers.ts";
@@ -80,7 +80,7 @@ Deno.test("an abort by the caller ends a call at once, also while credentials or
     await abortSoon(bench);
     // The SDK's credential lookup can't be aborted. It gives up once the service is closed.
     await bench.sandbox.close();
-    await pause(50, bench.signal);
+    await delay(50, bench.signal);
   });
 });
 

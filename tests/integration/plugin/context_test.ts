@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
-import { pause, withDeadline } from "../../../core/base/deadline.ts";
+import { delay, withDeadline } from "../../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { faultVerdict, unknownVerdict } from "../../../core/plugin/verdict.ts";
 import { createBench } from "../../conformance/bench.ts";
@@ -50,7 +50,7 @@ Deno.test("the contexts of activation and deactivation add the reason and the ep
 
 Deno.test("withDeadline aborts the work at its time and leaves no timer behind", async () => {
   await assert.rejects(
-    withDeadline(never, 20, (signal) => pause(10_000, signal)),
+    withDeadline(never, 20, (signal) => delay(10_000, signal)),
     (error) => error instanceof DOMException && error.name === "TimeoutError",
   );
   assert.equal(await withDeadline(never, 10_000, () => Promise.resolve(7)), 7);
@@ -58,10 +58,10 @@ Deno.test("withDeadline aborts the work at its time and leaves no timer behind",
 
 Deno.test("an aborted delay rejects with the abort reason, even if it was aborted before it began", async () => {
   const stop = new AbortController();
-  const begun = pause(10_000, stop.signal);
+  const begun = delay(10_000, stop.signal);
   stop.abort("gone");
   await assert.rejects(begun, (reason) => reason === "gone");
-  await assert.rejects(pause(10_000, stop.signal), (reason) => reason === "gone");
+  await assert.rejects(delay(10_000, stop.signal), (reason) => reason === "gone");
 });
 
 Deno.test("verdicts of faults: only a certain fault is an error", () => {

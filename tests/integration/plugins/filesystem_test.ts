@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import type { Volumes } from "../../../core/os/volumes.ts";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason, PreflightContext } from "../../../core/plugin/contract.ts";
@@ -41,9 +41,9 @@ async function givenUp(bench: TestBench, reason: DeactivationReason, options: Pa
   const patience = new AbortController();
   const running = deactivate(bench, reason, options, patience.signal);
   running.catch(() => {});
-  for (let poll = 0; poll < 1_000 && bench.warnings.length === before; poll++) await pause(10, signal);
+  for (let poll = 0; poll < 1_000 && bench.warnings.length === before; poll++) await delay(10, signal);
   // Time for more attempts.
-  await pause(300, signal);
+  await delay(300, signal);
   patience.abort();
   await running;
 }
@@ -137,7 +137,7 @@ Deno.test("filesystem: a stop signals its users only once, because some treat a 
   const until = new AbortController();
   const running = deactivate(bench, "stop", {}, until.signal);
   running.catch(() => {});
-  while (!sent.includes("force")) await pause(10, signal);
+  while (!sent.includes("force")) await delay(10, signal);
   until.abort();
   // Whatever it is doing at its deadline, the error names the processes that use the file system.
   await assert.rejects(running, /used by dockerd/);

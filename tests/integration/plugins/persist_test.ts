@@ -120,9 +120,9 @@ Deno.test("delays between attempts grow, and end with the signal", async () => {
     times.push(performance.now());
     return times.length < 5 ? Promise.reject(uncertain("not yet")) : Promise.resolve();
   });
-  const pauses = times.slice(1).map((ms, index) => ms - times[index]!);
+  const gaps = times.slice(1).map((ms, index) => ms - times[index]!);
   // At least half of 200, 400, 800 and 1,600 ms. The upper bound depends on the machine.
-  for (const [index, ms] of pauses.entries()) assert.ok(ms >= 0.5 * 200 * 2 ** index - 2, pauses.join());
+  for (const [index, ms] of gaps.entries()) assert.ok(ms >= 0.5 * 200 * 2 ** index - 2, gaps.join());
   await assert.rejects(
     persist("the thing", { signal: AbortSignal.timeout(50), log }, () => Promise.reject(uncertain("not yet"))),
     /not yet \(Baton retried the thing until the timeout\)/,

@@ -14,7 +14,7 @@ import { addressOf } from "../../guests/network.ts";
 
 const PORT = 5432;
 /** The interval between two rows. */
-const PAUSE_MS = 100;
+const ROW_INTERVAL_MS = 100;
 /** The delay between two connection attempts. Each attempt spawns processes in a database that is starting. */
 const AGAIN_MS = 400;
 /** Without probes, a connection to a server that has lost its power would wait for ever. */
@@ -76,7 +76,7 @@ export class Client implements AsyncDisposable {
     if (await ask("create table if not exists orders (id integer);") === undefined) return;
     if (await this.#findLost(ask)) this.staleFailovers++;
     this.connections++;
-    for (;; await sleep(PAUSE_MS)) {
+    for (;; await sleep(ROW_INTERVAL_MS)) {
       const id = this.#next++;
       if (await ask(`insert into orders values (${id});`) !== "INSERT 0 1") return;
       this.confirmed.push({ id, by, atMs: performance.now() });
@@ -100,7 +100,7 @@ export class Client implements AsyncDisposable {
     const closed = once(psql, "close");
     // The end of psql's output signals the same failure.
     psql.stdin.on("error", () => {});
-    const watch = setInterval(() => (this.#ended.signal.aborted || !guest.isOn) && psql.kill(), PAUSE_MS);
+    const watch = setInterval(() => (this.#ended.signal.aborted || !guest.isOn) && psql.kill(), ROW_INTERVAL_MS);
     const lines = createInterface({ input: psql.stdout })[Symbol.asyncIterator]();
     try {
       await work(async (statement) => {

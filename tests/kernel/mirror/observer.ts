@@ -10,7 +10,7 @@ import { addressOf } from "../../guests/network.ts";
 import { SAMPLE_PORT } from "./units.ts";
 
 /** The interval between two samples. */
-const PAUSE_MS = 100;
+const SAMPLE_INTERVAL_MS = 100;
 /** The timeout of a sample. A server that takes longer is skipped in this round. */
 const ANSWER_MS = 2_000;
 
@@ -60,7 +60,7 @@ export class Observer implements AsyncDisposable {
   }
 
   async #run(guests: readonly Guest[]): Promise<void> {
-    for (let inARow = 0; !this.#ended; await sleep(PAUSE_MS)) {
+    for (let inARow = 0; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
       const guest = guests[this.looks++ % guests.length]!;
       const sample = guest.isOn ? await this.#takeSample(guest).catch(() => undefined) : undefined;
       if (sample === undefined) this.#hangUp(guest);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { COVERED_PAUSE_MS } from "../bounds.ts";
+import { TOLERATED_STALL_MS } from "../bounds.ts";
 import { randomOf } from "../random.ts";
 
 /** The target: the active server at the start of the fault, or the other server. */
@@ -49,7 +49,7 @@ export interface Drawn {
 const LASTS_MS: Readonly<Record<Blow["kind"], readonly [fromMs: number, toMs: number]>> = {
   kill: [50, 8_000],
   pause: [100, 30_000],
-  stall: [20, COVERED_PAUSE_MS * 0.9],
+  stall: [20, TOLERATED_STALL_MS * 0.9],
   link: [100, 8_000],
   "witness link": [100, 8_000],
   "witness stop": [50, 6_000],

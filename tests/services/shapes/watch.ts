@@ -12,7 +12,7 @@ import { ask } from "../client.ts";
 import type { Group } from "./groups.ts";
 import type { Run, Sample } from "./record.ts";
 
-const PAUSE_MS = 500;
+const SAMPLE_INTERVAL_MS = 500;
 const ANSWER_MS = 1_000;
 /** A periodic job counts as served if it has acted within this time. */
 const PERIOD_MS = 3_000;
@@ -79,7 +79,7 @@ export class Watch implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    for (; !this.#ended; await sleep(PAUSE_MS)) {
+    for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
       const atMs = nowMs();
       const [agents, served] = await Promise.all([
         answers(this.guests.all.filter(({ isOn }) => isOn), (guest) => askAgent<Brief>(guest, "summary", ANSWER_MS)),

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import type { GroupOrder, GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
 import { down, recording, selfFencing, up, withOrders } from "./group_orders_bench.ts";
 import { FakeOs, sleep } from "./helpers.ts";
@@ -16,7 +16,7 @@ function withAddress(work: Parameters<typeof withOrders>[1]): Promise<void> {
   const os = new FakeOs();
   const run = async ({ signal }: { signal: AbortSignal }) => {
     os.said.push("repairing");
-    await pause(1_000, signal);
+    await delay(1_000, signal);
     os.said.push("repaired");
   };
   const started: typeof work = async (bench) => {

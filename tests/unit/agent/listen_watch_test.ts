@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { unboundPort } from "../../../core/agent/listen_check.ts";
 import { ListenWatch } from "../../../core/agent/listen_watch.ts";
 import { loopbackPort } from "../../../core/config/checked_ports.ts";
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import { hasRedirect, type Listener } from "../../../core/os/linux/listeners.ts";
 import { timerTest } from "../fake_clock.ts";
 import http from "../../../plugins/http/monitor.ts";
@@ -66,7 +66,7 @@ timerTest("listening: a finding is reported on its second occurrence, and ends w
   });
   const stop = new AbortController();
   const running = watch.run(stop.signal);
-  const after = (ms: number) => pause(ms, stop.signal).then(() => watch.troubles());
+  const after = (ms: number) => delay(ms, stop.signal).then(() => watch.troubles());
   const trouble = { kind: "not-listening", group: "g", name: "up", port: 80, is: { kind: "address", name: VIP } };
   assert.deepEqual(await after(6_000), []);
   assert.deepEqual(await after(5_000), [trouble]);

@@ -1,13 +1,13 @@
 /** Tests the work that runs concurrently with a group's start and stop to shorten a failover. */
 import assert from "node:assert/strict";
-import { pause, until } from "../../../core/base/deadline.ts";
+import { delay, until } from "../../../core/base/deadline.ts";
 import { down, selfFencing, up, withOrders } from "./group_orders_bench.ts";
 import { eventually, FakeOs, resource, sleep } from "./helpers.ts";
 
 const LONG = { activateTimeoutMs: 240_000, deactivateTimeoutMs: 240_000 };
 const told = (answers) =>
   answers.map(({ type, resource, unfinished, failure }) => [type, resource, unfinished ?? failure?.message]);
-const forEver = (said, name) => (signal) => pause(240_000, signal).finally(() => said.push(`${name} aborted`));
+const forEver = (said, name) => (signal) => delay(240_000, signal).finally(() => said.push(`${name} aborted`));
 
 Deno.test("preactivation: it runs once, concurrently with the start, and its result is used by one start only", async () => {
   const said = [];

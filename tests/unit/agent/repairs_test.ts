@@ -1,7 +1,7 @@
 /** Repairs in place: the engine's rule with the agent's runner. */
 import assert from "node:assert/strict";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
-import { pause } from "../../../core/base/deadline.ts";
+import { delay } from "../../../core/base/deadline.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { Repairs } from "../../../core/cluster/recovery/repairs.ts";
 import { normal, type Verdict } from "../../../core/plugin/verdict.ts";
@@ -36,7 +36,7 @@ function bench(tolerated = 0) {
   let monitors: Monitors;
   const repair = async () => {
     world.attempts += 1;
-    await pause(200, signal);
+    await delay(200, signal);
     if (world.isDenied) throw new Error("denied");
     world.route = RIGHT;
     return true;

@@ -17,7 +17,7 @@ function online(): { world: World; service: CheckedService } {
 }
 
 const STALLS: Record<string, (world: World) => void> = {
-  "the standby is silent, and the mirror has not noticed": (world) => world.machine("server2").pause(3_000),
+  "the standby is silent, and the mirror has not noticed": (world) => world.machine("server2").stall(3_000),
   "the mirror holds writes back": (world) => {
     world.run(1_000);
     world.mirrors.get("failover1")!.cut = true;

@@ -32,7 +32,7 @@ Deno.test("a server that slept while another took over cleanly leaves the group 
 Deno.test("a server that wakes up with a running group neither sends nor receives until it has stopped the group", () => {
   const { world, activeServer } = cluster();
   const engine = activeServer.engine!;
-  activeServer.pause(60_000);
+  activeServer.stall(60_000);
   const woken = engine.step({ type: "tick" }, activeServer.clockMs + leaseMs + 1);
   assert.equal(woken.heartbeat, undefined);
   assert.ok(woken.commands.some((command) => command.do === "emergency-stop"));
@@ -53,7 +53,7 @@ Deno.test("a server that wakes up stays silent no longer than its stop time, and
   const { stopMs } = TIMING_PRESETS.fast;
   const engine = activeServer.engine!;
   const wokenMs = activeServer.clockMs + 10 * leaseMs;
-  activeServer.pause(600_000);
+  activeServer.stall(600_000);
   const woken = engine.step({ type: "tick" }, wokenMs);
   assert.equal(woken.heartbeat, undefined);
   assert.ok(woken.wakeMs > wokenMs && woken.wakeMs <= wokenMs + stopMs, "it does not spin until then");
@@ -61,7 +61,7 @@ Deno.test("a server that wakes up stays silent no longer than its stop time, and
     assert.equal(engine.step({ type: "tick" }, wokenMs + laterMs).heartbeat, undefined, `${laterMs} ms after`);
   }
   assert.ok(engine.step({ type: "tick" }, wokenMs + stopMs + 1).heartbeat);
-  other.pause(600_000);
+  other.stall(600_000);
   assert.ok(other.engine!.step({ type: "tick" }, other.clockMs + 10 * leaseMs).heartbeat);
 });
 
@@ -82,7 +82,7 @@ Deno.test("a server's own stall of less than a lease does not count as silence o
     world.run(2_300);
     world.heal();
     // The server checks the clock first when it resumes. The simulator fails the test on a split brain.
-    other.pause(3_500);
+    other.stall(3_500);
     world.run(20_000);
     assert.ok(!other.active("failover1"), `${phaseMs} ms`);
   }

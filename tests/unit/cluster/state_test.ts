@@ -38,7 +38,7 @@ function remembered(kind: Kind, offsetMs: (index: number) => number): string[] {
   sample(20_000);
   world.machine("server1").start();
   sample(20_000);
-  world.machine("server2").suspend(1_000);
+  world.machine("server2").sleep(1_000);
   sample(1_001);
   world.machine("server2").deliver({ type: "operator", request: { op: "leave", by: "operator" } });
   sample(500);

@@ -25,12 +25,12 @@ Deno.test("host supervisor: the delay before a new host doubles with each consec
   const cell = new HostSupervisor("key", () => Promise.resolve(fakeHost()), 1_000);
   const pauses = Array.from({ length: 6 }, () => {
     cell.failed("it fell");
-    return Math.ceil(cell.pauseMs / 10) * 10;
+    return Math.ceil(cell.restartDelayMs / 10) * 10;
   });
   assert.deepEqual(pauses, [0, 250, 500, 1_000, 1_000, 1_000]);
   cell.went();
   cell.failed("it fell");
-  assert.equal(cell.pauseMs, 0);
+  assert.equal(cell.restartDelayMs, 0);
 });
 
 Deno.test("host supervisor: during the delay it reports the reason and the remaining time", async () => {

@@ -1,7 +1,7 @@
 /** Tests the random faults of the network lab, and its calculation of when the cluster was able to serve. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { COVERED_PAUSE_MS, RECOVERY_MS } from "../../lab/bounds.ts";
+import { RECOVERY_MS, TOLERATED_STALL_MS } from "../../lab/bounds.ts";
 import { longestAbleMs } from "../../lab/drawn/ability.ts";
 import { draw, nameOf } from "../../lab/drawn/draw.ts";
 
@@ -34,7 +34,7 @@ Deno.test("random faults: they stay within their limits, a second one overlaps t
     assert.equal(first.fromMs, 0);
     for (const strike of strikes) {
       assert.ok(strike.lastsMs > 0 && strike.lastsMs <= 30_000);
-      if (strike.kind === "stall") assert.ok(strike.lastsMs < COVERED_PAUSE_MS);
+      if (strike.kind === "stall") assert.ok(strike.lastsMs < TOLERATED_STALL_MS);
     }
     if (second) {
       assert.ok(second.fromMs <= first.lastsMs);

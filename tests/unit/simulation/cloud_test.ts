@@ -58,7 +58,7 @@ Deno.test("no request is sent after the end of the lease, also not by a process 
   assert.ok(active, "the other one takes over");
   // Asleep before the address is up, and until its lease is over.
   world.tieBreakerReach(other, false);
-  world.machine(other).pause(5_000);
+  world.machine(other).stall(5_000);
   world.run(5_500);
   assert.equal(cloud.route("vip1"), activeServer, "the route was never touched");
 });

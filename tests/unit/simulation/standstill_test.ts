@@ -11,7 +11,7 @@ Deno.test("on a machine that stalls, its clock and its pending work stall too", 
   const clockMs = machine.clockMs;
   let doneMs: number | null = null;
   machine.after(100, () => doneMs = world.nowMs - beganMs);
-  machine.suspend(250);
+  machine.sleep(250);
   world.run(300);
   assert.equal(doneMs, null);
   world.run(100);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { pause, withDeadline } from "../../../core/base/deadline.ts";
+import { delay, withDeadline } from "../../../core/base/deadline.ts";
 import { programOf } from "../../../core/os/windows/processes.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import { PROCESSES_KEY, serviceProcesses } from "../../../core/os/windows/service_members.ts";
@@ -37,7 +37,7 @@ wineTest("a ping succeeds or times out without blocking the event loop", async (
   await assert.rejects(waiting, /too late/);
   // As many as Deno has threads. They outlast the aborted call, whose library is unloaded at the end of this file.
   const dead = Array.from({ length: 4 * navigator.hardwareConcurrency }, () => os.ping("10.9.0.2", 2_000, signal));
-  const disk = pause(300, signal).then(() => Deno.stat("."));
+  const disk = delay(300, signal).then(() => Deno.stat("."));
   assert.notEqual(await Promise.race([...dead, disk]), null, "a file has waited for a ping");
   assert.deepEqual(new Set(await Promise.all(dead)), new Set([null]));
 });

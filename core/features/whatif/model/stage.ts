@@ -43,7 +43,7 @@ export class Stage {
     this.ledger = new Ledger(this.world, {
       cutOff: ({ name }) => this.#isolated.has(name),
       // If only the agent hangs, the rest of the machine keeps running.
-      still: ({ name, paused }) => paused && this.world.nowMs >= (this.#hangsUntilMs.get(name) ?? -Infinity),
+      still: ({ name, stalled }) => stalled && this.world.nowMs >= (this.#hangsUntilMs.get(name) ?? -Infinity),
     });
     this.world.observer = () => {
       this.ledger.follow();
@@ -141,9 +141,9 @@ export class Stage {
       case "isolate":
         return this.#isolate(fault.server);
       case "pause":
-        return world.machine(fault.server).pause(fault.forMs);
+        return world.machine(fault.server).stall(fault.forMs);
       case "suspend":
-        return world.machine(fault.server).suspend(fault.forMs);
+        return world.machine(fault.server).sleep(fault.forMs);
       case "hang":
         return this.#hang(fault.server, fault.forMs);
       case "tie-breaker":
@@ -179,7 +179,7 @@ export class Stage {
 
   #hang(server: string, forMs: number): void {
     const machine = this.world.machine(server);
-    if (!machine.running || machine.paused) return;
+    if (!machine.running || machine.stalled) return;
     this.#hangsUntilMs.set(server, this.world.nowMs + forMs);
     machine.hang(forMs);
   }
