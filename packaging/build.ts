@@ -52,8 +52,10 @@ async function build(options: BuildOptions): Promise<void> {
         telemetry: options.telemetry,
       });
       const size = ((await Deno.stat(output)).size / 1e6).toFixed(1);
-      const said = target === hostTarget() ? await firstWords(output) : "built for another platform, so it was not run";
-      console.log(`${output}: ${size} MB; ${said}`);
+      const versionLine = target === hostTarget()
+        ? await firstWords(output)
+        : "built for another platform, so it was not run";
+      console.log(`${output}: ${size} MB; ${versionLine}`);
     }
     const pages = await writeManPages(join(out, "man"), TASKS, VERSION);
     console.log(`${join(out, "man")}: ${pages.length} manual pages; try man -l ${join(out, "man", "baton.1")}`);

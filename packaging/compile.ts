@@ -63,10 +63,10 @@ export async function compile(
   throw new BuildError(`the executable for ${target.name} can't be compiled:\n${lastWords(compiled)}`);
 }
 
-function noRuntime({ name, triple }: Target, said: string): string {
+function noRuntime({ name, triple }: Target, compilerOutput: string): string {
   const { deno } = Deno.version;
   return `the executable for ${name} can't be compiled:
-${said}
+${compilerOutput}
 
 Deno ${deno} downloads the target's runtime (denort-${triple}.zip) from Deno's download host. If that is unreachable:
   - download that file for Deno ${deno} on another machine, unpack it here, and run:

@@ -52,10 +52,10 @@ const awsAz: MonitorPlugin<AwsAzOptions> = {
 export default awsAz;
 
 function zoneVerdict({ name, state, messages }: AvailabilityZone): Verdict {
-  const said = messages.length === 0 ? "" : `: ${messages.join("; ").slice(0, 400)}`;
+  const details = messages.length === 0 ? "" : `: ${messages.join("; ").slice(0, 400)}`;
   const code = FAULT_CODES.requestFailed;
   const symptom = "zone-impaired";
-  const message = `AWS reports ${name} as ${state}${said}`;
+  const message = `AWS reports ${name} as ${state}${details}`;
   switch (state) {
     case "available":
       return normal(message);

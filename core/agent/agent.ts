@@ -18,13 +18,13 @@ import type { Event, OperatorRequest } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
-import { toldTroubles, type Trouble } from "../cluster/protocol/trouble.ts";
+import { type Trouble, troublesForHeartbeat } from "../cluster/protocol/trouble.ts";
 import { error, warning } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { stateNow } from "../cluster/state_text.ts";
 import { endpointText, withAddressesOf } from "../config/servers.ts";
 import { toSpec } from "../config/spec.ts";
-import { toldView } from "../sentences/view.ts";
+import { describeView } from "../sentences/view.ts";
 import { clause } from "../sentences/why.ts";
 import { Arbiters } from "./arbiters.ts";
 import { awaitedChecks, requestedRestarts } from "./awaited_checks.ts";
@@ -210,7 +210,7 @@ export class Agent {
     for (const watcher of this.#watchers) watcher.stepped?.();
     this.#onlineTimes.stepped(engine.state().groups);
     rememberStartTimes(engine.state().monitors, this.#contexts.remembered);
-    if (newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
+    if (newResources.observe(engine.state())) soon("the new resources", () => this.#reportNewResources());
     for (const one of this.#extensions) one.stepped?.();
   }
 
@@ -314,7 +314,7 @@ export class Agent {
       machineEnd: {
         execute: async (command) => {
           this.#groups.orders.forEach((orders) => this.#background.spawn(orders.machineEnds(command.action)));
-          await this.#sayFarewell();
+          await this.#sendLastNotifications();
           await machineEnd.execute(command);
         },
       },
@@ -394,7 +394,7 @@ export class Agent {
       server: this.parts.server,
       configDigest: this.parts.config.digest,
       startedAt: this.#startedAt,
-      view: toldView(view),
+      view: describeView(view),
       ...this.#arbiters.view,
       keys: this.parts.keys.view,
       paths: pathViews(this.#interconnect?.paths() ?? []),
@@ -462,7 +462,7 @@ export class Agent {
       dropIns.watch();
     }
     for (const one of extensions) one.start?.();
-    this.#tellNewResources();
+    this.#reportNewResources();
     for (const event of recallStartTimes(config.monitors, this.#contexts.remembered)) this.#driver.handle(event);
     this.#background.spawn(this.#arbiters.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
@@ -488,7 +488,7 @@ export class Agent {
     return { ...both, own: own.length > 0 ? own : committed.own };
   }
 
-  #tellNewResources(): void {
+  #reportNewResources(): void {
     this.#driver.handle({ type: "new-resources", resources: this.core.newResources.spared });
   }
 
@@ -518,7 +518,7 @@ export class Agent {
         this.#arbiters.change(config, parts.server);
         // The engine receives the new configuration later in this step.
         this.core.newResources.change(config);
-        soon("the new resources", () => this.#tellNewResources());
+        soon("the new resources", () => this.#reportNewResources());
         soon("a new configuration", () => this.#extensions.forEach((one) => one.reconfigured?.()));
       },
       leave: (by, then) => {
@@ -553,7 +553,7 @@ export class Agent {
       ...(asked && { askedToLeave: true }),
     };
     const troubles = this.#troubles();
-    return troubles.length > 0 ? { ...completed, troubles: toldTroubles(troubles) } : completed;
+    return troubles.length > 0 ? { ...completed, troubles: troublesForHeartbeat(troubles) } : completed;
   }
 
   #troubles(): Trouble[] {
@@ -567,7 +567,7 @@ export class Agent {
   }
 
   /** Resolves when the last notifications have been sent, or the time for them has run out. */
-  #sayFarewell(): Promise<unknown> {
+  #sendLastNotifications(): Promise<unknown> {
     if (this.#farewell !== undefined) return this.#farewell;
     const ms = farewellMs(this.engine.state().groups.values(), this.#contexts.leaseLeftMs);
     const farewell = () => Promise.all(this.#extensions.map((one) => one.farewell?.()));
@@ -575,7 +575,7 @@ export class Agent {
   }
 
   #exit({ reason: why, final }: ExitCommand): () => void {
-    this.#farewell = this.#sayFarewell();
+    this.#farewell = this.#sendLastNotifications();
     const reason = clause(why);
     const ended = endedBy(reason, final === true || this.#retired, this.#again, this.#breakdown.reason);
     const unguarded = unguardedGroups(this.engine);

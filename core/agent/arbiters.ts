@@ -59,8 +59,8 @@ export class Arbiters {
         answer(startedMs, reached, message) {
           // A real network isolation would have blocked a probe that was sent at that time.
           const cut = isolation.since(startedMs);
-          const said = cut ? "a failover drill has cut the local server off from the cluster" : message;
-          handle({ type: "tie-breaker", startedMs, reached: reached && !cut, message: said });
+          const text = cut ? "a failover drill has cut the local server off from the cluster" : message;
+          handle({ type: "tie-breaker", startedMs, reached: reached && !cut, message: text });
         },
         record,
       },

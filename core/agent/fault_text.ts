@@ -6,7 +6,7 @@
  */
 import { isTimeout } from "../base/deadline.ts";
 import { numbered, shownCode } from "../cluster/numbers.ts";
-import type { Said } from "../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { defined } from "../base/defined.ts";
 import { symptomIn } from "../base/outside_text.ts";
@@ -27,12 +27,12 @@ export function messageOf(thrown: unknown): string {
 }
 
 /** Returns an error as data: its code, its symptom, and its message with the remedy. */
-export function saidOf(thrown: unknown): Said & { code: number } {
+export function failureDetailsOf(thrown: unknown): ReportedFailure & { code: number } {
   return { code: numberOf(thrown), ...defined({ symptom: symptomOf(thrown) }), message: messageOf(thrown) };
 }
 
 /** Returns a check result as data, with the code that is displayed for it. */
-export function shownSaid({ status, code, symptom, message }: Verdict): Said {
+export function verdictDetailsOf({ status, code, symptom, message }: Verdict): ReportedFailure {
   return { ...defined({ code: shownCode(status, code), symptom }), message };
 }
 

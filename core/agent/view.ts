@@ -11,7 +11,7 @@ import type { View } from "../cluster/view.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import type { DropInState } from "../drop_ins/drop_in.ts";
 import type { PluginKind } from "../plugin/contract.ts";
-import type { ToldView } from "../sentences/view.ts";
+import type { DescribedView } from "../sentences/view.ts";
 import type { Took } from "./groups/resource_times.ts";
 import type { StartOutput } from "./groups/start_output.ts";
 import type { PathState } from "./interconnect/interconnect.ts";
@@ -36,7 +36,7 @@ export interface AgentView {
   configDigest: string;
   /** When the agent started (ISO 8601). */
   startedAt: string;
-  view: ToldView;
+  view: DescribedView;
   tieBreakers: TieBreakerState[];
   /** Whether the other servers could be fenced; null if no fence is configured. */
   fence: FenceState | null;
@@ -117,10 +117,10 @@ export function pathViews(paths: readonly PathState[]): AgentView["paths"] {
 export function troubleViews(
   own: readonly Trouble[],
   { me, servers }: View,
-  told: (server: string) => readonly Trouble[] | undefined,
+  reportedBy: (server: string) => readonly Trouble[] | undefined,
 ): NonNullable<AgentView["troubles"]> {
   return servers.filter(({ status }) => status === "online").flatMap(({ name: server }) =>
-    (server === me ? own : told(server) ?? []).map((trouble) => ({ ...trouble, server }))
+    (server === me ? own : reportedBy(server) ?? []).map((trouble) => ({ ...trouble, server }))
   );
 }
 
@@ -190,10 +190,10 @@ function module({ name, type, plugin: { kind, description } }: Configured): Modu
 /** Returns since when each group has been online, if its active server reports that. */
 export function onlineSinceView(
   { groups }: View,
-  told: (server: string) => Readonly<Record<string, number>> | undefined,
+  reportedBy: (server: string) => Readonly<Record<string, number>> | undefined,
 ): Record<string, string> {
   return Object.fromEntries(groups.flatMap(({ name, carrier: activeServer }) => {
-    const ms = activeServer === null ? undefined : told(activeServer)?.[name];
+    const ms = activeServer === null ? undefined : reportedBy(activeServer)?.[name];
     return typeof ms === "number" ? [[name, new Date(ms).toISOString()]] : [];
   }));
 }

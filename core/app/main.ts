@@ -29,7 +29,7 @@ export async function main(argv: string[]): Promise<number> {
     }
     return await command.run(rest);
   } catch (error) {
-    return await tellError(error, asksJson(argv));
+    return await reportError(error, asksJson(argv));
   } finally {
     await outputWritten();
   }
@@ -42,15 +42,15 @@ function find(name: string): ListedCommand {
   throw new UsageError(`unknown command ${name}${meant ? `; did you mean ${meant}?` : ""} (see baton help)`);
 }
 
-async function tellError(error: unknown, json: boolean): Promise<number> {
+async function reportError(error: unknown, json: boolean): Promise<number> {
   // Loaded only when needed, because it imports the error classes of every package.
   const { failureOf, describeFailure } = await import("../cli/failure.ts");
-  const told = describeFailure(error);
-  const { status, located } = told;
-  const text = plainLines(told.text);
+  const failure = describeFailure(error);
+  const { status, located } = failure;
+  const text = plainLines(failure.text);
   if (json) {
     try {
-      print(JSON.stringify(failureOf({ ...told, text }), null, 2));
+      print(JSON.stringify(failureOf({ ...failure, text }), null, 2));
       return status;
     } catch {
       // Standard output is not writable, so fall back to standard error.

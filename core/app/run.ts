@@ -298,8 +298,8 @@ async function openStatus(
 }
 
 function logJournal(line: JournalLine): void {
-  const said = journalText(line).replaceAll("{", "{{").replaceAll("}", "}}");
-  getLogger(["baton"])[line.level === "warning" ? "warn" : line.level](said, { line });
+  const text = journalText(line).replaceAll("{", "{{").replaceAll("}", "}}");
+  getLogger(["baton"])[line.level === "warning" ? "warn" : line.level](text, { line });
 }
 
 function pluginLog(name: string): PluginLog {

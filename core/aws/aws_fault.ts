@@ -63,41 +63,41 @@ export function missingFault(what: keyof typeof MISSING, call: AwsCall): Fault {
 
 function describe(failure: AwsFailure, call: AwsCall): string {
   const request = failure.requestId ? `, request ${failure.requestId}` : "";
-  const said = trimmed(failure.message);
+  const awsMessage = trimmed(failure.message);
   switch (failure.kind) {
     case "notFound":
     case "invalid":
       // AWS's own message comes first: it names the ID, in the wording that the EXPRESSCLUSTER guide lists.
-      return `${said} (${call.action} of ${call.subject}: ${failure.code}${request})`;
+      return `${awsMessage} (${call.action} of ${call.subject}: ${failure.code}${request})`;
     case "refused":
     case "limit":
     case "taken":
     case "foreign":
     case "detached":
-      return `${call.action} of ${call.subject} was refused: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} was refused: ${awsMessage} (${failure.code}${request})`;
     case "denied":
-      return `${call.action} of ${call.subject} was denied: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} was denied: ${awsMessage} (${failure.code}${request})`;
     case "credentials":
-      return `${call.action} of ${call.subject} failed authentication: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} failed authentication: ${awsMessage} (${failure.code}${request})`;
     case "passing":
-      return `${call.action} of ${call.subject} hit a temporary conflict: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} hit a temporary conflict: ${awsMessage} (${failure.code}${request})`;
     case "tls":
       return `${call.action} of ${call.subject} was not sent: the certificate of ${endpointOf(call)} is not trusted: ` +
-        `${said} (${failure.code})`;
+        `${awsMessage} (${failure.code})`;
     case "proxy":
-      return `${call.action} of ${call.subject} failed at the proxy: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} failed at the proxy: ${awsMessage} (${failure.code}${request})`;
     case "throttled":
-      return `${call.action} of ${call.subject} was throttled by AWS: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} was throttled by AWS: ${awsMessage} (${failure.code}${request})`;
     case "timeout":
-      return `${call.action} of ${call.subject} timed out: ${said} (${failure.code})`;
+      return `${call.action} of ${call.subject} timed out: ${awsMessage} (${failure.code})`;
     case "aborted":
       return `${call.action} of ${call.subject} was aborted before a response arrived (${failure.code})`;
     case "unreachable":
-      return `${call.action} of ${call.subject} did not reach ${endpointOf(call)}: ${said} (${failure.code})`;
+      return `${call.action} of ${call.subject} did not reach ${endpointOf(call)}: ${awsMessage} (${failure.code})`;
     case "server":
-      return `${call.action} of ${call.subject} failed with an AWS server error: ${said} (${failure.code}${request})`;
+      return `${call.action} of ${call.subject} failed with an AWS server error: ${awsMessage} (${failure.code}${request})`;
     case "other":
-      return `${call.action} of ${call.subject} failed: ${said}` +
+      return `${call.action} of ${call.subject} failed: ${awsMessage}` +
         (failure.code === "Error" && request === "" ? "" : ` (${failure.code}${request})`);
   }
 }

@@ -55,13 +55,13 @@ interface Diagnosis {
 }
 
 async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promise<Diagnosis> {
-  const said = error instanceof Error ? error.message : String(error);
+  const sdkMessage = error instanceof Error ? error.message : String(error);
   const name = (error as { name?: string } | null)?.name;
   // For a wrong profile, a missing token file or an expired SSO login, the SDK's message names the cause.
-  if (name !== "DeadlineExceeded" && name !== "TimeoutError" && !/from any providers/.test(said)) {
+  if (name !== "DeadlineExceeded" && name !== "TimeoutError" && !/from any providers/.test(sdkMessage)) {
     const fault = new Fault(
       FAULT_CODES.requestFailed,
-      `this server's AWS credentials can't be loaded: ${said} (${name})`,
+      `this server's AWS credentials can't be loaded: ${sdkMessage} (${name})`,
       {
         symptom: "no-credentials",
         uncertain: true,

@@ -507,11 +507,11 @@ export async function unassignAddress(calls: Ec2Calls, target: AddressTarget, si
       }
     });
   } catch (error) {
-    if (error instanceof Fault && saysGone(classify(error.cause))) return;
+    if (error instanceof Fault && isNotAssignedError(classify(error.cause))) return;
     throw error;
   }
 }
 
-function saysGone({ code, message }: { code: string; message: string }): boolean {
+function isNotAssignedError({ code, message }: { code: string; message: string }): boolean {
   return /^InvalidParameterValue$|\.NotFound$/.test(code) && /not assigned|not found on|does not have/i.test(message);
 }

@@ -72,7 +72,7 @@ interface SdkError {
 }
 
 /** Returns `value` if it is a non-empty string. */
-function said(value: unknown): string | undefined {
+function nonEmptyString(value: unknown): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }
 
@@ -84,9 +84,14 @@ export function classify(error: unknown): AwsFailure {
   const sdk = (typeof error === "object" && error !== null ? error : { message: String(error) }) as SdkError;
   const answered = sdk.$metadata?.httpStatusCode;
   const status = typeof answered === "number" ? answered : undefined;
-  const code = said(sdk.Code) ?? networkCode(sdk) ?? said(sdk.name) ?? "Error";
-  const requestId = said(sdk.$metadata?.requestId) ?? said(sdk.RequestID);
-  const failure = { code, message: said(sdk.message) ?? code, unsent: false, ...(requestId ? { requestId } : {}) };
+  const code = nonEmptyString(sdk.Code) ?? networkCode(sdk) ?? nonEmptyString(sdk.name) ?? "Error";
+  const requestId = nonEmptyString(sdk.$metadata?.requestId) ?? nonEmptyString(sdk.RequestID);
+  const failure = {
+    code,
+    message: nonEmptyString(sdk.message) ?? code,
+    unsent: false,
+    ...(requestId ? { requestId } : {}),
+  };
 
   const unsent = NETWORK.get(code);
   if (unsent !== undefined) return { ...failure, kind: "unreachable", unsent };

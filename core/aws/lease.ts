@@ -163,10 +163,10 @@ export function eventOfUp(socket: Socket): "connect" | "secureConnect" {
 }
 
 /** Calls `callback` once: when the socket is connected, or with the error if it fails. */
-function whenUp(socket: Socket, told: (failed?: Error) => void): void {
+function whenUp(socket: Socket, callback: (failed?: Error) => void): void {
   const event = eventOfUp(socket);
-  if (socket.destroyed) return told(gone(socket));
-  if (up.has(socket) || (event === "connect" && !socket.connecting)) return told();
+  if (socket.destroyed) return callback(gone(socket));
+  if (up.has(socket) || (event === "connect" && !socket.connecting)) return callback();
   const off = () => {
     socket.removeListener(event, onUp);
     socket.removeListener("error", onError);
@@ -175,13 +175,13 @@ function whenUp(socket: Socket, told: (failed?: Error) => void): void {
   const onUp = () => {
     off();
     up.add(socket);
-    told();
+    callback();
   };
   const onError = (error: Error) => {
     off();
     // Errors after the connection was abandoned don't matter.
     socket.on("error", () => {});
-    told(error);
+    callback(error);
   };
   const onClose = () => onError(gone(socket));
   socket.once(event, onUp);

@@ -38,7 +38,7 @@ export async function withRetries<T>(
 ): Promise<T> {
   const endsAt = performance.now() + plan.budgetMs;
   // The error of an earlier attempt tells the operator more than a later one that ran out of time.
-  let told: { error: unknown } | undefined;
+  let lastFailure: { error: unknown } | undefined;
   const run = async (within: AbortSignal) => {
     for (let attempts = 1;; attempts++) {
       const leftMs = endsAt - performance.now();
@@ -49,7 +49,7 @@ export async function withRetries<T>(
         // If the whole call times out, report its time limit rather than that of the attempt.
         if (within.aborted) throw within.reason;
         if (!divided && error instanceof DeadlineExceeded) throw new DeadlineExceeded(Math.round(plan.budgetMs));
-        if (!(error instanceof DeadlineExceeded)) told = { error };
+        if (!(error instanceof DeadlineExceeded)) lastFailure = { error };
         const failure = classify(error);
         if (attempts >= MAX_ATTEMPTS || !repeatable(failure, error, plan.mutating)) throw error;
         const waitMs = backoffMs(failure, attempts);
@@ -63,7 +63,7 @@ export async function withRetries<T>(
     return await answeredWithin(signal, plan.budgetMs, run);
   } catch (error) {
     // Report the earlier error only for reads: a later attempt may have executed a change.
-    if (error instanceof DeadlineExceeded && told !== undefined && !plan.mutating) throw told.error;
+    if (error instanceof DeadlineExceeded && lastFailure !== undefined && !plan.mutating) throw lastFailure.error;
     throw error;
   }
 }

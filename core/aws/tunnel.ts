@@ -191,17 +191,17 @@ function openTunnel(
   ca: string[] | undefined,
   host: string,
   port: number,
-  told: Connected,
+  callback: Connected,
 ): void {
   const shown = shownProxy(proxy);
   const socket = connectTo(proxy.url, ca);
-  const end = (said: string, cause?: Error) => {
+  const end = (problem: string, cause?: Error) => {
     socket.removeAllListeners();
     // Errors after the connection was abandoned don't matter.
     socket.on("error", () => {});
     socket.destroy();
-    const error = new Error(`the proxy ${shown} ${said}`, cause === undefined ? undefined : { cause });
-    told(Object.assign(error, { code: "EPROXY" }));
+    const error = new Error(`the proxy ${shown} ${problem}`, cause === undefined ? undefined : { cause });
+    callback(Object.assign(error, { code: "EPROXY" }));
   };
   let head = "";
   const onData = (part: Uint8Array) => {
@@ -215,7 +215,7 @@ function openTunnel(
     if (head.length > length + 4) return end("sent unexpected data before the TLS handshake");
     socket.removeAllListeners();
     socket.setTimeout(0);
-    told(null, socket);
+    callback(null, socket);
   };
   const late = () => end(`did not respond within ${duration(PROXY_MS)}`);
   socket.setTimeout(PROXY_MS, () => runNamed("the deadline of a proxy", late));

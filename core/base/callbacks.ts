@@ -21,9 +21,9 @@ export function runNamed(place: string, work: () => void): void {
   try {
     work();
   } catch (thrown) {
-    const said = thrown instanceof Error ? thrown.message : String(thrown);
+    const message = thrown instanceof Error ? thrown.message : String(thrown);
     reportError(
-      new CallbackError(`internal error, please report it as a bug (debug label "${place}"): ${said}`, {
+      new CallbackError(`internal error, please report it as a bug (debug label "${place}"): ${message}`, {
         cause: thrown,
       }),
     );

@@ -11,7 +11,7 @@ const MAX_LINE = 256;
 
 /** A problem, worded as a clause, and its remedy. */
 export interface InterpreterProblem {
-  said: string;
+  description: string;
   remedy: string;
   /** The interpreter, if it does not exist. */
   missing?: string;
@@ -33,7 +33,7 @@ export function interpreterProblem(
   const [interpreter = "", option] = line.slice(2).trim().split(/\s+/);
   if (line.endsWith("\r")) {
     return {
-      said: "its first line ends with a carriage return (a Windows line ending), " +
+      description: "its first line ends with a carriage return (a Windows line ending), " +
         (option === undefined
           ? `so its interpreter ${interpreter} is not found`
           : `so ${interpreter} receives "${option}\\r" instead of "${option}"`),
@@ -42,7 +42,7 @@ export function interpreterProblem(
   }
   if (interpreter === "" || isThere(interpreter)) return undefined;
   return {
-    said: `its interpreter ${interpreter} does not exist`,
+    description: `its interpreter ${interpreter} does not exist`,
     remedy: `install ${interpreter} on this server too, or correct the first line of ${path}`,
     missing: interpreter,
   };

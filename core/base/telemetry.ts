@@ -18,8 +18,8 @@ export function takeExporter(): void {
   if (!Deno.build.standalone || Deno.env.get("BATON_BUILT_WITH_TELEMETRY") !== "1") return;
   const { debug, info, warn, error } = console;
   exporter = { debug, info, warn, error };
-  const to = (output: Pick<typeof Deno.stdout, "writeSync">) => (...said: unknown[]) => {
-    const bytes = new TextEncoder().encode(`${format(...said)}\n`);
+  const to = (output: Pick<typeof Deno.stdout, "writeSync">) => (...args: unknown[]) => {
+    const bytes = new TextEncoder().encode(`${format(...args)}\n`);
     for (let written = 0; written < bytes.length;) written += output.writeSync(bytes.subarray(written));
   };
   const [out, err] = [to(Deno.stdout), to(Deno.stderr)];

@@ -127,9 +127,9 @@ export class AgentClient {
     if (status === 401 || status === 429) return this.#answerOf(answer) as never;
     const seen = parsed(text);
     if (status !== 200 || seen === undefined) {
-      const said = text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)} ...` : text;
+      const excerpt = text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)} ...` : text;
       throw new WorkError(
-        `the agent at ${this.url} responded with HTTP status ${status}: ${said}`,
+        `the agent at ${this.url} responded with HTTP status ${status}: ${excerpt}`,
         FAULT_CODES.noAgent,
       );
     }
@@ -188,9 +188,9 @@ export class AgentClient {
   #answerOf({ status, text }: AgentAnswer): Record<string, unknown> {
     const answer = parsed(text);
     if (status === 200 && answer !== undefined) return answer;
-    const said = answer?.["error"];
+    const error = answer?.["error"];
     const why = answer?.["why"];
-    const message = typeof said === "string" ? said : `the agent at ${this.url} responded with HTTP status ${status}`;
+    const message = typeof error === "string" ? error : `the agent at ${this.url} responded with HTTP status ${status}`;
     throw new WorkError(message, FAULT_CODES.refused, why === undefined ? {} : { why });
   }
 
@@ -387,8 +387,8 @@ interface Asked {
 export async function silence(url: string, thrown: unknown, { waitedMs, changes }: Asked): Promise<string> {
   const timedOut = isTimeout(thrown);
   if (!timedOut || !await listens(url)) {
-    const said = thrown instanceof Error ? thrown.message : String(thrown);
-    return `no agent responds at ${url} (${said}); check that the agent (\`baton run\`) is running there`;
+    const cause = thrown instanceof Error ? thrown.message : String(thrown);
+    return `no agent responds at ${url} (${cause}); check that the agent (\`baton run\`) is running there`;
   }
   return `${url} accepts connections but did not respond within ${duration(waitedMs)}` +
     `${changes ? ", so it is not known whether the request was carried out" : ""}. If the agent process is ` +

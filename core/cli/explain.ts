@@ -18,7 +18,7 @@ import { explainName, knownNames } from "../explain/subject.ts";
 import { AgentClient, type Status } from "./agent_client.ts";
 import { type Command, print, UsageError, WorkError } from "./command.ts";
 import { openConfig } from "./config_file.ts";
-import { journalTail, tellLastWords } from "./last_words.ts";
+import { journalTail, printJournalTail } from "./last_words.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
 import { folded, type Style, styleFor, wrapped } from "../base/style.ts";
@@ -139,7 +139,7 @@ async function ofCluster(options: Options, name: string, maybe: boolean): Promis
 async function ofFile(options: Options, name: string, maybe: boolean): Promise<Explanation[]> {
   const config = await openConfig(options.string("config"));
   const found = describeName(config, name);
-  if (found.length > 0) await tellLastWords(config.stateDir);
+  if (found.length > 0) await printJournalTail(config.stateDir);
   if (found.length > 0 || maybe) return found;
   const meant = nearest(name, [...namesIn(config), ...Object.keys(REASONS)]);
   throw new WorkError(

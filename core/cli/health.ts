@@ -6,7 +6,7 @@
  */
 import { problemsAbout, problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { serves } from "../problems/troubles.ts";
-import { tellProblem, type ToldProblem } from "../sentences/problems/tell.ts";
+import { type DescribedProblem, describeProblem } from "../sentences/problems/tell.ts";
 import type { Status } from "./agent_client.ts";
 import type { Command } from "./command.ts";
 import { asksJson, CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";
@@ -66,7 +66,7 @@ export interface Health {
   exit: number;
   verdict: Verdict | "unknown";
   /** Most urgent first; notices are left out. */
-  problems: ToldProblem[];
+  problems: DescribedProblem[];
 }
 
 /** Returns the line and the exit status for the whole cluster, or for one group. */
@@ -83,15 +83,15 @@ export function healthOf(status: Status, group?: string): Health {
     severity !== "notice"
   );
   const verdict = verdictOf(problems);
-  const told = problems.map(tellProblem);
+  const described = problems.map(describeProblem);
   const more = problems.length - MAX_NAMED;
-  const [first] = told;
+  const [first] = described;
   const stop = all.find(({ kind, subject }) => kind === "group-stopped" && subject.name === group);
-  const stopped = stop ? `stopped (${tellProblem(stop).todo[0]})` : "stopped";
-  const said = first
-    ? `${told.slice(0, MAX_NAMED).map(({ what }) => what).join("; ")}${more > 0 ? `; and ${more} more` : ""}. To do: ${
-      first.todo[0]
-    }`
+  const stopped = stop ? `stopped (${describeProblem(stop).todo[0]})` : "stopped";
+  const summary = first
+    ? `${described.slice(0, MAX_NAMED).map(({ what }) => what).join("; ")}${
+      more > 0 ? `; and ${more} more` : ""
+    }. To do: ${first.todo[0]}`
     : group === undefined
     ? `cluster "${cluster}" has no problems, as seen from ${server}`
     : `${group} is ${wanted[0]!.carrier === null ? stopped : `online on ${wanted[0]!.carrier}`}`;
@@ -108,8 +108,8 @@ export function healthOf(status: Status, group?: string): Health {
       leaseLeftMs === null ? [] : [`'lease_${name.replace(/['=]/g, "_")}'=${leaseLeftMs / 1_000}s`]
     ),
   ];
-  const line = `BATON ${verdict.toUpperCase()}: ${oneLine(said)} | ${data.join(" ")}`;
-  return { line, exit: EXIT[verdict], verdict, problems: told };
+  const line = `BATON ${verdict.toUpperCase()}: ${oneLine(summary)} | ${data.join(" ")}`;
+  return { line, exit: EXIT[verdict], verdict, problems: described };
 }
 
 /** Returns the text on one line and without `|`, which starts the performance data. */

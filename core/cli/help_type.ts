@@ -90,7 +90,7 @@ function describe(type: string, plugin: Plugin): string {
 
 /** Returns the facts about an option that follow its type. */
 function facts(spec: OptionSpec): string {
-  const said = [
+  const parts = [
     ...(spec.required ? ["required"] : []),
     ...(spec.default === undefined ? [] : [`default ${String(spec.default)}`]),
     ...(spec.oneOf === undefined ? [] : [`one of ${spec.oneOf.join(", ")}`]),
@@ -100,15 +100,15 @@ function facts(spec: OptionSpec): string {
     ...(spec.distinct ? ["different for each server"] : []),
     ...(spec.secret ? ["secret (never printed)"] : []),
   ];
-  return said.length === 0 ? "" : `, ${said.join(", ")}`;
+  return parts.length === 0 ? "" : `, ${parts.join(", ")}`;
 }
 
 /** Describes the things that no two resources may share. */
 function claims(plugin: Plugin): string[] {
-  const said = (plugin.kind === "resource" ? plugin.claims ?? [] : []).map(({ what, options, within }) =>
+  const parts = (plugin.kind === "resource" ? plugin.claims ?? [] : []).map(({ what, options, within }) =>
     `${what} (${options.join(", ")}), ${within === "cluster" ? "within the cluster" : "on one server"}`
   );
-  return said.length === 0 ? [] : ["", ...wrapped(`No two resources may share: ${said.join("; ")}.`, "")];
+  return parts.length === 0 ? [] : ["", ...wrapped(`No two resources may share: ${parts.join("; ")}.`, "")];
 }
 
 function bound({ type }: OptionSpec, limit: number): string {
@@ -124,7 +124,7 @@ const KEYS: Readonly<Record<string, string>> = {
 
 /** Describes the default times, by their keys in `cluster.yaml`. */
 function defaults(plugin: Plugin): string[] {
-  const said = Object.entries(plugin.defaults ?? {}).flatMap(([name, value]) => {
+  const parts = Object.entries(plugin.defaults ?? {}).flatMap(([name, value]) => {
     const ms = name.endsWith("Ms") && typeof value === "number";
     const key = ms ? name.slice(0, -2) : name;
     const given = ms ? duration(value) : String(value);
@@ -133,7 +133,7 @@ function defaults(plugin: Plugin): string[] {
     // A witness has no interval, because it is queried only when its vote is needed.
     return key === "interval" ? [] : [`${key} is a quarter of the lease time, but at most ${given}`];
   });
-  return said.length === 0
+  return parts.length === 0
     ? []
-    : ["", ...wrapped(`Defaults: ${said.join(plugin.kind === "quorum" ? "; " : ", ")}.`, "")];
+    : ["", ...wrapped(`Defaults: ${parts.join(plugin.kind === "quorum" ? "; " : ", ")}.`, "")];
 }

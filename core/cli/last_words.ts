@@ -26,7 +26,7 @@ export async function withLastWords<T>(client: AgentClient, work: () => Promise<
   } catch (thrown) {
     if (!client.gone) throw thrown;
     const lines = await linesSince(client);
-    tellLines(lines);
+    printLines(lines);
     throw new WorkError(
       `the agent at ${client.url} exited after the request was sent${
         lines.length > 0 ? " (its last journal entries are shown above)" : ""
@@ -46,18 +46,18 @@ export async function orLastWords<T>(client: AgentClient, work: () => Promise<T>
     return await work();
   } catch (thrown) {
     if (!(thrown instanceof WorkError) || client.answered || client.stateDir === undefined) throw thrown;
-    await tellLastWords(client.stateDir);
+    await printJournalTail(client.stateDir);
     const elsewhere = "run baton status on another server to see the state of the groups";
     throw new WorkError(`${thrown.message}; ${elsewhere}`, thrown.code, thrown.details);
   }
 }
 
 /** Prints the last journal entries of the previous agent on this server, if there are any. */
-export async function tellLastWords(stateDir: string): Promise<void> {
-  tellLines((await journalTail(stateDir)).slice(-MAX_LINES));
+export async function printJournalTail(stateDir: string): Promise<void> {
+  printLines((await journalTail(stateDir)).slice(-MAX_LINES));
 }
 
-function tellLines(lines: readonly JournalLine[]): void {
+function printLines(lines: readonly JournalLine[]): void {
   const [first] = lines;
   if (first === undefined) return;
   printToStderr(`The last entries in the agent's journal, starting at ${localTime(first.time)}:`);

@@ -98,8 +98,8 @@ export function loosenOutput(sinkFor?: (level: Level) => Sink): void {
   const warnings = sinkFor ? new OutputQueue(sinkFor("warning")) : err;
   if (sinkFor) byLevel = { info: out, warning: warnings, error: err };
   outlets.push(out, warnings, err);
-  const to = (outlet: OutputQueue) => (...said: unknown[]) =>
-    outlet.put(said.map((part) => typeof part === "string" ? part : inspect(part)).join(" "));
+  const to = (outlet: OutputQueue) => (...args: unknown[]) =>
+    outlet.put(args.map((part) => typeof part === "string" ? part : inspect(part)).join(" "));
   Object.assign(console, {
     log: to(out),
     info: to(out),

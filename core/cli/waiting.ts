@@ -10,18 +10,18 @@ export const QUIET_MS = 1_000;
 
 /** Reports the slow steps of one command on standard error, each only once. */
 export class Waiting {
-  readonly #told = new Set<string>();
+  readonly #reported = new Set<string>();
 
   /** `quiet` suppresses all messages, for output that programs read or that is drawn on a screen. */
-  constructor(private readonly quiet: boolean, private readonly say: (text: string) => void = printMessage) {}
+  constructor(private readonly quiet: boolean, private readonly print: (text: string) => void = printMessage) {}
 
   /**
    * Runs `work`. If it is slow, reports that the command is waiting for `what`, such as `all servers to check the
    * file`.
    */
   async for<Result>(what: string, work: () => Promise<Result>): Promise<Result> {
-    if (this.quiet || this.#told.has(what)) return await work();
-    const timer = setTimeout(() => this.tell(what), QUIET_MS);
+    if (this.quiet || this.#reported.has(what)) return await work();
+    const timer = setTimeout(() => this.report(what), QUIET_MS);
     try {
       return await work();
     } finally {
@@ -30,9 +30,9 @@ export class Waiting {
   }
 
   /** Reports immediately that the command is waiting for `what`. */
-  tell(what: string): void {
-    if (this.quiet || this.#told.has(what)) return;
-    this.#told.add(what);
-    this.say(`Waiting for ${what} ...`);
+  report(what: string): void {
+    if (this.quiet || this.#reported.has(what)) return;
+    this.#reported.add(what);
+    this.print(`Waiting for ${what} ...`);
   }
 }

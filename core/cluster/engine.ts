@@ -196,7 +196,7 @@ export class Engine {
         this.#adopt(event.spec, event.rebuilt);
         return event.redefined?.forEach((group) => this.#forgetFailures(group));
       case "generation":
-        return this.#parts.editions.told(event);
+        return this.#parts.editions.updateGenerations(event);
       case "proposal":
         return this.#parts.editions.propose(event.proposal);
       case "vacate":
@@ -374,7 +374,7 @@ export class Engine {
       case "switch-fired":
         // The switch takes the group down anyway. Nothing may start again under this epoch.
         if (run.doomed || !run.leased) return;
-        this.#parts.local.say(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
+        this.#parts.local.log(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
         return run.selfFence({ kind: "switch-fired" });
       case "retimed":
         return this.#parts.retiming.answered(run, event.request, event.failure);
@@ -476,7 +476,7 @@ export class Engine {
       if (run.lease) lateness.lost(run.lease, untilMs - run.timing.leaseMs);
       const switchAgoMs = switchActedMs(local.nowMs - untilMs, local.spec.timing.pauseMs);
       const pauses = switchAgoMs === null && this.#shouldPause(run);
-      local.say(
+      local.log(
         error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs, ...(pauses && { pauses }) }),
       );
       run.selfFence(why, pauses);
@@ -519,7 +519,7 @@ export class Engine {
     if (is === undefined) return;
     for (const run of groups) {
       if (run.doomed || !(run.active || run.phase === "claiming")) continue;
-      local.say(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is }));
+      local.log(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is }));
       run.selfFence({ kind: "server", server: local.me, is });
     }
   }

@@ -15,7 +15,7 @@ import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Write } from "./votes/durable.ts";
 import type { Frozen, Heartbeat, Moment, SwitchRelease } from "./protocol/message.ts";
 import type { Reason } from "./reasons.ts";
-import type { Said } from "./reasons/kinds.ts";
+import type { ReportedFailure } from "./reasons/kinds.ts";
 import type { Obscurity, Why } from "./reasons/why.ts";
 import type { VoteRecord } from "./votes/vote_record.ts";
 import type { ClusterSpec, RecoveryStep } from "./spec.ts";
@@ -54,7 +54,7 @@ export interface EngineVerdict {
    * The outcome of the command `repair`. If the repair is done, the verdict is that of a new check; otherwise it is the
    * original one again. No `failure` means that the group's state allowed no repair.
    */
-  repair?: { isDone: true } | { isDone: false; failure?: Said };
+  repair?: { isDone: true } | { isDone: false; failure?: ReportedFailure };
 }
 
 /** The service manager's report on a service. */
@@ -77,7 +77,7 @@ export interface ServiceReport {
 }
 
 /** A failure that has a numeric code. */
-export interface Failure extends Said {
+export interface Failure extends ReportedFailure {
   code: number;
 }
 
@@ -106,7 +106,7 @@ export type WitnessOutcome =
    * No response, or an unreadable one. A write may have succeeded nevertheless. `message` describes the failure,
    * including its numeric code.
    */
-  | { kind: "unreached"; message: string; failure?: Said };
+  | { kind: "unreached"; message: string; failure?: ReportedFailure };
 
 /** Why a resource is activated or deactivated. The plugin contract uses the same values. */
 export type Cause = "start" | "failover" | "move" | "recover" | "stop" | "emergency-stop";
@@ -202,7 +202,7 @@ export type Event =
   /** The answer to the latest `witness-read` or `witness-write` of the group. `strained`: a slow write of an overloaded server. */
   | { type: "witness"; group: string; request: number; outcome: WitnessOutcome; strained?: true }
   /** The answer to `fence`: whether the server is confirmed off. */
-  | { type: "fenced"; server: string; request: number; stopped: boolean } & Said
+  | { type: "fenced"; server: string; request: number; stopped: boolean } & ReportedFailure
   /** EC2 reports, possibly late, that the instance on which this incarnation of the server ran is terminated. */
   | { type: "terminated"; server: string; incarnation: string; instance: string }
   /**

@@ -159,7 +159,7 @@ export class Local {
     return this.spec.servers.length + (this.spec.tieBreaker || this.spec.witness ? 1 : 0);
   }
 
-  say(reason: Reason): void {
+  log(reason: Reason): void {
     this.state.reasons.push(reason);
   }
 

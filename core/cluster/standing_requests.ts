@@ -128,7 +128,7 @@ export class StandingRequests {
       this.#put("suspend", monitor, { ...request, leftMs });
       if (leftMs > 0) continue;
       this.state.untilMs.delete(monitor);
-      this.local.say(info({ kind: "monitor-resumed", monitor, by: null }));
+      this.local.log(info({ kind: "monitor-resumed", monitor, by: null }));
     }
   }
 
@@ -216,7 +216,7 @@ export class StandingRequests {
     }
     // Peers, and the components that run after this one, should learn of it at once.
     this.local.urgent = true;
-    this.#tell(kind, name, request);
+    this.#logRequest(kind, name, request);
   }
 
   /** Adopts a peer's end of a suspension if that comes sooner. */
@@ -233,13 +233,13 @@ export class StandingRequests {
     this.local.remember();
   }
 
-  #tell(kind: StandingKind, name: string, request: StandingRequest): void {
+  #logRequest(kind: StandingKind, name: string, request: StandingRequest): void {
     const { on, by } = request;
     const reason = request.reason ?? null;
     const forMs = request.leftMs ?? null;
-    if (kind === "reset") return this.local.say(info({ kind: "operator-resets", group: name, by }));
+    if (kind === "reset") return this.local.log(info({ kind: "operator-resets", group: name, by }));
     if (kind === "drain") {
-      return this.local.say(
+      return this.local.log(
         on
           ? warning({ kind: "operator-drains", drained: name, by, reason })
           : info({ kind: "operator-undrains", drained: name, by }),
@@ -247,7 +247,7 @@ export class StandingRequests {
     }
     // The suspension may have expired already on the peer that reports it.
     if (on && forMs === 0) return;
-    this.local.say(
+    this.local.log(
       on
         ? warning({ kind: "monitor-suspended", monitor: name, by, reason, forMs })
         : info({ kind: "monitor-resumed", monitor: name, by }),

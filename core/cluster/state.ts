@@ -198,7 +198,7 @@ export function newState(start: EngineStart): EngineState {
     finalActions: newFinalActions(start.powerActions ?? 0, local),
     heartbeats: { nextMs: start.nowMs, sequence: 0 },
   };
-  local.say(info({ kind: "started", me, remembers: start.remembers }));
+  local.log(info({ kind: "started", me, remembers: start.remembers }));
   return state;
 }
 

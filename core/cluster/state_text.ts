@@ -40,7 +40,7 @@ const LENGTHS: ReadonlySet<string> = new Set([
 ]);
 
 /** The fields that hold messages for people. No decision depends on their content, at most on their presence. */
-const SAID: ReadonlySet<string> = new Set([
+const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "crowded",
   "message",
   "reason",
@@ -74,7 +74,7 @@ interface Field {
   /** The name with its colon. */
   label: string;
   isTime: boolean;
-  isSaid: boolean;
+  isMessage: boolean;
   /** The keys of the latest object in this field, as found and sorted. The next object usually has the same keys. */
   names: readonly string[];
   sorted: readonly string[];
@@ -87,7 +87,13 @@ function fieldOf(name: string): Field {
   const known = FIELDS.get(name);
   if (known) return known;
   const isTime = name.endsWith("Ms") && !LENGTHS.has(name);
-  const field = { label: `${JSON.stringify(name)}:`, isTime, isSaid: SAID.has(name), names: [], sorted: [] };
+  const field = {
+    label: `${JSON.stringify(name)}:`,
+    isTime,
+    isMessage: MESSAGE_FIELDS.has(name),
+    names: [],
+    sorted: [],
+  };
   FIELDS.set(name, field);
   return field;
 }
@@ -167,7 +173,8 @@ class Writer {
       this.text += separator + field.label;
       separator = ",";
       if (
-        this.options.brief && field.isSaid && (typeof value === "string" || typeof value === "object" && value !== null)
+        this.options.brief && field.isMessage &&
+        (typeof value === "string" || typeof value === "object" && value !== null)
       ) {
         this.text += "true";
       } else {

@@ -38,9 +38,9 @@ export function previewSender(
   }
   try {
     const json = body[0] === DEFLATED ? inflateSync(body, { maxOutputLength: MAX_BODY_BYTES }) : Buffer.from(body);
-    const said = JSON.parse(json.toString());
-    const from: unknown = said.beat.from;
-    return said.cluster === cluster && said.to === me && typeof from === "string" ? from : undefined;
+    const payload = JSON.parse(json.toString());
+    const from: unknown = payload.beat.from;
+    return payload.cluster === cluster && payload.to === me && typeof from === "string" ? from : undefined;
   } catch {
     // The inner part of this release's own packets has the same magic and HMAC, but different content.
     return undefined;

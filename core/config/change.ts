@@ -333,13 +333,15 @@ function voteRefusals(before: ClusterConfig, after: ClusterConfig): string[] {
   const missing = old.filter((vote) => !next.includes(vote));
   const surplus = next.filter((vote) => !old.includes(vote));
   if (missing.length + surplus.length > 1) {
-    const said = [
+    const descriptions = [
       ...missing.map((vote) => `removes ${voteName(vote)}`),
       ...surplus.map((vote) => `adds ${voteName(vote)}`),
     ];
     found.push(
       `this configuration makes ${missing.length + surplus.length} changes to the quorum voters ` +
-        `(${said.join(", ")}). Add or remove only one voter at a time, because otherwise two separate majorities ` +
+        `(${
+          descriptions.join(", ")
+        }). Add or remove only one voter at a time, because otherwise two separate majorities ` +
         "could form",
     );
   }

@@ -58,10 +58,10 @@ export function checkClaims(
   );
   const owners = new Map<string, Claimed>();
   for (const { config, at } of groups.flatMap(({ resources }) => resources)) {
-    const told = new Set<string>();
-    const say = (about: string, place: Place, message: string) => {
-      if (told.has(about)) return;
-      told.add(about);
+    const reported = new Set<string>();
+    const reportOnce = (about: string, place: Place, message: string) => {
+      if (reported.has(about)) return;
+      reported.add(about);
       context.problems.add(place, message, FAULT_CODES.fileName);
     };
     const volumes = [...config.options.keys()].flatMap((server) =>
@@ -74,9 +74,9 @@ export function checkClaims(
         for (const { key, value } of namesOf(claim, options)) {
           const shown = textOf(claim, value, config, options);
           const peer = claim.what === ADDRESS ? interconnects.get(key[0]!) : undefined;
-          if (peer !== undefined) say(`peer ${value}`, place, interconnectProblem(value, peer));
+          if (peer !== undefined) reportOnce(`peer ${value}`, place, interconnectProblem(value, peer));
           if (claim.what === PORT && taken.has(`${server} ${value}`)) {
-            say(
+            reportOnce(
               `port ${value}`,
               place,
               `${server} already uses port ${value} (UDP and TCP) for its interconnect; choose another port`,
@@ -87,7 +87,7 @@ export function checkClaims(
           const id = JSON.stringify([claim.what, scope, key]);
           const owner = owners.get(id);
           if (owner === undefined) owners.set(id, mine);
-          else if (owner.resource !== config) say(`${claim.what} ${value}`, place, twice(mine, owner));
+          else if (owner.resource !== config) reportOnce(`${claim.what} ${value}`, place, twice(mine, owner));
         }
       }
     }

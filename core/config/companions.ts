@@ -177,11 +177,11 @@ async function askEach(
     try {
       companion = await (config.plugin.remote ?? config.plugin).companion?.(values, config.name);
     } catch (error) {
-      const said = error instanceof Error ? error.message : String(error);
+      const errorText = error instanceof Error ? error.message : String(error);
       context.problems.add(
         resource.typeAt.place,
         `the plugin "${config.type}" failed in its function \`companion\`, which defines the monitor for this ` +
-          `resource: ${said}`,
+          `resource: ${errorText}`,
         FAULT_CODES.fileType,
       );
       return undefined;

@@ -122,7 +122,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
       ]
       : []),
     ...group.resources.flatMap(({ name, plugin }) =>
-      (plugin.mirrored?.describeTimes(config.timing) ?? []).map((said) => `mirror "${name}": ${said}`)
+      (plugin.mirrored?.describeTimes(config.timing) ?? []).map((line) => `mirror "${name}": ${line}`)
     ),
     ...(others && survivesLoss(config, group)
       ? [

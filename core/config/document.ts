@@ -230,18 +230,18 @@ export function parseYaml(saved: string, problems: Problems): Cursor | undefined
     // This module checks for duplicate keys itself, so that it can report the location of the first one.
     document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false, schema: "core" });
   } catch (error) {
-    const said = error instanceof RangeError ? "it is nested too deeply" : (error as Error).message;
+    const reason = error instanceof RangeError ? "it is nested too deeply" : (error as Error).message;
     problems.add(
       { line: 1, column: 1, keyPath: "" },
-      `is not valid YAML: ${said}; see examples/vip.yaml`,
+      `is not valid YAML: ${reason}; see examples/vip.yaml`,
       FAULT_CODES.fileText,
     );
     return undefined;
   }
   const source: Source = { text, document, anchored: anchorsOf(document), lines, problems };
   for (const error of [...document.errors, ...document.warnings]) {
-    const said = CAUSES[error.code] ?? error.message;
-    problems.add(placeAt(source, error.pos[0], []), `can't be parsed as YAML: ${said}`, FAULT_CODES.fileText);
+    const reason = CAUSES[error.code] ?? error.message;
+    problems.add(placeAt(source, error.pos[0], []), `can't be parsed as YAML: ${reason}`, FAULT_CODES.fileText);
   }
   if (problems.count > 0) return undefined;
   const top = { line: 1, column: 1, keyPath: "" };

@@ -193,10 +193,10 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   const checked = namesOf(having(group.resources, ({ probed }) => probed));
   const seen = programs &&
     `. The stop can't be confirmed if a process of ${programs} has left its cgroup (through a container or su)`;
-  const said = checked &&
+  const monitorNote = checked &&
     `. To confirm the stop, the helper runs the monitor action of ${checked} and expects "not running"`;
   return `${head} a helper process that Baton runs on that server stops the group. A standby takes over as soon as ` +
-    `the stop is confirmed, or else after ${wait}${seen}${said}`;
+    `the stop is confirmed, or else after ${wait}${seen}${monitorNote}`;
 }
 
 function gain(config: ClusterConfig, now: Timing): string {

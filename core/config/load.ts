@@ -85,13 +85,13 @@ async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
     file = await Deno.open(path);
   } catch (error) {
     if (error instanceof ConfigError) throw error;
-    const said = error instanceof Deno.errors.NotFound
+    const reason = error instanceof Deno.errors.NotFound
       ? "does not exist"
       : `can't be read (${(error as Error).message})`;
     const remedy = error instanceof Deno.errors.PermissionDenied
       ? `run the command ${Deno.build.os === "windows" ? "as an administrator" : "with sudo"}`
       : "specify the path of cluster.yaml";
-    throw broken(path, `${said}; ${remedy}`);
+    throw broken(path, `${reason}; ${remedy}`);
   }
   using opened = file;
   const bytes = new Uint8Array(MAX_FILE_BYTES + 1);

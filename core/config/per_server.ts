@@ -208,13 +208,13 @@ async function validateEach(
   sound: Set<string>,
   context: FileContext,
 ): Promise<void> {
-  const said = new Map<string, string[]>();
+  const serversByMessage = new Map<string, string[]>();
   for (const server of sound) {
     for (const message of await validateSafely(request, values.get(server) ?? {})) {
-      said.set(message, [...said.get(message) ?? [], server]);
+      serversByMessage.set(message, [...serversByMessage.get(message) ?? [], server]);
     }
   }
-  for (const [message, servers] of said) {
+  for (const [message, servers] of serversByMessage) {
     const where = servers.length === request.servers.length ? "" : ` (${servers.join(", ")})`;
     context.problems.add(request.at.keyPlace, `${message}${where}`, FAULT_CODES.fileType);
   }

@@ -47,7 +47,7 @@ export function describeStopLoad(config: ClusterConfig): string[] {
   const haveMs = stopsMsOf(config, config.timing.stopMs);
   return [
     `stop commands after a loss of quorum: ${load.server} may have to stop its resources with ` +
-    `${said(load)}. Launching the commands takes about ${duration(load.commands * STOP_COMMAND_MS)} on a busy ` +
+    `${formatLoad(load)}. Launching the commands takes about ${duration(load.commands * STOP_COMMAND_MS)} on a busy ` +
     `machine (${duration(STOP_COMMAND_MS)} each). \`timing.stop\` leaves ${noMore(haveMs)} for them, which is ` +
     `enough to launch ${Math.floor(haveMs / STOP_COMMAND_MS)} commands`,
   ];
@@ -66,14 +66,14 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
     : `set timing: { detection: ${Math.ceil(detectionMs / 1_000)}s }, or spread the groups over more servers`;
   return [
     `timing: if ${load.server} loses quorum, it might not stop its groups in time. It may have to run ` +
-    `${said(load)} within ${noMore(haveMs)} after its lease (permission to run) expires. That leaves ` +
+    `${formatLoad(load)} within ${noMore(haveMs)} after its lease (permission to run) expires. That leaves ` +
     `${noMore(haveMs / load.commands)} per command, but a busy machine needs about ${duration(STOP_COMMAND_MS)}. ` +
     `If the groups stop too late, Baton takes the \`emergencyStop\` action (${config.emergencyStop}). ` +
     `The server that takes over would have just as many groups to stop. To fix this, ${remedy}`,
   ];
 }
 
-function said({ groups, commands }: StopLoad): string {
+function formatLoad({ groups, commands }: StopLoad): string {
   return `${commands} stop command${commands === 1 ? "" : "s"} for ${groups} group${groups === 1 ? "" : "s"}`;
 }
 

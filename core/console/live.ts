@@ -31,7 +31,7 @@ export function useLive(): [Live, () => void] {
 }
 
 /** Polls the agent and passes each result to `onUpdate`. Returns a function that stops polling. */
-function follow(tell: (news: Partial<Live>) => void): () => void {
+function follow(onUpdate: (news: Partial<Live>) => void): () => void {
   let [ended, asking, dueMs] = [false, false, 0];
   let events: EventSource | undefined;
   const poll = async () => {
@@ -39,7 +39,7 @@ function follow(tell: (news: Partial<Live>) => void): () => void {
     const news = await ask();
     asking = false;
     if (ended) return;
-    tell(news);
+    onUpdate(news);
     // A browser allows only six connections to a server, so a hidden page closes its event stream.
     if (news.connection !== "live" || document.hidden) return events?.close();
     if (events !== undefined && events.readyState !== EventSource.CLOSED) return;

@@ -8,7 +8,7 @@ import type { AgentView } from "../agent/agent.ts";
 import type { JournalLine } from "../agent/journal.ts";
 import type { Problem, ProblemKind } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
-import { tellProblem } from "../sentences/problems/tell.ts";
+import { describeProblem } from "../sentences/problems/tell.ts";
 import { causesOf, meaningOf } from "./codes.ts";
 import type { Failed } from "./entry.ts";
 import { reasonOf } from "./reasons.ts";
@@ -52,7 +52,7 @@ const EXPLAINED: readonly ProblemKind[] = [
 /** Returns the next steps of the current problems for which `about` returns true. */
 export function problemTodo(view: AgentView, about: (problem: Problem) => boolean): string[] {
   const problems = problemsOf(view).filter((problem) => !EXPLAINED.includes(problem.kind) && about(problem));
-  return [...new Set(problems.flatMap((problem) => tellProblem(problem).todo))];
+  return [...new Set(problems.flatMap((problem) => describeProblem(problem).todo))];
 }
 
 /** Returns the next steps for the failures or, if there are none, for the latest warning or error in the journal. */
@@ -66,6 +66,6 @@ export function todoOf(failures: readonly Failed[], reasons: readonly JournalLin
     return likeliest === undefined ? [] : [`check: ${likeliest.check}`, `remedy: ${likeliest.remedy}`];
   });
   const bad = reasons.findLast(({ level }) => level !== "info");
-  const said = bad && reasonOf(bad.code)?.todo;
-  return [...new Set(said === undefined || failures.length > 0 ? todo : [...todo, said])];
+  const journalStep = bad && reasonOf(bad.code)?.todo;
+  return [...new Set(journalStep === undefined || failures.length > 0 ? todo : [...todo, journalStep])];
 }

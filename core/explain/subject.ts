@@ -12,7 +12,7 @@ import { localClock } from "../base/local_time.ts";
 import { WARNING_OFFSET } from "../cluster/numbers.ts";
 import { UNCLEAR_CODE } from "../cluster/protocol/presence.ts";
 import type { ServerView } from "../cluster/view.ts";
-import type { ToldGroup } from "../sentences/view.ts";
+import type { DescribedGroup } from "../sentences/view.ts";
 import type { Failed } from "./entry.ts";
 import { type Explanation, problemTodo, reasonsAbout, todoOf } from "./explanation.ts";
 import { failuresIn, isAbout } from "./facts.ts";
@@ -200,7 +200,7 @@ function explainMonitor(view: AgentView, module: ModuleView): Explanation {
 }
 
 /** Explains a group: where it runs, why, and why each server could or could not run it. */
-function explainGroup(view: AgentView, group: ToldGroup, nowMs: number): Explanation {
+function explainGroup(view: AgentView, group: DescribedGroup, nowMs: number): Explanation {
   const ofResources = failuresOf(view, group);
   const failures = ofResources.length > 0 ? ofResources : failuresIn(group.why);
   const reasons = reasonsAbout(view, (line) => line.group === group.name);
@@ -232,7 +232,7 @@ function explainGroup(view: AgentView, group: ToldGroup, nowMs: number): Explana
   };
 }
 
-function failuresOf({ modules }: AgentView, { resources }: ToldGroup): Failed[] {
+function failuresOf({ modules }: AgentView, { resources }: DescribedGroup): Failed[] {
   return resources.flatMap(({ name, failure }) => {
     const type = modules.find((module) => module.kind === "resource" && module.name === name)?.type;
     return failure === null ? [] : [{ of: name, ...(type === undefined ? {} : { type }), ...failure }];

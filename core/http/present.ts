@@ -6,14 +6,14 @@
  */
 import type { AgentView } from "../agent/agent.ts";
 import { problemsAbout, problemsOf } from "../problems/problems.ts";
-import { tellProblem, type ToldProblem } from "../sentences/problems/tell.ts";
+import { type DescribedProblem, describeProblem } from "../sentences/problems/tell.ts";
 
 /** The current state of such a group, as an agent knows it. */
 export interface Present {
   /** True if the group is known to be offline on all servers. A server without quorum cannot know that. */
   certain: boolean;
   /** The problems that keep the group down, with the next steps. */
-  problems: ToldProblem[];
+  problems: DescribedProblem[];
 }
 
 /** Returns the current state of `group`, or of all groups. */
@@ -22,6 +22,6 @@ export function presentOf(status: AgentView, group: string | undefined): Present
   const problems = problemsOf(status);
   return {
     certain: groups.length > 0 && groups.every(({ known }) => known),
-    problems: groups.flatMap(({ name }) => problemsAbout(problems, name)).map(tellProblem),
+    problems: groups.flatMap(({ name }) => problemsAbout(problems, name)).map(describeProblem),
   };
 }

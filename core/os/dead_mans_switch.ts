@@ -127,23 +127,23 @@ export class ArmedSwitch implements DeadMansSwitch {
     mark?: string,
     private readonly hooks: SwitchHooks = {},
   ) {
-    this.fired = saysFired(output).then((fired) => this.#hasFired = fired);
+    this.fired = readFired(output).then((fired) => this.#hasFired = fired);
     this.ended = this.fired.then(() => endOf(output)).then(() => this.#unwatch()).then(hooks.ended);
     this.#unwatch = watchPrograms({
       mark,
       begun: async (pid) => {
-        await this.#say(LINES.begun(pid));
+        await this.#send(LINES.begun(pid));
         // A switch that has already fired would not kill this program, so it must not start. It stays held
         // (`programs.ts`) while the agent cancels the start.
         if (performance.now() >= this.#firesMs) await this.ended;
       },
-      ended: (pid) => void this.#say(LINES.ended(pid)),
+      ended: (pid) => void this.#send(LINES.ended(pid)),
     });
   }
 
   alive(ms: number): void {
     this.#firesMs = performance.now() + ms;
-    void this.#say("", ms);
+    void this.#send("", ms);
   }
 
   /** The deadline is sent with the next line. */
@@ -211,7 +211,7 @@ export class ArmedSwitch implements DeadMansSwitch {
   /**
    * Sends a line, unless too many are pending. Every line restarts the switch's timer, so the remaining time follows.
    */
-  async #say(line: string, leftMs = this.#firesMs - performance.now()): Promise<void> {
+  async #send(line: string, leftMs = this.#firesMs - performance.now()): Promise<void> {
     if (this.#disarmed || this.#unread >= MAX_UNREAD) return;
     // The switch is firing: another line could only cancel that.
     if (leftMs <= 0) return;
@@ -261,12 +261,12 @@ export async function reportedPid(
   output: ReadableStreamDefaultReader<Uint8Array>,
   word: "ready" | "armed",
 ): Promise<number> {
-  let said = "";
+  let received = "";
   for (let reads = 0; reads < 8; reads++) {
     const { done, value } = await output.read();
     if (done) break;
-    said += new TextDecoder().decode(value);
-    const pid = Number(new RegExp(`${word} (\\d+)\\s`).exec(said)?.[1]);
+    received += new TextDecoder().decode(value);
+    const pid = Number(new RegExp(`${word} (\\d+)\\s`).exec(received)?.[1]);
     if (Number.isSafeInteger(pid) && pid > 1) return pid;
   }
   throw new Fault(
@@ -282,7 +282,7 @@ export async function reportedPid(
 }
 
 /** After "armed", the only output of a switch is the report that it is firing. */
-function saysFired(output: ReadableStreamDefaultReader<Uint8Array>): Promise<boolean> {
+function readFired(output: ReadableStreamDefaultReader<Uint8Array>): Promise<boolean> {
   return output.read().then(({ done }) => !done, () => false);
 }
 

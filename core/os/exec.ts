@@ -170,8 +170,8 @@ export function spawnFault(program: string, error: unknown, searched?: string): 
   if (error instanceof Deno.errors.NotFound) {
     const interpreter = interpreterProblem(program, searched);
     if (interpreter !== undefined) {
-      const { said, remedy } = interpreter;
-      return new Fault(FAULT_CODES.internal, `the program ${program} exists, but ${said}`, {
+      const { description, remedy } = interpreter;
+      return new Fault(FAULT_CODES.internal, `the program ${program} exists, but ${description}`, {
         ...details,
         symptom: "program-missing",
         remedy,
@@ -190,8 +190,8 @@ export function spawnFault(program: string, error: unknown, searched?: string): 
       remedy: `make it executable: chmod +x ${program}`,
     });
   }
-  const said = error instanceof Error ? error.message : String(error);
-  return new Fault(FAULT_CODES.internal, `the program ${program} could not be started: ${said}`, {
+  const detail = error instanceof Error ? error.message : String(error);
+  return new Fault(FAULT_CODES.internal, `the program ${program} could not be started: ${detail}`, {
     ...details,
     symptom: "command-failed",
   });
@@ -348,12 +348,12 @@ export async function checked(command: CommandLine, options: ExecOptions): Promi
 
 /** Returns the fault of a failed command: its line, its status, and its output. */
 export function commandFault(command: CommandLine, result: ExecResult): Fault {
-  const said = (result.stderr.trim() || result.stdout.trim()).split("\n").slice(-3).join(" ").slice(0, 400);
+  const output = (result.stderr.trim() || result.stdout.trim()).split("\n").slice(-3).join(" ").slice(0, 400);
   const line = command.join(" ").slice(0, 200);
   return new Fault(
     FAULT_CODES.internal,
-    `"${line}" failed with status ${result.status}: ${said || "no output"}`,
-    symptomIn(said) === "no-rights"
+    `"${line}" failed with status ${result.status}: ${output || "no output"}`,
+    symptomIn(output) === "no-rights"
       ? { symptom: "no-rights", remedy: "run the agent as an administrator (root)" }
       : { symptom: "command-failed" },
   );

@@ -16,7 +16,7 @@ export interface ProgramListener {
 }
 
 /** The running programs, each with the mark of its group and the listeners that were notified. */
-const running = new Map<number, { mark: string | undefined; told: Set<ProgramListener> }>();
+const running = new Map<number, { mark: string | undefined; notified: Set<ProgramListener> }>();
 const listeners = new Set<ProgramListener>();
 const scopes = new AsyncLocalStorage<{ mark: string | undefined; activates: boolean }>();
 
@@ -54,22 +54,22 @@ export interface BegunProgram {
 export function programBegun(pid: number): BegunProgram {
   const mark = scopes.getStore()?.mark;
   const own = [...listeners].filter((listener) => mark !== undefined && listener.mark === mark);
-  const told = new Set(own.length > 0 ? own : listeners);
-  running.set(pid, { mark: own[0]?.mark, told });
+  const notified = new Set(own.length > 0 ? own : listeners);
+  running.set(pid, { mark: own[0]?.mark, notified });
   return {
-    known: Promise.allSettled([...told].map((listener) => listener.begun(pid))),
+    known: Promise.allSettled([...notified].map((listener) => listener.begun(pid))),
     end() {
       if (!running.delete(pid)) return;
-      for (const listener of told) if (listeners.has(listener)) listener.ended(pid);
+      for (const listener of notified) if (listeners.has(listener)) listener.ended(pid);
     },
   };
 }
 
 /** Reports to `listener` the running programs and all later ones. Returns a function that stops that. */
 export function watchPrograms(listener: ProgramListener): () => void {
-  for (const [pid, { mark, told }] of running) {
+  for (const [pid, { mark, notified }] of running) {
     if (mark !== undefined && mark !== listener.mark) continue;
-    told.add(listener);
+    notified.add(listener);
     listener.begun(pid);
   }
   listeners.add(listener);

@@ -90,13 +90,13 @@ export class WatchdogDevice {
     try {
       return new OpenWatchdog(Deno.openSync(this.#path, { write: true }));
     } catch (error) {
-      const said = error instanceof Error ? error.message : String(error);
-      const busy = error instanceof Deno.errors.Busy || /os error 16\b/.test(said);
+      const message = error instanceof Error ? error.message : String(error);
+      const busy = error instanceof Deno.errors.Busy || /os error 16\b/.test(message);
       throw new Fault(
         FAULT_CODES.internal,
         busy
           ? `another program has the watchdog device ${this.device} open`
-          : `the watchdog device ${this.device} can't be opened: ${said}`,
+          : `the watchdog device ${this.device} can't be opened: ${message}`,
         {
           symptom: "safeguard-failed",
           remedy: busy

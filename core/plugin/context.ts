@@ -134,9 +134,9 @@ async function resolveDns(
   } catch (error) {
     if (signal.aborted) throw signal.reason;
     if (error instanceof Deno.errors.NotFound) return [];
-    const said = error instanceof Error ? error.message : String(error);
+    const message = error instanceof Error ? error.message : String(error);
     const code = error instanceof Deno.errors.TimedOut ? FAULT_CODES.timeout : FAULT_CODES.requestFailed;
-    throw new Fault(code, `${name} could not be resolved: ${said}`, {
+    throw new Fault(code, `${name} could not be resolved: ${message}`, {
       symptom: code === FAULT_CODES.timeout ? "silent" : "unreachable",
       uncertain: true,
       remedy: "check this server's DNS configuration",

@@ -73,8 +73,8 @@ function fileFault(path: string, error: unknown): Fault {
         "plugin can write only to its own directory",
     });
   }
-  const said = error instanceof Error ? error.message : String(error);
-  return new Fault(FAULT_CODES.internal, `${path} can't be accessed: ${said}`, {
+  const message = error instanceof Error ? error.message : String(error);
+  return new Fault(FAULT_CODES.internal, `${path} can't be accessed: ${message}`, {
     ...details,
     symptom: "file-unusable",
     remedy: error instanceof RangeError ? "use a smaller file" : "check the file's type and permissions",

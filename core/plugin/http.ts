@@ -111,8 +111,8 @@ export function socketFault(place: string, error: unknown): Fault {
   }
   const silent = SILENT[code];
   if (silent !== undefined) {
-    const [symptom, said] = silent;
-    return new Fault(FAULT_CODES.requestFailed, `${place} ${said}`, { symptom, ...cause });
+    const [symptom, description] = silent;
+    return new Fault(FAULT_CODES.requestFailed, `${place} ${description}`, { symptom, ...cause });
   }
   if (/^(CERT|UNABLE_TO|DEPTH_ZERO|SELF_SIGNED|HOSTNAME|ERR_(TLS|SSL)_.*(CERT|UNKNOWN_CA))/.test(code)) {
     return new Fault(FAULT_CODES.requestFailed, `the TLS certificate of ${place} can't be verified: ${message}`, {

@@ -84,13 +84,16 @@ const PACKAGE_IMPORT =
 
 /** Returns the error for a drop-in that failed to load because it imports a package; undefined for other failures. */
 async function packageError(type: string, file: string, error: unknown): Promise<PluginError | undefined> {
-  const said = error instanceof Error ? error.message : "";
+  const errorText = error instanceof Error ? error.message : "";
   for (const path of await importedFiles(file)) {
     const source = await Deno.readTextFile(path).catch(() => "");
     for (const { 1: specifier, 2: name, index } of source.matchAll(PACKAGE_IMPORT)) {
       // The runtime's error either names the package, or states that npm packages are unavailable.
-      const isNamed = ["'", '"', ":", ": "].some((before) => said.includes(`${before}${name}`));
-      if (said.startsWith("SyntaxError") || !(isNamed || (specifier!.startsWith("npm:") && /\bnpm\b/.test(said)))) {
+      const isNamed = ["'", '"', ":", ": "].some((before) => errorText.includes(`${before}${name}`));
+      if (
+        errorText.startsWith("SyntaxError") ||
+        !(isNamed || (specifier!.startsWith("npm:") && /\bnpm\b/.test(errorText)))
+      ) {
         continue;
       }
       const line = source.slice(0, index).split("\n").length;
@@ -110,13 +113,13 @@ function importError(type: string, file: string, href: string, error: unknown): 
   const shown = where === undefined ? file : `${file}:${where.line}:${where.column}`;
   // A syntax error arrives as a TypeError whose text begins with the real name.
   const syntax = error instanceof SyntaxError || text.startsWith("SyntaxError: ");
-  const said = (text.split("\n")[0] ?? "").replace(/^SyntaxError: /, "").replaceAll(href, file).replaceAll(
+  const errorText = (text.split("\n")[0] ?? "").replace(/^SyntaxError: /, "").replaceAll(href, file).replaceAll(
     "file://",
     "",
   );
   return new PluginError(
     type,
-    `${shown} ${syntax ? "is not valid TypeScript or JavaScript" : "could not be loaded"}: ${said}`,
+    `${shown} ${syntax ? "is not valid TypeScript or JavaScript" : "could not be loaded"}: ${errorText}`,
     { file, ...where },
     { cause: error },
   );

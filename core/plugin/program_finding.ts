@@ -47,8 +47,8 @@ export async function programFinding(
   const started = places[states.indexOf("executable")]!;
   const problem = interpreterProblem(started) ?? lineProblem(started, args);
   if (problem !== undefined) {
-    const { said, remedy, missing } = problem;
-    const finding = broken(subject, FAULT_CODES.internal, `${option}: ${started} exists, but ${said}`, remedy);
+    const { description, remedy, missing } = problem;
+    const finding = broken(subject, FAULT_CODES.internal, `${option}: ${started} exists, but ${description}`, remedy);
     return missing === undefined ? finding : { ...finding, missing };
   }
   const script = scriptOf(command);
@@ -65,10 +65,10 @@ export async function programFinding(
     // The command names the interpreter, so the script's first line is not used. But if it ends with CRLF, all other
     // lines do too.
     const lines = interpreterProblem(script);
-    if (lines?.said.includes("carriage return")) {
-      const said = `${option}: ${script} has Windows line endings (CRLF), which ${program} reads as part of the ` +
+    if (lines?.description.includes("carriage return")) {
+      const message = `${option}: ${script} has Windows line endings (CRLF), which ${program} reads as part of the ` +
         "commands";
-      return broken(subject, FAULT_CODES.internal, said, lines.remedy);
+      return broken(subject, FAULT_CODES.internal, message, lines.remedy);
     }
   }
   const files = script === undefined ? [started] : [started, script];
@@ -141,7 +141,7 @@ function lineProblem(file: string, args: readonly string[]): InterpreterProblem 
     if (Deno.build.os === "windows") commandLine(file, args);
   } catch (error) {
     return {
-      said: (error as Error).message,
+      description: (error as Error).message,
       remedy: "put these arguments in a file that the program reads, instead of on its command line",
     };
   }

@@ -34,7 +34,7 @@ export async function tcpOpen(host: string, port: number, signal: AbortSignal): 
 
 /** Returns the fault for the error of a connection. */
 export function connectFault(place: string, expired: boolean, elapsedMs: number, error: unknown): Fault {
-  const said = error instanceof Error ? error.message : String(error);
+  const message = error instanceof Error ? error.message : String(error);
   if (expired || error instanceof Deno.errors.TimedOut) {
     const remedy = "check that the host is running and that no firewall drops the packets";
     return new Fault(FAULT_CODES.timeout, `${place} did not respond within ${measured(elapsedMs)}`, {
@@ -51,15 +51,15 @@ export function connectFault(place: string, expired: boolean, elapsedMs: number,
     });
   }
   // Windows localizes its error texts, so the error numbers are matched too.
-  if (/unreachable|no route|os error (?:10051|10065)\b/i.test(said)) {
-    return new Fault(FAULT_CODES.requestFailed, `${place} is unreachable from this server: ${said}`, {
+  if (/unreachable|no route|os error (?:10051|10065)\b/i.test(message)) {
+    return new Fault(FAULT_CODES.requestFailed, `${place} is unreachable from this server: ${message}`, {
       symptom: "unreachable",
       remedy: "check the routes of this server",
       cause: error,
     });
   }
   // Name resolution, file descriptors, permissions: the remote end was never contacted.
-  return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${said}`, {
+  return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${message}`, {
     symptom: "unreachable",
     uncertain: true,
     cause: error,

@@ -81,12 +81,12 @@ export function unknownVerdict(error: unknown): Verdict {
     const message = `the check timed out: ${error.message}`;
     return { status: "unknown", code: FAULT_CODES.timeout, symptom: "too-slow", message };
   }
-  const said = error instanceof Error ? error.message : String(error);
+  const detail = error instanceof Error ? error.message : String(error);
   return {
     status: "unknown",
     code: FAULT_CODES.internal,
-    symptom: symptomIn(said) ?? "plugin-failed",
-    message: `the check itself failed: ${plainText(said)}`,
+    symptom: symptomIn(detail) ?? "plugin-failed",
+    message: `the check itself failed: ${plainText(detail)}`,
   };
 }
 
@@ -102,7 +102,7 @@ const MAX_MESSAGE = 2_000;
 const MAX_NAME = 64;
 const MAX_MEASUREMENTS = 32;
 /** The maximum number of dropped measurements that the message names. */
-const MAX_TOLD = 3;
+const MAX_REPORTED = 3;
 
 /**
  * Validates the result that the plugin `type` has returned. Throws a `TypeError` if it is not a verdict. Drops
@@ -117,7 +117,7 @@ export function soundVerdict(type: string, value: unknown): Verdict {
   const { sound, refused } = sifted(fields(measurements));
   const why = refused.length === 0
     ? ""
-    : ` (Baton ignored invalid metrics from this check: ${refused.slice(0, MAX_TOLD).join(", ")})`;
+    : ` (Baton ignored invalid metrics from this check: ${refused.slice(0, MAX_REPORTED).join(", ")})`;
   return {
     status: status as Verdict["status"],
     ...(Number.isSafeInteger(code) ? { code: code as number } : {}),

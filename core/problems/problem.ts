@@ -15,7 +15,7 @@ import type { Stray } from "../cluster/protocol/trouble.ts";
 import type { FileWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
 import type { Kept } from "../cluster/reasons/recovery.ts";
-import type { Said } from "../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import type { ActiveServer, Asker, Condition, Obscurity, Why } from "../cluster/reasons/why.ts";
 import type { GroupStatus } from "../cluster/groups/status.ts";
 import type { DrainView, FailbackView, FrozenView, SuspensionView } from "../cluster/view.ts";
@@ -97,7 +97,7 @@ export interface Unready {
   /** True if a start or stop of the group failed there. */
   failed: boolean;
   /** The resource that failed, if the local server knows it. */
-  failure: (Said & { resource: string }) | null;
+  failure: (ReportedFailure & { resource: string }) | null;
   away: Away | null;
 }
 
@@ -158,7 +158,7 @@ export type Outage =
     waiting: Why | null;
     away: Away[];
     /** The checks that the start is waiting for, each with its latest result. */
-    checks?: { monitor: string; failure: Said | null }[];
+    checks?: { monitor: string; failure: ReportedFailure | null }[];
   };
 
 /** The kinds of problems, each with its facts. */
@@ -184,12 +184,12 @@ export interface Problems {
    * `server`: the active server, if the local server knows of the error only from it. Then there may have been more
    * `failures`. `kept`: why the group stays up anyway.
    */
-  "monitor-error": { failure: Said; failures: number; server?: string; kept?: Kept };
+  "monitor-error": { failure: ReportedFailure; failures: number; server?: string; kept?: Kept };
   /**
    * No check of the group has passed on its active server for a long time. `unserved`: the service does not respond to
    * this check.
    */
-  "group-unchecked": { server: string; failure: Said | null; unserved: boolean };
+  "group-unchecked": { server: string; failure: ReportedFailure | null; unserved: boolean };
   /** A resource runs on a server on which its group is offline. */
   "resource-stray": { server: string; is: Stray | null };
 
@@ -202,20 +202,20 @@ export interface Problems {
   /** Groups that an exclusion rule should keep apart share a server. `free`: a server that could take over this one. */
   "groups-together": { server: string; rule: string; others: string[]; free: string | null };
   /** `optional`: `cluster.yaml` lets the group continue without it. */
-  "resource-down": { server: string; failure: Said | null; optional: boolean };
+  "resource-down": { server: string; failure: ReportedFailure | null; optional: boolean };
   /** `servers`: those that can't reach it, if the local server can. */
   "vote-unreachable": { vote: "witness" | "tie-breaker"; message: string; servers?: string[] };
   /** `obstacle`: that of the first of the `servers`. */
   "witness-read-only": { servers: string[]; obstacle: Obstacle };
   "fence-failed": { said: Why | string };
-  "fence-unready": { fence: string; status: string; found: Said };
+  "fence-unready": { fence: string; status: string; found: ReportedFailure };
   "server-unclear": { cause: Obscurity; message: string };
   "server-silent": { me: string; away: Away };
   "server-not-ready": { unready: Unready };
   "instance-off": Pick<Instance, "id" | "state">;
   "instance-impaired": Pick<Instance, "id" | "impaired">;
   "instance-event": Pick<Instance, "id" | "events">;
-  "instances-unknown": { failure: Said };
+  "instances-unknown": { failure: ReportedFailure };
   "group-frozen": Frozen;
   "agent-restarting": { server: string; leftMs: number };
   "disk-slow": { is: Condition };
@@ -247,7 +247,7 @@ export interface Problems {
   "timing-changes": { servers: readonly string[] };
   /** `asks`: a server on which the operator can confirm that the old machine is gone. */
   "replacement-waits": { asks: string | null };
-  "monitor-unsure": { status: "warning" | "unknown"; failure: Said };
+  "monitor-unsure": { status: "warning" | "unknown"; failure: ReportedFailure };
   "monitor-forced": { by: string };
   "recovery-loop": { times: number };
   "drop-in-outdated": { why: string };

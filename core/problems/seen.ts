@@ -7,7 +7,7 @@
  */
 import type { FileWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
-import type { Said } from "../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { View } from "../cluster/view.ts";
 import type { Instance } from "./problem.ts";
@@ -27,7 +27,7 @@ export interface Seen {
     targets: readonly { target: string; ready: string | null; code: number | null; message: string }[];
   } | null;
   /** What EC2 reports about the instances of the other servers. */
-  instances?: { failure: Said | null; servers: readonly (Instance & { server: string })[] } | null;
+  instances?: { failure: ReportedFailure | null; servers: readonly (Instance & { server: string })[] } | null;
   /** The results of the latest preflights. */
   preflight?: {
     own: { version: string; findings: readonly Finding[] } | null;

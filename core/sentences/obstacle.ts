@@ -4,18 +4,18 @@ import { quoted } from "./words.ts";
 
 /** Describes the obstacle as a phrase that follows the server's name. */
 export function obstacleText({ kind, group = "the group", name, code, message }: Obstacle): string {
-  const said = message === undefined ? "" : code === undefined ? `: ${message}` : ` ${quoted({ code, message })}`;
+  const detail = message === undefined ? "" : code === undefined ? `: ${message}` : ` ${quoted({ code, message })}`;
   switch (kind) {
     case "start":
-      return `failed its last start of ${group} because of "${name}"${said}`;
+      return `failed its last start of ${group} because of "${name}"${detail}`;
     case "preflight":
-      return `would fail to take over ${group}, because the readiness check of "${name}" failed${said}`;
+      return `would fail to take over ${group}, because the readiness check of "${name}" failed${detail}`;
     case "vote":
-      return `can't reach the quorum device "${name}"${said}`;
+      return `can't reach the quorum device "${name}"${detail}`;
     case "write":
-      return `can't write to the witness${said}`;
+      return `can't write to the witness${detail}`;
     case "write-untested":
-      return `can't verify write access to the witness's data store${said}`;
+      return `can't verify write access to the witness's data store${detail}`;
   }
 }
 

@@ -8,7 +8,7 @@ import { duration, exactly, measured } from "../base/durations.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import type { DrillHow, DrillJournalEvents, DrillResult } from "../cluster/reasons/drill.ts";
 import type { Credentials, HistoryTrouble, JournalEvents, Refusals } from "../cluster/reasons/happening.ts";
-import type { Said } from "../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import type { NotifyJournalEvents } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
@@ -596,12 +596,12 @@ function because(reason: string | null): string {
 }
 
 /** Formats a failure, in brackets with its numeric code if it has one. */
-function failureText(failure: Said): string {
+function failureText(failure: ReportedFailure): string {
   return failure.code === undefined ? failure.message : quoted(failure);
 }
 
 /** Formats the result of a check, in brackets with its numeric code if it has one. */
-function foundText(found: Said): string {
+function foundText(found: ReportedFailure): string {
   return found.code === undefined ? `: ${found.message}.` : `. ${quoted(found)}`;
 }
 

@@ -6,7 +6,7 @@
  */
 import type { Asker, Condition, Why } from "../cluster/reasons/why.ts";
 import type { DrainView, GroupView, ServerView, View } from "../cluster/view.ts";
-import { asker, clause, predicate, told } from "./why.ts";
+import { asker, clause, predicate, reasonText } from "./why.ts";
 
 /** A reason with its text. */
 export type Worded<Reason> = Reason & { text: string };
@@ -16,7 +16,7 @@ export type Worded<Reason> = Reason & { text: string };
  *
  * @api Group
  */
-export interface ToldGroup extends GroupView {
+export interface DescribedGroup extends GroupView {
   why: Worded<Why>;
   waiting: Worded<Why> | null;
   /** The requested state of the group. */
@@ -38,8 +38,8 @@ export interface ToldGroup extends GroupView {
  *
  * @api Server
  */
-export interface ToldServer extends ServerView {
-  drained?: ToldDrain;
+export interface DescribedServer extends ServerView {
+  drained?: DescribedDrain;
 }
 
 /**
@@ -47,7 +47,7 @@ export interface ToldServer extends ServerView {
  *
  * @api Drain
  */
-export interface ToldDrain extends DrainView {
+export interface DescribedDrain extends DrainView {
   left: {
     /** A group that has not finished moving off the server. */
     group: string;
@@ -60,8 +60,8 @@ export interface ToldDrain extends DrainView {
  *
  * @api View
  */
-export interface ToldView extends View {
-  servers: ToldServer[];
+export interface DescribedView extends View {
+  servers: DescribedServer[];
   /** The servers that are fenced, or must be. Null if no fence is configured. */
   fence: {
     /** True if every failover waits for fencing. */
@@ -72,45 +72,45 @@ export interface ToldView extends View {
     })[];
   } | null;
   disk: Omit<View["disk"], "slow"> & { slow: Worded<Condition> | null };
-  groups: ToldGroup[];
+  groups: DescribedGroup[];
 }
 
 /** Adds the texts to a view. */
-export function toldView(view: View): ToldView {
+export function describeView(view: View): DescribedView {
   const { fence, disk, servers, groups } = view;
   return {
     ...view,
     fence: fence &&
-      { ...fence, targets: fence.targets.map((target) => ({ ...target, message: told(target.said) })) },
-    disk: { ...disk, slow: toldCondition(disk.slow) },
-    servers: servers.map(toldServer),
+      { ...fence, targets: fence.targets.map((target) => ({ ...target, message: reasonText(target.said) })) },
+    disk: { ...disk, slow: describeCondition(disk.slow) },
+    servers: servers.map(describeServer),
     groups: groups.map((group) => ({
       ...group,
-      why: toldWhy(group.why),
-      waiting: group.waiting && toldWhy(group.waiting),
-      intent: toldIntent(group.intent),
-      servers: group.servers.map((server) => ({ ...server, why: toldCondition(server.why) })),
+      why: describeWhy(group.why),
+      waiting: group.waiting && describeWhy(group.waiting),
+      intent: describeIntent(group.intent),
+      servers: group.servers.map((server) => ({ ...server, why: describeCondition(server.why) })),
     })),
   };
 }
 
-function toldServer(server: ServerView): ToldServer {
+function describeServer(server: ServerView): DescribedServer {
   const { drained, ...rest } = server;
   if (!drained) return rest;
-  const left = drained.left.map(({ group, why }) => ({ group, why: why && toldWhy(why) }));
+  const left = drained.left.map(({ group, why }) => ({ group, why: why && describeWhy(why) }));
   return { ...rest, drained: { ...drained, left } };
 }
 
 /** Adds the text to a reason. */
-export function toldWhy(why: Why): Worded<Why> {
+export function describeWhy(why: Why): Worded<Why> {
   return { ...why, text: clause(why) };
 }
 
-function toldCondition(is: Condition | null): Worded<Condition> | null {
+function describeCondition(is: Condition | null): Worded<Condition> | null {
   return is && { ...is, text: predicate(is) };
 }
 
-function toldIntent(intent: GroupView["intent"]): ToldGroup["intent"] {
+function describeIntent(intent: GroupView["intent"]): DescribedGroup["intent"] {
   const { by } = intent;
   return { ...intent, by: asker(by), ...(typeof by === "string" ? {} : { because: by }) };
 }

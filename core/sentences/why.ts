@@ -549,7 +549,7 @@ function fenceWait(wait: FenceWait): string {
     case "stopping":
       return `${server} must be fenced first; fencing has taken ${measured(wait.forMs)} so far`;
     case "failed":
-      return `${server} must be fenced first, but is not confirmed to be off (${told(wait.said)}); ` +
+      return `${server} must be fenced first, but is not confirmed to be off (${reasonText(wait.said)}); ` +
         `the next attempt is in ${measured(wait.inMs)}`;
     case "due":
       return `${server} must be fenced first; fencing starts in ${measured(wait.inMs)}`;
@@ -557,6 +557,6 @@ function fenceWait(wait: FenceWait): string {
 }
 
 /** Returns the text of a reason, or an external message unchanged. */
-export function told(said: Why | string): string {
-  return typeof said === "string" ? said : clause(said);
+export function reasonText(reason: Why | string): string {
+  return typeof reason === "string" ? reason : clause(reason);
 }

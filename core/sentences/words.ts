@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Said } from "../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import { numbered } from "../cluster/numbers.ts";
 
 /** Maps each kind of reason to the function that formats its facts. */
@@ -48,6 +48,6 @@ export function list(names: readonly string[]): string {
 }
 
 /** Formats an external error message with its numeric code: "(5 : the VPC does not exist)". */
-export function quoted({ code, message }: Said): string {
+export function quoted({ code, message }: ReportedFailure): string {
   return numbered(code, message);
 }

@@ -47,7 +47,7 @@ export class DeadMansSwitch {
   ) {}
 
   /** Extends the deadline according to the agent's lease. `isOwn`: the running agent armed this switch itself. */
-  tell(isOwn: boolean): void {
+  extendDeadline(isOwn: boolean): void {
     const { engine, clockMs, rate, spec } = this.machine;
     const leftMs = (engine?.leaseUntilMs(this.group) ?? -Infinity) - clockMs;
     if (leftMs <= 0) return;
@@ -70,9 +70,9 @@ export class DeadMansSwitch {
       killsFirst: timing.killsFirst,
       commands: this.host.started.size,
     };
-    const told = { hurried: state !== "calm", fenced: state === "fenced", deadlineMs: this.#deadlineMs };
+    const reported = { hurried: state !== "calm", fenced: state === "fenced", deadlineMs: this.#deadlineMs };
     const mayEndMachine = this.#mayEndMachine();
-    this.#deadlineMs = firingDeadlineMs(times, told, mayEndMachine, world.nowMs);
+    this.#deadlineMs = firingDeadlineMs(times, reported, mayEndMachine, world.nowMs);
     const offMs = POWER_SHARE * powerMs(timing.stopMs, timing.stopTimeMs);
     let workMs = Math.min(share * timing.stopMs, WORK_SHARE * Math.max(0, this.#deadlineMs - world.nowMs));
     const firing: Firing = this.#firing = { cancelRun() {}, waiting: [] };
@@ -95,7 +95,7 @@ export class DeadMansSwitch {
       cleanUp: (_budgetMs, done) => machine.after(STEP_MS, done),
       lastResort: mayEndMachine ? () => this.#endMachine(offMs) : undefined,
     };
-    firing.rules = fireSwitch(times, { ...told, deadlineMs: this.#deadlineMs }, port, (isDown) => {
+    firing.rules = fireSwitch(times, { ...reported, deadlineMs: this.#deadlineMs }, port, (isDown) => {
       if (isDown) down();
       this.disarm();
     });

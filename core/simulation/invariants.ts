@@ -180,7 +180,7 @@ export class Invariants {
    * Checks that a drained server takes no group from another server, and that a suspended monitor recovers nothing. A
    * drained server may start a group that, as far as it knows, it ran last.
    */
-  said(machine: Server, reasons: readonly Reason[]): void {
+  checkReasons(machine: Server, reasons: readonly Reason[]): void {
     if (machine.engine?.queries.drained(machine.as)) this.#listen(machine, machine.engine.queries);
     for (const reason of reasons) {
       if (reason.kind === "online" && this.#unfinished.has(`${machine.name} ${reason.group}`)) {

@@ -257,7 +257,7 @@ export class Machine implements Server {
     });
     this.#wakeMs = Infinity;
     this.#runs = 0;
-    if (this.applied.generation > 0 || this.prepared) this.tellGeneration();
+    if (this.applied.generation > 0 || this.prepared) this.reportGeneration();
     else this.deliver({ type: "tick" });
     if (this.trouble.mistakes.size > 0) this.setMistakes([...this.trouble.mistakes]);
     this.#work.startUp();
@@ -280,12 +280,12 @@ export class Machine implements Server {
     const anew = rebuilt(this.file, this.spec);
     this.spec = this.file;
     this.deliver({ type: "file", spec: this.file });
-    if (this.applied.generation > 0) this.tellGeneration();
+    if (this.applied.generation > 0) this.reportGeneration();
     for (const name of anew) this.#work.startupCleanup(name);
   }
 
   /** Reports the committed, running and prepared configurations to the engine. */
-  tellGeneration(): void {
+  reportGeneration(): void {
     const { generation: has, revision } = this.applied;
     if (this.spec === this.file) this.#runs = has;
     const prepared = this.prepared?.ownInLife === this.#life ? undefined : this.prepared;

@@ -221,11 +221,11 @@ class Passes {
       agent.passes.set(monitor, verdict.status === "normal" ? (agent.passes.get(monitor) ?? 0) + 1 : 0);
       if (isWell(machine, agent, monitor)) agent.recovering.delete(monitor);
     }
-    for (const reason of reasons) this.#said(machine, agent, reason);
+    for (const reason of reasons) this.#checkReason(machine, agent, reason);
     if (heartbeat) this.#sent(machine, agent, heartbeat);
   }
 
-  #said(machine: Server, agent: Agent, reason: Reason): void {
+  #checkReason(machine: Server, agent: Agent, reason: Reason): void {
     if (reason.kind === "operator-resets") agent.recovering.clear();
     else if (reason.kind === "monitor-normal" && !isWell(machine, agent, reason.monitor)) {
       this.#break(`${reason.monitor} is called normal on ${machine.name} after too few passes`);

@@ -11,11 +11,11 @@ export interface Line {
   /** The time since the simulation began. */
   ms: number;
   server: string;
-  reason: Reason | Told;
+  reason: Reason | WorldMessage;
 }
 
 /** A message from the simulator itself. */
-interface Told {
+interface WorldMessage {
   kind: "world";
   code: "world";
   level: "info";

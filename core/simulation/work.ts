@@ -354,7 +354,7 @@ export class Work {
     if (!engine) return;
     for (const [group, { host, guard }] of this.#hosted) {
       if (host.isDown || !spec.groups.some(({ name }) => name === group)) continue;
-      guard.tell(this.#armed.has(group));
+      guard.extendDeadline(this.#armed.has(group));
     }
   }
 

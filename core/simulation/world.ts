@@ -240,7 +240,7 @@ export class World implements Surroundings {
   }
 
   observe(machine: Server, event: Event, output: Output, isBeforeStep = false): void {
-    this.invariants.said(machine, output.reasons);
+    this.invariants.checkReasons(machine, output.reasons);
     this.invariants.versions(machine, output);
     this.invariants.heard(machine, output);
     this.invariants.handsOver(machine, output);
@@ -263,7 +263,7 @@ export class World implements Surroundings {
   }
 
   /** Adds to the trace a message that concerns no particular machine. */
-  tell(text: string): void {
+  log(text: string): void {
     if (this.keepTrace) {
       this.trace.push({ ms: this.nowMs, server: "", reason: { kind: "world", code: "world", level: "info", text } });
     }

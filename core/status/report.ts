@@ -11,7 +11,7 @@ import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { eligibleStandbysOf } from "../problems/reserve.ts";
 import { serves } from "../problems/troubles.ts";
 import { briefTitle, outageTitle, type Titled } from "../sentences/outage.ts";
-import { tellProblem } from "../sentences/problems/tell.ts";
+import { describeProblem } from "../sentences/problems/tell.ts";
 import type { LatestChange } from "../agent/reports.ts";
 import type { AgentView } from "../agent/agent.ts";
 
@@ -134,8 +134,8 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     forMs === null || forMs === undefined ? null : new Date(nowMs - forMs).toISOString();
   const forMsOf = (group: GroupView): number | undefined => {
     const { state, servers: [activeServer] } = placeOf(group);
-    const told = state === "online" ? status.onlineSince?.[group.name] : undefined;
-    if (told !== undefined) return Math.max(0, nowMs - Date.parse(told));
+    const onlineSince = state === "online" ? status.onlineSince?.[group.name] : undefined;
+    if (onlineSince !== undefined) return Math.max(0, nowMs - Date.parse(onlineSince));
     const observedMs = activeServer === view.me ? group.forMs : lasting?.groups[group.name]?.forMs;
     const latest = status.changes?.[group.name]?.latest;
     // The history reaches back before the start of this agent.
@@ -150,7 +150,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     const { from, to, agoMs, outageMs, laterMs, cutOffMs, how, drill } = latest;
     const at = (server: string | null) => server === null ? null : { server };
     const certain = view.groups.some(({ name, known }) => name === group && known);
-    const told: Titled = {
+    const titleFacts: Titled = {
       group,
       from: at(from),
       to: at(to),
@@ -165,8 +165,8 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
       to,
       at: since(agoMs)!,
       outageMs,
-      what: outageTitle(told, certain),
-      brief: briefTitle(told, certain),
+      what: outageTitle(titleFacts, certain),
+      brief: briefTitle(titleFacts, certain),
     };
   };
   const changes = view.groups.flatMap((group) => {
@@ -201,7 +201,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     }),
     latestChange: changes.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0] ?? null,
     problems: problems.map((problem): ProblemReport => {
-      const { kind, severity, subject, forMs, facts, what, why, todo } = tellProblem(problem);
+      const { kind, severity, subject, forMs, facts, what, why, todo } = describeProblem(problem);
       return { kind, severity, subject, since: since(forMs), what, why, todo, facts };
     }),
     servers: view.servers.map(({ name, status, silentMs, left, drained, votes }) => ({

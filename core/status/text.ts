@@ -151,10 +151,10 @@ export function problemLines(
   style: Style,
   nowMs: number,
 ): string[] {
-  const told = new Set<string>();
+  const shownSteps = new Set<string>();
   return problems.flatMap(({ severity, what, why, todo, since }) => {
-    const fresh = todo.filter((step) => !told.has(step));
-    for (const step of todo) told.add(step);
+    const fresh = todo.filter((step) => !shownSteps.has(step));
+    for (const step of todo) shownSteps.add(step);
     const lasts = since === null ? "" : ` (${lasted(since, nowMs)})`;
     const [first = "", ...rest] = wrapped(`${severity.toUpperCase()}: ${what}${lasts}`, "  ", "");
     const head = [SEVERITIES[severity](style)(first), ...rest];

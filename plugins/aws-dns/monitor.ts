@@ -17,9 +17,9 @@ import {
   dnsPermissions,
   type DnsRecordOptions,
   dnsRecordProblems,
+  hasWantedValue,
   recordLabel,
   recordsOf,
-  says,
   wantedRecord,
 } from "./record.ts";
 
@@ -80,7 +80,7 @@ export default awsDns;
 
 function zoneVerdict(found: FoundRecord | null, wanted: DnsRecord, zone: string): Verdict {
   const record = `${recordLabel(wanted)} in the hosted zone ${zone}`;
-  if (found === null || !says(found, wanted)) {
+  if (found === null || !hasWantedValue(found, wanted)) {
     const seen = found === null ? "is missing" : `is ${found.policy ?? found.values.join(", ")}`;
     return {
       status: "error",

@@ -90,7 +90,7 @@ export function recordLabel({ name, type }: DnsRecord): string {
 }
 
 /** Returns true when a record has the wanted value. Its TTL may differ. */
-export function says(found: FoundRecord, wanted: DnsRecord): boolean {
+export function hasWantedValue(found: FoundRecord, wanted: DnsRecord): boolean {
   return found.policy === undefined && found.values.length === 1 &&
     canonical(found.type, found.values[0] ?? "") === wanted.values[0];
 }

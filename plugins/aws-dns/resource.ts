@@ -17,9 +17,9 @@ import {
   dnsPermissions,
   type DnsRecordOptions,
   dnsRecordProblems,
+  hasWantedValue,
   recordLabel,
   recordsOf,
-  says,
   wantedRecord,
 } from "./record.ts";
 
@@ -78,9 +78,9 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
       const found = await recordsOf(context).find(wanted.name, wanted.type, context.signal);
       refusePolicy(found, wanted.name);
       const own = [...context.everywhere.values()].map(wantedRecord);
-      if (found === null || own.some((each) => says(found, each))) {
-        const said = found === null ? "does not exist yet" : `is ${found.values.join(", ")}`;
-        return [fine(context.name, `${recordLabel(wanted)} ${said}`)];
+      if (found === null || own.some((each) => hasWantedValue(found, each))) {
+        const description = found === null ? "does not exist yet" : `is ${found.values.join(", ")}`;
+        return [fine(context.name, `${recordLabel(wanted)} ${description}`)];
       }
       return [doubtful(
         context.name,
@@ -117,8 +117,8 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
       await withDeadline(signal, QUICK_MS, (both) => takeAway(context, wanted, both));
     } catch (error) {
       signal.throwIfAborted();
-      const said = error instanceof Error ? error.message : String(error);
-      log.warn(`${recordLabel(wanted)} could not be deleted: ${said}`);
+      const description = error instanceof Error ? error.message : String(error);
+      log.warn(`${recordLabel(wanted)} could not be deleted: ${description}`);
     }
   },
 
@@ -138,7 +138,7 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
   return await persist(`the update of ${recordLabel(wanted)}`, context, async () => {
     const found = await records.find(wanted.name, wanted.type, signal);
     refusePolicy(found, wanted.name);
-    if (found !== null && says(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
+    if (found !== null && hasWantedValue(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
       log.info(`${recordLabel(wanted)} is already ${wanted.values[0]}`);
       return undefined;
     }
@@ -203,7 +203,7 @@ async function takeAway(
 ): Promise<void> {
   const records = recordsOf(context);
   const found = await records.find(wanted.name, wanted.type, signal);
-  if (found === null || !says(found, wanted)) {
+  if (found === null || !hasWantedValue(found, wanted)) {
     return context.log.info(
       `${recordLabel(wanted)} does not point to this server (${wanted.values[0]}), so Baton does not delete it`,
     );

@@ -119,9 +119,9 @@ async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortS
   const ec2 = await context.ec2();
   const made = madeBy(context).get(options.allocation);
   if (made === undefined) {
-    const { here, said } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
+    const { here, description } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
     // An association with the ENI of another server belongs to that server.
-    if (here === false) return log.warn(`${options.allocation} was left unchanged: ${said}`);
+    if (here === false) return log.warn(`${options.allocation} was left unchanged: ${description}`);
   }
   const { associationId, privateIp } = await ownAssociation(ec2, options, made, signal);
   if (associationId === undefined) return log.info(`${options.allocation} is not associated with ${options.eni}`);

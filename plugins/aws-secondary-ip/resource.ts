@@ -132,9 +132,9 @@ async function refuseOutside(
 async function unassign(context: DeactivateContext<AwsSecondaryIpOptions>, signal: AbortSignal): Promise<void> {
   const { options } = context;
   const ec2 = await context.ec2();
-  const { eni, here, said } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
+  const { eni, here, description } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
   // The ENI belongs to another server, which may be using the address.
-  if (here === false) return context.log.warn(`${options.ip} was left unchanged: ${said}`);
+  if (here === false) return context.log.warn(`${options.ip} was left unchanged: ${description}`);
   // Only possible with a wrong configuration; the primary address must never be touched.
   if (options.ip === eni.privateIp) return;
   await ec2.unassignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal });

@@ -27,9 +27,9 @@ export class AwsFence {
   readonly #startedMs = performance.now();
   #polls = 0;
   /** True when EC2 has accepted a stop. */
-  #told = false;
+  #isStopAccepted = false;
   /** The earliest time for the next stop request. */
-  #nextTellMs = -Infinity;
+  #nextRequestMs = -Infinity;
   /** True if reads are known to be stale. `stopped` counts as proof again only after a read has shown another state. */
   #stale = false;
   #cannotSkip = false;
@@ -84,7 +84,7 @@ export class AwsFence {
     if (state === null) return undefined;
     this.#seen = state.name;
     if (state.name !== "stopped") this.#stale = false;
-    if (state.name === "terminated" || (state.name === "stopped" && this.#told && !this.#stale)) {
+    if (state.name === "terminated" || (state.name === "stopped" && this.#isStopAccepted && !this.#stale)) {
       return `${this.#instance} is ${state.name}${state.reason === "" ? "" : ` (${state.reason})`}`;
     }
     if (this.#isDue(state)) await this.#logState(state);
@@ -119,10 +119,10 @@ export class AwsFence {
   #isDue({ name }: InstanceState): boolean {
     const nowMs = performance.now();
     if (name === "shutting-down") return false;
-    if (name === "stopped" && !this.#told) return true;
+    if (name === "stopped" && !this.#isStopAccepted) return true;
     // Something else has requested the stop. Give it as much time as a request of this server.
-    if (name === "stopping" && this.#nextTellMs === -Infinity) this.#nextTellMs = nowMs + this.againMs;
-    return nowMs >= this.#nextTellMs;
+    if (name === "stopping" && this.#nextRequestMs === -Infinity) this.#nextRequestMs = nowMs + this.againMs;
+    return nowMs >= this.#nextRequestMs;
   }
 
   async #logState(seen: InstanceState): Promise<void> {
@@ -153,8 +153,8 @@ export class AwsFence {
         { symptom: "answer-strange" },
       );
     }
-    this.#told = true;
-    this.#nextTellMs = performance.now() + this.againMs;
+    this.#isStopAccepted = true;
+    this.#nextRequestMs = performance.now() + this.againMs;
     this.#pollAtOnce = answer.previous === "stopped";
     const ran = answer.previous === "running" || answer.previous === "pending";
     if (seen.name === "stopped" && ran) this.#stale = true;
@@ -169,17 +169,19 @@ export class AwsFence {
     const state = this.#seen === ""
       ? "the instance's state could not be read"
       : `the instance's last known state is ${this.#seen}`;
-    const told = this.#told ? "EC2 accepted the stop request" : `${server} could not send the stop request to EC2`;
+    const requestStatus = this.#isStopAccepted
+      ? "EC2 accepted the stop request"
+      : `${server} could not send the stop request to EC2`;
     const trouble = this.#trouble === undefined ? "" : `; ${this.#trouble.message}`;
     return new Fault(
       FAULT_CODES.timeout,
-      `${this.#instance} (server ${target}) is not confirmed to be off after ${took} (${why}): ${told}, and ` +
+      `${this.#instance} (server ${target}) is not confirmed to be off after ${took} (${why}): ${requestStatus}, and ` +
         `${state}${trouble}`,
       {
         symptom: "not-off-yet",
         uncertain: true,
         remedy: this.#trouble?.remedy ||
-          (this.#told
+          (this.#isStopAccepted
             ? "increase the timeout of the fence if the instances take longer to stop"
             : `check that ${server} can reach the EC2 API, or increase the timeout of the fence`),
         cause: reason,

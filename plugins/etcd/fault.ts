@@ -33,7 +33,7 @@ export class EtcdFault extends Fault {
 
 /** Returns the fault for an error response. */
 export function refusal(where: string, what: string, { status, text }: EtcdAnswer): EtcdFault {
-  const { message, code } = said(text);
+  const { message, code } = parseError(text);
   const description = `${what} was refused by ${where}: ${message ?? "no reason given"} (HTTP ${status}` +
     `${code === undefined ? "" : `, gRPC ${code}`})`;
   const fault = (
@@ -84,12 +84,12 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
 /** Returns the fault for a request that got no response. */
 export function noAnswer(where: string, what: string, error: unknown): Fault {
   if (error instanceof Fault) return error;
-  const said = error instanceof Error ? error.message : String(error);
+  const detail = error instanceof Error ? error.message : String(error);
   const timedOut = error instanceof DeadlineExceeded ||
     (isTimeout(error));
   return new Fault(
     FAULT_CODES.timeout,
-    timedOut ? `${what} timed out at ${where}: ${said}` : `${what} got no usable response from ${where}: ${said}`,
+    timedOut ? `${what} timed out at ${where}: ${detail}` : `${what} got no usable response from ${where}: ${detail}`,
     {
       symptom: "store-silent",
       uncertain: true,
@@ -118,7 +118,7 @@ export function strange(where: string, what: string): Fault {
   );
 }
 
-function said(text: string): { message?: string; code?: number } {
+function parseError(text: string): { message?: string; code?: number } {
   try {
     const { message, error, code } = errorAnswer.parse(JSON.parse(text));
     const description = message ?? error;

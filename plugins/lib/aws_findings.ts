@@ -66,7 +66,9 @@ export async function ownershipFinding(
   const nics = await context.os.nics(context.signal);
   const found = await whereabouts(eni, nics, context);
   if (found.here === undefined) return thrownFinding(name, found.thrown);
-  if (!found.here) return broken(name, FAULT_CODES.requestFailed, found.said, found.remedy, "interface-elsewhere");
+  if (!found.here) {
+    return broken(name, FAULT_CODES.requestFailed, found.description, found.remedy, "interface-elsewhere");
+  }
   return linkFinding(name, nicOfEni(nics, options, eni)) ?? fine(name, `${eni.id} is attached to this server`);
 }
 

@@ -60,8 +60,8 @@ async function attempt(
     await withDeadline(signal, Math.min(CLOSE_MS, (remainingMs(signal) ?? Infinity) / 4), close);
     return true;
   } catch (error) {
-    const said = error instanceof Error ? error.message : String(error);
-    if (!signal.aborted) log.warn(`the connections to ${ip} could not be closed, so clients may hang: ${said}`);
+    const detail = error instanceof Error ? error.message : String(error);
+    if (!signal.aborted) log.warn(`the connections to ${ip} could not be closed, so clients may hang: ${detail}`);
     return false;
   }
 }

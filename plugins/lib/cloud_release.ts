@@ -33,7 +33,7 @@ export async function releaseInCloud(
     // In self-fencing, a short stop time may expire before the timeout above. That too only means that EC2 is
     // unreachable.
     if (reason !== "emergency-stop") signal.throwIfAborted();
-    const said = error instanceof Error ? error.message : String(error);
-    log.warn(`${thing} could not be released from ${place}: ${said}; the next active server will take it over`);
+    const detail = error instanceof Error ? error.message : String(error);
+    log.warn(`${thing} could not be released from ${place}: ${detail}; the next active server will take it over`);
   }
 }

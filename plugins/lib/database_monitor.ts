@@ -294,8 +294,8 @@ function failure(
   // A server that has stopped leaves no Unix socket.
   const symptom = error.code === "ENOENT" ? "connection-refused" : database.symptomOf(error);
   if (symptom === undefined && typeof error.code === "string") return faultVerdict(socketFault(place, error));
-  const said = password === "" ? error.message : error.message.replaceAll(password, "(secret)");
-  if (symptom !== "unclassified") return serviceVerdict(symptom ?? "answer-wrong", `${place}: ${said}`);
+  const redacted = password === "" ? error.message : error.message.replaceAll(password, "(secret)");
+  if (symptom !== "unclassified") return serviceVerdict(symptom ?? "answer-wrong", `${place}: ${redacted}`);
   // The reply may concern only this user, so it is no reason to restart the database.
-  return { ...serviceVerdict("answer-wrong", `${place}: ${said}`), status: isLoggedIn ? "error" : "unknown" };
+  return { ...serviceVerdict("answer-wrong", `${place}: ${redacted}`), status: isLoggedIn ? "error" : "unknown" };
 }

@@ -22,7 +22,7 @@ export interface Whereabouts {
   /** True if it is attached to this instance; undefined if that is unknown. */
   here: boolean | undefined;
   /** Describes where it is attached, for messages. Empty if `here` is true. */
-  said: string;
+  description: string;
   /** What the operator should do if it is attached elsewhere. */
   remedy: string;
   /** The error, if `here` is undefined. */
@@ -67,7 +67,7 @@ export async function whereabouts(
   asking: AskingInstance,
   now: () => Promise<Located> = () => Promise.resolve(eni),
 ): Promise<Whereabouts> {
-  if (hasItsMac(nics, eni)) return { here: true, said: "", remedy: "" };
+  if (hasItsMac(nics, eni)) return { here: true, description: "", remedy: "" };
   const [latest, instance] = await together([now(), identity(asking)]);
   return compare(latest, instance, asking.server);
 }
@@ -81,9 +81,9 @@ export async function ownInterface(
   context: Asking & Pick<PluginContext, "log">,
   nics: Promise<Nic[]>,
 ): Promise<NetworkInterface> {
-  const { eni, here, said, remedy } = await placeOf(ec2, context, nics);
-  if (here === false) throw elsewhere(said, remedy);
-  if (here === undefined) context.log.warn(said);
+  const { eni, here, description, remedy } = await placeOf(ec2, context, nics);
+  if (here === false) throw elsewhere(description, remedy);
+  if (here === undefined) context.log.warn(description);
   return eni;
 }
 
@@ -92,13 +92,13 @@ export async function ownInterface(
  * verdict is normal, because the group must not fail over.
  */
 export async function placeVerdict(ec2: Ec2, asking: Asking, nics: Promise<Nic[]>): Promise<Verdict> {
-  const { eni, here, said, remedy } = await placeOf(ec2, asking, nics);
-  if (here !== false) return normal(here ? `${eni.id} is attached to this server` : said);
-  return faultVerdict(elsewhere(said, remedy));
+  const { eni, here, description, remedy } = await placeOf(ec2, asking, nics);
+  if (here !== false) return normal(here ? `${eni.id} is attached to this server` : description);
+  return faultVerdict(elsewhere(description, remedy));
 }
 
-function elsewhere(said: string, remedy: string): Fault {
-  return new Fault(FAULT_CODES.requestFailed, said, { symptom: "interface-elsewhere", remedy });
+function elsewhere(description: string, remedy: string): Fault {
+  return new Fault(FAULT_CODES.requestFailed, description, { symptom: "interface-elsewhere", remedy });
 }
 
 /** Returns the current state from EC2, or the cached one if EC2 can't be reached. */
@@ -126,15 +126,15 @@ function compare(eni: Located, instance: { id: string } | { thrown: unknown }, s
   if ("thrown" in instance) {
     const { thrown } = instance;
     const why = thrown instanceof Error ? thrown.message : String(thrown);
-    const said =
+    const description =
       `can't determine whether ${eni.id} is attached to this server: no local network interface has its MAC address ` +
       `${eni.mac}, EC2 reports it as ${attached}, and this instance could not be identified (${why})`;
-    return { here: undefined, said, remedy: "", thrown };
+    return { here: undefined, description, remedy: "", thrown };
   }
-  if (eni.instanceId === instance.id) return { here: true, said: "", remedy: "" };
+  if (eni.instanceId === instance.id) return { here: true, description: "", remedy: "" };
   return {
     here: false,
-    said: `${eni.id} is ${attached}, but ${server} is the instance ${instance.id}`,
+    description: `${eni.id} is ${attached}, but ${server} is the instance ${instance.id}`,
     remedy: `under the key \`individually\`, set \`eni\` for ${server} to the network interface of ${instance.id}`,
   };
 }

@@ -119,8 +119,8 @@ export function lastLine({ stdout, stderr }: ExecResult): string | undefined {
 /** Throws when a program that starts or stops something did not end with status 0. */
 export function assertEndedWell(verb: string, program: string, result: ExecResult): void {
   if (result.status === 0) return;
-  const said = lastLine(result) ?? "no output";
-  throw new Fault(FAULT_CODES.program, `${verb}: ${program} exited with status ${result.status}: ${said}`, {
+  const output = lastLine(result) ?? "no output";
+  throw new Fault(FAULT_CODES.program, `${verb}: ${program} exited with status ${result.status}: ${output}`, {
     symptom: symptomOfStatus(result.status),
     remedy: "run the program manually to find the cause",
   });

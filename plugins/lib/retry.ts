@@ -39,7 +39,7 @@ export async function persist<T>(what: string, { signal, log }: Trying, attempt:
       if (signal.aborted) throw tooLate(what, error, latest, signal);
       if (isHopeless(error)) throw error;
       const fault = error as Fault;
-      if (said(fault) !== said(latest)) log.warn(`retrying ${what}: ${fault.message}`);
+      if (stableMessage(fault) !== stableMessage(latest)) log.warn(`retrying ${what}: ${fault.message}`);
       latest = fault;
     }
     try {
@@ -81,7 +81,7 @@ export async function persistUntilSeen(
 }
 
 /** Returns the message without the request ID, which differs each time. */
-function said(fault: Fault | undefined): string | undefined {
+function stableMessage(fault: Fault | undefined): string | undefined {
   return fault?.message.replace(/, request [\w-]+/g, "");
 }
 

@@ -107,13 +107,13 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
       },
     );
   }
-  let said = await exec(["drbdadm", ...args, name]);
-  for (let tries = 1; tries < ADJUST_TRIES && !inUse && COLLISION.test(said.stderr); tries++) {
-    said = await exec(["drbdadm", ...args, name]);
+  let result = await exec(["drbdadm", ...args, name]);
+  for (let tries = 1; tries < ADJUST_TRIES && !inUse && COLLISION.test(result.stderr); tries++) {
+    result = await exec(["drbdadm", ...args, name]);
   }
   const state = await readState(context);
   if (state === undefined || !isComplete(context, state) || await missing() !== "") {
-    throw commandFault(args, name, said, state);
+    throw commandFault(args, name, result, state);
   }
   log.info(`the mirror "${name}" is running (disk ${state.disk}, connection ${state.peer.connection})`);
 }

@@ -61,12 +61,12 @@ export async function procText({ files }: Running): Promise<string> {
 }
 
 async function askState(running: Running): Promise<MirrorState | undefined> {
-  const events = await said(running, ["drbdsetup", "events2", "--now", "--statistics", running.name]);
+  const events = await execIfInstalled(running, ["drbdsetup", "events2", "--now", "--statistics", running.name]);
   return parseState(events?.stdout ?? "");
 }
 
 /** Runs a program and returns its result, or undefined if it is not installed. */
-export async function said({ exec }: Running, command: [string, ...string[]]) {
+export async function execIfInstalled({ exec }: Running, command: [string, ...string[]]) {
   try {
     return await exec(command);
   } catch (thrown) {
@@ -104,13 +104,13 @@ export async function reach(
   wanted: (state: MirrorState) => boolean,
   { tries = 3, from }: { tries?: number; from?: MirrorState } = {},
 ): Promise<MirrorState> {
-  let said: ExecResult | undefined;
+  let result: ExecResult | undefined;
   let state = from ?? await readState(running);
   for (let time = 0; state === undefined || !wanted(state); time++) {
-    if (time === tries) throw commandFault(args, running.name, said, state);
+    if (time === tries) throw commandFault(args, running.name, result, state);
     // DRBD's own waits can't be aborted by the signal, so each attempt is short.
     if (time > 0) await delay(AGAIN_MS, running.signal);
-    said = await running.exec(["drbdadm", ...args, running.name]);
+    result = await running.exec(["drbdadm", ...args, running.name]);
     state = await readState(running);
   }
   return state;
@@ -124,14 +124,17 @@ export function commandFault(
   state: MirrorState | undefined,
 ): Fault {
   const lines = `${result?.stderr ?? ""}\n${result?.stdout ?? ""}`.split("\n").map((line) => line.trim());
-  const said = lines.filter((line) => line !== "" && !line.startsWith("Command '")).slice(0, 2).join(" ").slice(0, 300);
+  const output = lines.filter((line) => line !== "" && !line.startsWith("Command '")).slice(0, 2).join(" ").slice(
+    0,
+    300,
+  );
   const now = state === undefined
     ? "the mirror is not running"
     : `DRBD state: ${state.role}, ${state.disk}, ${state.peer.connection}`;
   return new Fault(
     FAULT_CODES.mirror,
     `"drbdadm ${args.join(" ")} ${name}" did not have the expected effect: ` +
-      `${said || `exit status ${result?.status}, no message`} (${now})`,
+      `${output || `exit status ${result?.status}, no message`} (${now})`,
     { symptom: "command-failed" },
   );
 }

@@ -35,7 +35,7 @@ export function judge(state: MirrorState | undefined, twoHistories = false): Jud
   const { sizeKiB, peer: { differingKiB } } = state;
   const samePercent = sizeKiB > 0 ? Math.floor(1_000 * Math.max(0, 1 - differingKiB / sizeKiB)) / 10 : 0;
   const other = colourOf(state.peer.disk, isResyncing(state));
-  const [status, message] = twoHistories ? TWO_HISTORIES : saidOf(state);
+  const [status, message] = twoHistories ? TWO_HISTORIES : statusOf(state);
   return {
     own: colourOf(state.disk, isResyncing(state)),
     other,
@@ -53,7 +53,7 @@ const TWO_HISTORIES: [MirrorStatus, string] = [
 ];
 
 /** Returns the status and its message. */
-function saidOf(state: MirrorState): [MirrorStatus, string] {
+function statusOf(state: MirrorState): [MirrorStatus, string] {
   const { disk, peer } = state;
   const missing = `${peer.differingKiB} KiB remaining`;
   if (disk === "Diskless" || disk === "Failed" || disk === "Detaching") {

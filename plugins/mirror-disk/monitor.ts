@@ -76,16 +76,16 @@ const mirror: MonitorPlugin<MirrorOptions> = {
         return { status: "error", code: FAULT_CODES.mirror, symptom: "write-stuck", message, measurements };
       }
     }
-    const said = `the mirror has the status "${status}" (${replicas}): ${message}` +
+    const summary = `the mirror has the status "${status}" (${replicas}): ${message}` +
       (stalled
         ? `; the resynchronization has made no progress for more than ${duration(STALLED_MS)}; check both ` +
           "disks and the network"
         : "");
-    if (status === "normal") return normal(said, measurements);
+    if (status === "normal") return normal(summary, measurements);
     const withoutDisk = state?.role === "Primary" && own === "red";
     const symptom = withoutDisk ? "disk-failed" : apart ? "two-histories" : SYMPTOMS[status];
     const verdict: Verdict["status"] = withoutDisk ? "error" : status === "unknown" ? "unknown" : "warning";
-    return { status: verdict, code: FAULT_CODES.mirror, symptom, message: said, measurements };
+    return { status: verdict, code: FAULT_CODES.mirror, symptom, message: summary, measurements };
   },
 };
 

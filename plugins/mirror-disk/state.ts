@@ -108,22 +108,22 @@ function parseVolume(lines: readonly string[]): MirrorState | undefined {
   for (const line of lines) {
     const [verb, kind, ...words] = line.trim().split(/\s+/);
     if (verb !== "exists" || kind === undefined || kind === "-") continue;
-    const said = new Map(words.map((word) => [word.split(":", 1)[0]!, word.slice(word.indexOf(":") + 1)]));
+    const fields = new Map(words.map((word) => [word.split(":", 1)[0]!, word.slice(word.indexOf(":") + 1)]));
     const number = (key: string, other: number) =>
-      Number.isFinite(Number(said.get(key) ?? NaN)) ? Number(said.get(key)) : other;
+      Number.isFinite(Number(fields.get(key) ?? NaN)) ? Number(fields.get(key)) : other;
     if (kind === "resource") {
-      const suspended = (said.get("suspended") ?? "no").split(",").filter((why) => why !== "no");
-      state = { ...known(), role: said.get("role") ?? "Unknown", suspended };
+      const suspended = (fields.get("suspended") ?? "no").split(",").filter((why) => why !== "no");
+      state = { ...known(), role: fields.get("role") ?? "Unknown", suspended };
     } else if (kind === "device") {
       state = {
         ...known(),
-        disk: said.get("disk") ?? "DUnknown",
+        disk: fields.get("disk") ?? "DUnknown",
         sizeKiB: number("size", 0),
-        minor: said.has("minor") ? number("minor", 0) : undefined,
+        minor: fields.has("minor") ? number("minor", 0) : undefined,
       };
     } else if (kind === "connection") {
       const { peer } = known();
-      const { connection = peer.connection, role = peer.role } = Object.fromEntries(said);
+      const { connection = peer.connection, role = peer.role } = Object.fromEntries(fields);
       state = { ...known(), peer: { ...peer, connection, role } };
     } else if (kind === "peer-device") {
       const { peer } = known();
@@ -131,9 +131,9 @@ function parseVolume(lines: readonly string[]): MirrorState | undefined {
         ...known(),
         peer: {
           ...peer,
-          disk: said.get("peer-disk") ?? "DUnknown",
-          replication: said.get("replication") ?? "Off",
-          paused: /^Paused/.test(said.get("replication") ?? "") || (said.get("resync-suspended") ?? "no") !== "no",
+          disk: fields.get("peer-disk") ?? "DUnknown",
+          replication: fields.get("replication") ?? "Off",
+          paused: /^Paused/.test(fields.get("replication") ?? "") || (fields.get("resync-suspended") ?? "no") !== "no",
           differingKiB: number("out-of-sync", 0),
         },
       };

@@ -94,8 +94,8 @@ async function findAgent(
     }
     return { ...agent, metaData: parseMetaData(result.stdout) };
   } catch (error) {
-    const said = error instanceof Error ? error.message.split("\n")[0] : String(error);
-    throw new PluginError(type, `the meta-data of the OCF agent ${file} can't be used: ${said}`, { file }, {
+    const detail = error instanceof Error ? error.message.split("\n")[0] : String(error);
+    throw new PluginError(type, `the meta-data of the OCF agent ${file} can't be used: ${detail}`, { file }, {
       cause: error,
     });
   }

@@ -38,9 +38,9 @@ export function ocfMonitor(agent: OcfAgent): MonitorPlugin {
 /** Returns the verdict of the action `monitor`. */
 export function ocfVerdict(name: string, result: ExecResult): Verdict {
   const { status } = result;
-  const said = ocfReason(result);
+  const reason = ocfReason(result);
   const symptom = ocfSymptom(status);
-  const message = `${name}: ${ocfWords(status)}${said === undefined ? "" : `: ${said}`}`;
+  const message = `${name}: ${ocfWords(status)}${reason === undefined ? "" : `: ${reason}`}`;
   if (status === OCF.success || status === OCF.runningPromoted) return normal(message);
   if (status === OCF.degraded || status === OCF.degradedPromoted) {
     return { status: "warning", code: FAULT_CODES.program, symptom, message };

@@ -42,12 +42,12 @@ export function isSecret(name: string): boolean {
 /** Returns the options of an agent with these parameters. */
 export function optionsOf(parameters: readonly OcfParameter[]): OptionSpecs {
   return Object.fromEntries(parameters.map(({ name, type, required, fallback, description }) => {
-    const said = description === "" ? `the parameter ${name}` : description;
+    const text = description === "" ? `the parameter ${name}` : description;
     const spec: OptionSpec = {
       type: TYPES[type.toLowerCase()] ?? "string",
       description: fallback === "" || isSecret(name)
-        ? said
-        : `${said}; the OCF agent's default: ${fallback.slice(0, 100)}`,
+        ? text
+        : `${text}; the OCF agent's default: ${fallback.slice(0, 100)}`,
       ...(required ? { required } : {}),
       ...(isSecret(name) ? { secret: true } : {}),
     };

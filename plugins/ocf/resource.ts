@@ -18,7 +18,7 @@ import { isSecret, optionsOf, parameterOf } from "./options.ts";
 /** A monitor action without an interval is a probe, which expects nothing to run. */
 const PROBE = { OCF_RESKEY_CRM_meta_interval: "0" };
 /** A shell script that runs a probe, and succeeds only if it reports "not running". */
-const SAYS_NOT_RUNNING = `"$@"; [ $? -eq ${OCF.notRunning} ]`;
+const IS_NOT_RUNNING_SCRIPT = `"$@"; [ $? -eq ${OCF.notRunning} ]`;
 /** The message of `check_binary` in the agents' shell library. */
 const MISSING_COMMAND = /couldn't find command: (\S+)/;
 const PATH = /(?<![\w/])\/[\w./-]*\w/;
@@ -87,13 +87,13 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
 
     stopPlan: async (context) => ({
       stop: [await alone("stop", context, context.deactivation?.timeoutMs)],
-      probe: [["sh", "-c", SAYS_NOT_RUNNING, "is-down", ...await alone("monitor", context)]],
+      probe: [["sh", "-c", IS_NOT_RUNNING_SCRIPT, "is-down", ...await alone("monitor", context)]],
     }),
   };
 }
 
 function validated(subject: PluginContext["name"], { name }: OcfAgent, result: ExecResult): Finding {
-  const said = ocfReason(result) ?? ocfWords(result.status);
+  const reason = ocfReason(result) ?? ocfWords(result.status);
   // Before the activation the resource normally does not run.
   if (result.status === OCF.success || result.status === OCF.notRunning) {
     return fine(subject, `the OCF agent ${name} accepts its parameters`);
@@ -104,27 +104,27 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
       subject,
       FAULT_CODES.internal,
       `the parameters of the resource "${subject}" were not checked, because the OCF agent ${name} ` +
-        `can't validate them: ${said}`,
+        `can't validate them: ${reason}`,
     );
   }
   const finding = broken(
     subject,
     FAULT_CODES.program,
-    `the OCF agent ${name} rejects its parameters (OCF result: ${ocfWords(result.status)}): ${said}`,
+    `the OCF agent ${name} rejects its parameters (OCF result: ${ocfWords(result.status)}): ${reason}`,
     remedy,
     "program-failed",
   );
   // Agents differ in their status for a missing file. "Not configured" means that the parameters are wrong on every
   // server, unless the message names a path.
-  const missing = MISSING_COMMAND.exec(said)?.[1] ??
-    (result.status === OCF.notConfigured ? PATH.exec(said)?.[0] : true);
+  const missing = MISSING_COMMAND.exec(reason)?.[1] ??
+    (result.status === OCF.notConfigured ? PATH.exec(reason)?.[0] : true);
   return missing === undefined ? finding : { ...finding, missing };
 }
 
 function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fault {
-  const said = ocfReason(result) ?? "no output";
+  const reason = ocfReason(result) ?? "no output";
   const code = ocfUnable(result.status) ? FAULT_CODES.internal : FAULT_CODES.program;
-  return new Fault(code, `${action}: the OCF agent ${name} failed with ${ocfWords(result.status)}: ${said}`, {
+  return new Fault(code, `${action}: the OCF agent ${name} failed with ${ocfWords(result.status)}: ${reason}`, {
     symptom: ocfSymptom(result.status),
     remedy: "run baton check --here, which asks the OCF agent to validate its parameters",
   });
@@ -152,9 +152,9 @@ const KNOWN: Readonly<Record<string, readonly Claim[]>> = {
 function ocfClaims({ provider, name, metaData: { parameters } }: OcfAgent): Claim[] {
   const has = (option: string) => parameters.some((parameter) => parameter.name === option);
   const known = (KNOWN[`${provider}:${name}`] ?? []).filter(({ options }) => options.every(has));
-  const told = parameters.filter((each) => each.unique && !known.some(({ options }) => options.includes(each.name)))
+  const declared = parameters.filter((each) => each.unique && !known.some(({ options }) => options.includes(each.name)))
     .map((each) => ({ what: `${each.name} of ${name}`, options: [parameterOf(each.name)], within: "server" as const }));
-  return [...known, ...told];
+  return [...known, ...declared];
 }
 
 // Passes environments with secrets to the dead man's switch. Its commands are process arguments, which any user can

@@ -176,8 +176,8 @@ export class RoutedLab implements AsyncDisposable {
 
   /** Returns whether FRR has a BFD session that is up with each of the servers. */
   async hasBfd(servers: readonly string[]): Promise<boolean> {
-    const said = await run(["vtysh", "--vty_socket", join(this.directory, "router"), "-c", "show bfd peers json"]);
-    const peers: { peer: string; status: string }[] = JSON.parse(said.slice(said.indexOf("[")));
+    const output = await run(["vtysh", "--vty_socket", join(this.directory, "router"), "-c", "show bfd peers json"]);
+    const peers: { peer: string; status: string }[] = JSON.parse(output.slice(output.indexOf("[")));
     return servers.every((name) => peers.some(({ peer, status }) => peer === ipOf(name) && status === "up"));
   }
 

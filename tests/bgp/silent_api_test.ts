@@ -37,7 +37,7 @@ Deno.test(
     }
     const before = logs(others);
     const news = () => logs(others).map((text, at) => text.slice(before[at]!.length)).join("");
-    const says = (text: RegExp) => lab.until(`${text}`, () => text.test(news()));
+    const waitForLog = (text: RegExp) => lab.until(`${text}`, () => text.test(news()));
 
     await toggleEc2();
     let fromMs = performance.now();
@@ -45,14 +45,14 @@ Deno.test(
     await lab.until("the route has moved", async () => (await lab.routedTo()).some((name) => name !== activeServer));
     console.log(`figure: EC2 is silent: bgp is routed after ${Math.round(performance.now() - fromMs)} ms`);
     await lab.network.run("router", ["ping", "-c", "1", "-w", "30", VIP]);
-    await says(/awsvip1.*Describe/);
-    await says(/Monitor vipw1 is normal/);
+    await waitForLog(/awsvip1.*Describe/);
+    await waitForLog(/Monitor vipw1 is normal/);
     assert.doesNotMatch(news(), /byApi is online/);
     assert.equal((await lab.routedTo()).length, 1);
 
     await toggleEc2();
     fromMs = performance.now();
-    await says(/byApi is online/);
+    await waitForLog(/byApi is online/);
     console.log(`figure: EC2 is back: aws-vip is online after ${Math.round(performance.now() - fromMs)} ms`);
   },
 );

@@ -17,13 +17,13 @@ const TRIAL = ["--runtime", "registry", "--target", "linux-x64"];
 export interface Built {
   path: string;
   /** The output of the build. */
-  said: string;
+  printed: string;
   remove(): Promise<void>;
 }
 
 /** Builds the executable. The downloads are cached, so that only the first build on a machine takes minutes. */
 export async function buildExecutable(): Promise<Built> {
-  if (EXECUTABLE !== undefined) return { path: EXECUTABLE, said: "", remove: () => Promise.resolve() };
+  if (EXECUTABLE !== undefined) return { path: EXECUTABLE, printed: "", remove: () => Promise.resolve() };
   const out = await Deno.makeTempDir({ prefix: "baton-built-" });
   const remove = () => Deno.remove(out, { recursive: true });
   try {
@@ -34,7 +34,7 @@ export async function buildExecutable(): Promise<Built> {
     }).output();
     const decoder = new TextDecoder();
     assert.equal(code, 0, decoder.decode(stderr));
-    return { path: join(out, "baton-linux-x64"), said: decoder.decode(stdout), remove };
+    return { path: join(out, "baton-linux-x64"), printed: decoder.decode(stdout), remove };
   } catch (error) {
     await remove();
     throw error;

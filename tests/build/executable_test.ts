@@ -13,7 +13,7 @@ let built: Built;
 
 Deno.test.beforeAll(async () => {
   built = await buildExecutable();
-  console.log(`${built.said}size: ${((await Deno.stat(built.path)).size / 1e6).toFixed(1)} MB`);
+  console.log(`${built.printed}size: ${((await Deno.stat(built.path)).size / 1e6).toFixed(1)} MB`);
 });
 
 Deno.test.afterAll(async () => {
@@ -32,8 +32,8 @@ async function inDirectory(work: (directory: string) => Promise<void>): Promise<
 Deno.test("the executable exits quietly when the reader of its output closes the pipe early", async () => {
   const child = new Deno.Command(built.path, { args: ["explain", "--json"], stdout: "piped", stderr: "piped" }).spawn();
   await child.stdout.cancel();
-  const [{ code }, said] = await Promise.all([child.status, new Response(child.stderr).text()]);
-  assert.deepEqual([code, said], [0, ""]);
+  const [{ code }, output] = await Promise.all([child.status, new Response(child.stderr).text()]);
+  assert.deepEqual([code, output], [0, ""]);
 });
 
 Deno.test("the executable gives the same output and exit statuses as the source", () =>

@@ -45,8 +45,8 @@ inDirectory("rpm: install, upgrade and erase; the operator's file and the state 
   // Its scripts run in that root.
   await there("mkdir -p root/dev root/tmp && cp -L --parents /bin/sh $(ldd /bin/sh | grep -o '/\\S*') root");
   for (const version of ["1.0.0", "1.1.0"]) {
-    const said = await there(`${rpm} -U ${await packed(packRpm, out, version, `echo ${version}`)} 2>&1 && ${OWN}`);
-    assert.doesNotMatch(said, /scriptlet|not found/);
+    const output = await there(`${rpm} -U ${await packed(packRpm, out, version, `echo ${version}`)} 2>&1 && ${OWN}`);
+    assert.doesNotMatch(output, /scriptlet|not found/);
     assert.equal(await there("root/usr/bin/baton"), `${version}\n`);
   }
   assert.equal(await there("stat -c %a root/var/lib/baton; find root/usr/share root/etc -perm /022"), "700\n");

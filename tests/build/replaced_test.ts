@@ -66,7 +66,7 @@ Deno.test("an agent whose executable file was replaced starts drop-in hosts from
     stdout: "null",
     stderr: "piped",
   }).spawn();
-  const said = new Response(agent.stderr).text();
+  const output = new Response(agent.stderr).text();
   /** Returns the PID of the drop-in's host if its latest check passed, or else undefined. */
   const host = async (): Promise<number | undefined> => {
     const status = await fetch(url).then((answer) => answer.json()).catch(() => undefined);
@@ -86,7 +86,7 @@ Deno.test("an agent whose executable file was replaced starts drop-in hosts from
     assert.equal((await agent.status).code, 0);
     const left = [...Deno.readDirSync(join(directory, "state"))].filter(({ name }) => name.startsWith("running-"));
     assert.deepEqual(left, []);
-    assert.doesNotMatch(await said, /Deprecation|DEP\d+/);
+    assert.doesNotMatch(await output, /Deprecation|DEP\d+/);
   } finally {
     try {
       agent.kill("SIGKILL");
@@ -94,7 +94,7 @@ Deno.test("an agent whose executable file was replaced starts drop-in hosts from
       // It has already exited.
     }
     await agent.status;
-    await said;
+    await output;
     await Deno.remove(directory, { recursive: true });
   }
 });

@@ -42,7 +42,7 @@ monitors: { bad: { type: script, command: ["false"], retries: 0, recovery: { tar
     const { token } = JSON.parse((await server.baton("token", "operate", "--json")).answer);
     assert.match(token, /^\S{20,}$/);
     await until("the error is exported", () => /"severityText": ?"ERROR",[^}]*Monitor bad detected/.test(sent), {
-      told: () => Promise.resolve(sent),
+      describeFailure: () => Promise.resolve(sent),
       withinMs: 20_000,
     });
     assert.equal(await server.stop(), 0);

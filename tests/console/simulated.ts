@@ -5,7 +5,7 @@ import { buildWhyReport } from "../../core/features/history/story/story.ts";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";
-import { type ToldView, toldView } from "../../core/sentences/view.ts";
+import { type DescribedView, describeView } from "../../core/sentences/view.ts";
 import { DEFAULT_TIMES } from "../../core/features/whatif/model/question.ts";
 import { statusOf } from "../unit/cli/healthy_status.ts";
 import { BEGIN_MS, Recorded } from "../unit/history/recorded.ts";
@@ -18,13 +18,13 @@ import { agentOf, TOKEN } from "../unit/http/endpoint.ts";
 export async function serveSimulated(
   commands: readonly string[],
   more: Parameters<typeof statusOf>[0] = {},
-  changed = (view: ToldView) => view,
+  changed = (view: DescribedView) => view,
   { others = null as string | null, ...own }: Partial<StatusSource> & { others?: string | null } = {},
 ) {
   const cluster = new Recorded();
   cluster.play(...commands);
   const world = cluster.world!;
-  const view = changed(toldView(world.machine("server1").engine!.view()));
+  const view = changed(describeView(world.machine("server1").engine!.view()));
   const servers = view.servers.map(({ name }) => name);
   const reached = {
     name: "bucket1",

@@ -25,7 +25,7 @@ browserTest("console: every server shows the check that a start waits for, with 
       const status = async () => (await pair.ask(server, "status")).text.replaceAll(/\s+/g, " ");
       await until("the status names the check", async () => WAITING.test(await status()), {
         everyMs: 500,
-        told: status,
+        describeFailure: status,
       });
       const page = await open(`http://${pair.at(server)}/`);
       await page.getByText(WAITING).waitFor();
@@ -59,7 +59,7 @@ echo 'reading ${"/a-long-folder".repeat(9)}: unknown directive in line 7' >&2; e
       const status = async () => (await pair.ask(server, "status")).text.replaceAll(/\s+/g, " ");
       await until("the status quotes it", async () => /orders online.*in line 7/.test(await status()), {
         everyMs: 500,
-        told: status,
+        describeFailure: status,
       });
       const page = await open(`http://${pair.at(server)}/`, { viewport: { width: 400, height: 800 } });
       await page.getByText(/unknown directive in line 7/).first().waitFor();

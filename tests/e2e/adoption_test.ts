@@ -11,7 +11,7 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
   Deno.test(`adoption: a service that runs on ${running.join(" and ")} stays up on ${keeper}`, async () => {
     const pair = await Pair.open("", "{ detection: 6s }", GROUPS);
     const file = (server) => `${pair.directory}/${server}/machine/services/db`;
-    const says = (server, words) =>
+    const waitForStatus = (server, words) =>
       until(`${server} says ${words}`, async () => words.test((await pair.ask(server, "status")).text));
     const seen = new Set<string>();
     const watch = setInterval(() => seen.add(Deno.readTextFileSync(file(keeper)).trim()), 5);
@@ -32,14 +32,14 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
       );
       assert.equal(Deno.readTextFileSync(file("server2")), "running");
       pair.start("server1");
-      await says("server1", new RegExp(`orders +online +${keeper}`));
+      await waitForStatus("server1", new RegExp(`orders +online +${keeper}`));
       assert.ok(!seen.has("stopped"), [...seen].join());
       const other = keeper === "server1" ? "server2" : "server1";
       assert.equal(Deno.readTextFileSync(file(other)).trim(), "stopped");
 
       // From now on Baton manages the service, so the dead man's switch of a killed agent stops it.
       await pair.end(keeper, "SIGKILL");
-      await says(other, new RegExp(`orders +online +${other}`));
+      await waitForStatus(other, new RegExp(`orders +online +${other}`));
       assert.equal(Deno.readTextFileSync(file(keeper)).trim(), "stopped");
     } finally {
       clearInterval(watch);

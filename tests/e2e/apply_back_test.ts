@@ -31,15 +31,15 @@ function twoPaths(cluster: ApplyCluster, ports: Readonly<Record<string, number>>
 async function applyThatFails(
   cluster: ApplyCluster,
   failing: string,
-): Promise<{ said: string; status: number; text: string; port: number; stopDirectory: string }> {
+): Promise<{ output: string; status: number; text: string; port: number; stopDirectory: string }> {
   const ports = Object.fromEntries(NAMES.map((name) => [name, freePort()]));
   const text = twoPaths(cluster, ports);
   await using _ = await taken(ports[failing]!);
   const from = cluster.machine("server3");
-  const { status, answer: said } = await cluster.apply(from, text, "--allow-restart", "--wait", "60", "--json");
+  const { status, answer: output } = await cluster.apply(from, text, "--allow-restart", "--wait", "60", "--json");
   // While the port is in use, all servers store and run the previous configuration.
   await cluster.allRun(cluster.file());
-  return { said, status, text, port: ports[failing]!, stopDirectory: from.directory };
+  return { output, status, text, port: ports[failing]!, stopDirectory: from.directory };
 }
 
 Deno.test("apply: if a server can't start with the new configuration, all servers roll back, and no group moves", () =>
@@ -47,10 +47,10 @@ Deno.test("apply: if a server can't start with the new configuration, all server
     await cluster.start();
     const server1 = cluster.machine("server1");
     const before = await cluster.answer(server1);
-    const { said, status, text, port } = await applyThatFails(cluster, "server2");
-    assert.equal(status, 1, said);
+    const { output, status, text, port } = await applyThatFails(cluster, "server2");
+    assert.equal(status, 1, output);
     assert.match(
-      JSON.parse(said).error,
+      JSON.parse(output).error,
       new RegExp(`generation 2\\b.*server2.*undo generation 1\\b.*server2.*:${port}`),
     );
     const after = await cluster.answer(server1);
@@ -83,9 +83,9 @@ Deno.test("apply: if a server can't start with the new configuration, all server
 Deno.test("apply: an active server that can't start with the new configuration rolls back, after the others have applied it", () =>
   withCluster(async (cluster) => {
     await cluster.start();
-    const { said, status } = await applyThatFails(cluster, "server1");
-    assert.equal(status, 1, said);
-    assertContains(JSON.parse(said).results, { about: "server2", state: "done" });
+    const { output, status } = await applyThatFails(cluster, "server1");
+    assert.equal(status, 1, output);
+    assertContains(JSON.parse(output).results, { about: "server2", state: "done" });
     await until("the group is carried", async () => {
       const seen = await Promise.all(cluster.machines.map((machine) => cluster.seen(machine)));
       return seen.every((one) => one?.view.servers.every(({ status }) => status === "online")) &&
@@ -108,8 +108,8 @@ Deno.test("apply: a server that can't persist the configuration refuses it befor
     assertContains(why.servers, { server: "server2", why: { message: /applied\.json\.next/ } });
     assert.equal((await cluster.answer(server1)).file.generation, 0);
     await Deno.remove(obstacle, { recursive: true });
-    const { status, text: said } = await cluster.apply(server1, text);
-    assert.equal(status, 0, said);
+    const { status, text: output } = await cluster.apply(server1, text);
+    assert.equal(status, 0, output);
     await cluster.allRun(text);
   }));
 
@@ -121,8 +121,8 @@ Deno.test("status and operations work while cluster.yaml can't be read, and stat
     await until("it is told", async () => (await cluster.seen(server2))?.file.waits?.kind === "changed-by-hand");
     const shown = await server2.baton("status", "--url", server2.statusUrl);
     assert.equal(shown.status, 0, shown.text);
-    const said = shown.text.replace(/\s+/g, " ");
-    assert.match(said, /WARNING: .*server2.*cluster\.yaml:\d+:\d+: .*baton reload/);
+    const output = shown.text.replace(/\s+/g, " ");
+    assert.match(output, /WARNING: .*server2.*cluster\.yaml:\d+:\d+: .*baton reload/);
     assert.match(shown.text, new RegExp(`warning: .*cluster\\.yaml:\\d+:\\d+: .*${server2.statusUrl}`));
     const moved = await server2.baton("move", "failover1", "server2", "--url", server2.statusUrl);
     assert.equal(moved.status, 0, moved.text);

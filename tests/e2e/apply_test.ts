@@ -20,8 +20,8 @@ Deno.test("apply: a changed monitor interval takes effect at once, without an ag
     const before = await startedAt(cluster);
     const epoch = (await cluster.answer(server2)).view.groups[0]!.epoch;
     const text = cluster.file({ interval: "3s" });
-    const { status, text: said, answer } = await cluster.apply(server2, text, "--json");
-    assert.equal(status, 0, said);
+    const { status, text: output, answer } = await cluster.apply(server2, text, "--json");
+    assert.equal(status, 0, output);
     const { keys, change } = JSON.parse(answer);
     assert.deepEqual(keys, [{ key: "monitors.awsazw1.interval", from: "2s", to: "3s" }]);
     assert.equal(change.reach, "live");
@@ -139,8 +139,8 @@ Deno.test("apply: a server that was down during the change fetches the configura
     assert.match(missed.answer, /--without server3/);
     const wrong = await cluster.apply(server1, text, "--without", "server2", "--json");
     assert.deepEqual(JSON.parse(wrong.answer).why, { kind: "not-absent", server: "server2" });
-    const { status, text: said } = await cluster.apply(server1, text, "--without", "server3");
-    assert.equal(status, 0, said);
+    const { status, text: output } = await cluster.apply(server1, text, "--without", "server3");
+    assert.equal(status, 0, output);
     await cluster.allRun(text, ["server1", "server2"]);
     server3.start();
     await cluster.allRun(text);
@@ -180,8 +180,8 @@ export default { kind: "monitor", description: "Well.", options: {},
     // Server3 validates the drop-in in under a second, and server2 in four.
     await new Promise((resolve) => setTimeout(resolve, 2_500 + SLOWER_MS));
     await server3!.kill();
-    const { status, text: said, answer } = await applied;
-    assert.equal(status, 0, said);
+    const { status, text: output, answer } = await applied;
+    assert.equal(status, 0, output);
     const { generation, late } = JSON.parse(answer).applied;
     assert.deepEqual([generation, late.map(({ server }) => server)], [1, ["server3"]]);
     assert.match(late[0].why, /TCP.*listening/);
@@ -238,8 +238,8 @@ Deno.test("apply: changed options of one group move that group once; no agent re
       restart: false,
       groups: [{ group: "failover2", server: "server2" }],
     });
-    const { status, text: said, answer } = await cluster.apply(server3, text, "--allow-restart", "--json");
-    assert.equal(status, 0, said);
+    const { status, text: output, answer } = await cluster.apply(server3, text, "--allow-restart", "--json");
+    assert.equal(status, 0, output);
     assert.equal(JSON.parse(answer).change.reach, "groups");
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), started);

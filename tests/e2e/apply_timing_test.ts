@@ -14,8 +14,8 @@ Deno.test("apply: all servers apply a shorter timing while the groups are stoppe
     assert.equal(stopped.status, 0, stopped.text);
     await until("failover1 is down everywhere", async () => (await online()).length === 0);
     const text = cluster.file({ timing: "fast" });
-    const { status, text: said } = await cluster.apply(server1, text, "--wait", "40");
-    assert.equal(status, 0, said);
+    const { status, text: output } = await cluster.apply(server1, text, "--wait", "40");
+    assert.equal(status, 0, output);
     await cluster.allRun(text);
     const started = await server1.baton("start", "failover1", "--url", server1.statusUrl);
     assert.equal(started.status, 0, started.text);

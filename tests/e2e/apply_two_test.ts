@@ -32,9 +32,9 @@ Deno.test("apply: with two servers and a tie-breaker, the active server moves it
     const server2 = cluster.machine("server2");
     const text = cluster.file({ top: "emergencyStop: reboot\n" });
     const watched = watch(cluster);
-    const { status, text: said, answer } = await cluster.apply(server2, text, "--allow-restart", "--json");
+    const { status, text: output, answer } = await cluster.apply(server2, text, "--allow-restart", "--json");
     const { longestMs, lateMs } = await watched.end();
-    assert.equal(status, 0, said);
+    assert.equal(status, 0, output);
     assertContains(JSON.parse(answer).results, { about: "failover1", state: "done", text: /server2/ });
     await cluster.allRun(text);
     const group = (await cluster.answer(server2)).view.groups[0]!;
@@ -53,8 +53,8 @@ Deno.test("apply: a new tie-breaker, new recovery rules and a new group need no 
       "finalAction: none",
       "finalAction: reboot",
     );
-    const { status, text: said } = await cluster.apply(server2, text);
-    assert.equal(status, 0, said);
+    const { status, text: output } = await cluster.apply(server2, text);
+    assert.equal(status, 0, output);
     await cluster.allRun(text);
     await until("both know the new group", async () => {
       const seen = await Promise.all(cluster.machines.map((machine) => cluster.seen(machine)));

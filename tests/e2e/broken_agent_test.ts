@@ -26,9 +26,9 @@ for (const how of ["error", "rejection"]) {
       await until("server2 carries", () => online(two));
       const journal = await Deno.readTextFile(join(one.directory, "state", "journal.jsonl"));
       const lines = journal.trim().split("\n").map((line) => JSON.parse(line) as { code: string; text: string });
-      const said = lines.filter(({ code }) => code === "broken").map(({ text }) => text);
-      assert.equal(said.length, 1, said.join("\n"));
-      assert.match(said[0]!, /this must not happen \(at faulty_agent\.ts:\d+:\d+\).*gracefully/);
+      const messages = lines.filter(({ code }) => code === "broken").map(({ text }) => text);
+      assert.equal(messages.length, 1, messages.join("\n"));
+      assert.match(messages[0]!, /this must not happen \(at faulty_agent\.ts:\d+:\d+\).*gracefully/);
       assert.ok(lines.some(({ code }) => code === "deactivated"), "its group did not go down in order");
       assert.equal(cluster.observer.overlaps, 0);
     } finally {

@@ -85,14 +85,14 @@ groups:
     assert.match(lines[3]!, /"app".*paused/);
     assert.ok(!lines.slice(4).some((line) => line.startsWith("warning")), out);
 
-    const said = (err: string) => err.split("\n").filter((line) => line.startsWith("warning: "));
+    const warningsIn = (err: string) => err.split("\n").filter((line) => line.startsWith("warning: "));
     const warnings = lines.slice(1, 3);
     const [applied, ran] = await Promise.all([
       baton(["apply", path, "-c", path, "--dry-run"]),
       baton(["run", "-c", path, "--server", "nobody"]),
     ]);
-    assert.deepEqual([applied.status, said(applied.err)], [0, warnings], applied.err);
-    assert.deepEqual([ran.status, said(ran.err)], [2, warnings], ran.err);
+    assert.deepEqual([applied.status, warningsIn(applied.err)], [0, warnings], applied.err);
+    assert.deepEqual([ran.status, warningsIn(ran.err)], [2, warnings], ran.err);
   } finally {
     await removeDirectory(dir);
   }

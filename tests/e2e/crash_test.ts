@@ -32,11 +32,14 @@ async function crashes(
     pair.start("server1");
     pair.start("server2");
     await until("it has passed", async () => /appw +normal/.test(await status()), {
-      told: status,
+      describeFailure: status,
     });
     await crash(pair.directory);
     // Two failures at the interval of `exec` take longer.
-    const tookMs = await until("it runs again", () => isBack(pair.directory), { withinMs: 55_000, told: status });
+    const tookMs = await until("it runs again", () => isBack(pair.directory), {
+      withinMs: 55_000,
+      describeFailure: status,
+    });
     console.log(`it runs again after ${Math.round(tookMs)} ms`);
   } finally {
     await pair.end("server1", "SIGTERM");

@@ -25,12 +25,12 @@ interface Result {
 
 /** Retries a drill until the cluster is healthy enough for it: a busy machine may have slow disks for a moment. */
 async function drill(machine: Machine, ...args: string[]): Promise<{ status: number; text: string }> {
-  let said = { status: -1, text: "" };
+  let output = { status: -1, text: "" };
   await until("the drill begins", async () => {
-    said = await machine.baton("drill", "failover1", "--yes", ...args);
-    return !/drill refused: (?!no standby is eligible|without |\S+ does not fail over)/.test(said.text);
-  }, { withinMs: 60_000, told: () => Promise.resolve(said.text) });
-  return said;
+    output = await machine.baton("drill", "failover1", "--yes", ...args);
+    return !/drill refused: (?!no standby is eligible|without |\S+ does not fail over)/.test(output.text);
+  }, { withinMs: 60_000, describeFailure: () => Promise.resolve(output.text) });
+  return output;
 }
 
 Deno.test("baton drill: for a move, a killed agent and an isolation, the servers report the outage that a client sees", async () => {
@@ -50,14 +50,14 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
     const { status, text } = await drill(machine, ...probe, "--json", ...args);
     const result: Result = JSON.parse(text.slice(text.indexOf("{"), text.lastIndexOf("}") + 1));
     const lateMs = lateness.totalMs - beforeMs;
-    const toldMs = result.story!.outageMs;
+    const reportedMs = result.story!.outageMs;
     console.log(
-      `figure drill ${args.join(" ")}: ${Math.round(result.outageMs)} ms measured, ${Math.round(toldMs)} ms told`,
+      `figure drill ${args.join(" ")}: ${Math.round(result.outageMs)} ms measured, ${Math.round(reportedMs)} ms told`,
     );
     assert.deepEqual([status, result.passed], [0, true], text);
     // A move may be over between two checks.
     assert.ok((args.length === 0 || result.probe.failed > 0) && result.outageMs < result.promisedMs);
-    assert.ok(Math.abs(toldMs - result.outageMs) <= EXACT_MS + lateMs, `${text}\n${lateMs} ms late`);
+    assert.ok(Math.abs(reportedMs - result.outageMs) <= EXACT_MS + lateMs, `${text}\n${lateMs} ms late`);
     return result;
   };
   try {
@@ -75,11 +75,11 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
       true,
     ]);
     await server2.baton("undrain", "server2");
-    let said = "";
+    let output = "";
     await until("a dry run says what would happen", async () => {
-      said = (await server2.baton("drill", "failover1", "--how", "agent", "--json")).answer;
-      return contains(JSON.parse(said), { how: "agent", carrier: "server1", to: "server2", begun: false });
-    }, { withinMs: 60_000, told: () => Promise.resolve(said) });
+      output = (await server2.baton("drill", "failover1", "--how", "agent", "--json")).answer;
+      return contains(JSON.parse(output), { how: "agent", carrier: "server1", to: "server2", begun: false });
+    }, { withinMs: 60_000, describeFailure: () => Promise.resolve(output) });
     assert.equal((await answerOf(server1)).view.groups[0]!.epoch, epoch);
 
     const moved = await measured(server2);

@@ -103,10 +103,10 @@ Deno.test(
 const PACKAGES = ["npm:yaml@2.9.1", "yaml", "jsr:@std/yaml", "https://deno.land/x/yaml/mod.ts"];
 for (const name of PACKAGES) {
   Deno.test(`a drop-in can't import a package when Baton runs from source either: ${name}`, async () => {
-    const said = check("return { status: 'normal', message: typeof all };", `import * as all from "${name}";`);
+    const staticImport = check("return { status: 'normal', message: typeof all };", `import * as all from "${name}";`);
     const late = check(`return { status: "normal", message: typeof await import("${name}") };`);
     const hidden = check(`const of = ["${name}"]; return { status: "normal", message: typeof await import(of[0]) };`);
-    await DropInAgent.with({ "said.js": said, "late.js": late, "hidden.js": hidden }, async (agent) => {
+    await DropInAgent.with({ "said.js": staticImport, "late.js": late, "hidden.js": hidden }, async (agent) => {
       await assert.rejects(agent.load("said", "monitor"), new RegExp(`said`));
       for (const type of ["late", "hidden"] as const) {
         const plugin = await agent.load(type, "monitor").catch(() => undefined);

@@ -9,7 +9,11 @@ const file = (message: string, options = "", before = "") =>
   async check({ options }) { return { status: "normal", message: ${message} }; } };`;
 
 /** Waits until a check returns this message. */
-function says(agent: DropInAgent, plugin: Awaited<ReturnType<DropInAgent["load"]>>, message: string): Promise<void> {
+function waitForMessage(
+  agent: DropInAgent,
+  plugin: Awaited<ReturnType<DropInAgent["load"]>>,
+  message: string,
+): Promise<void> {
   return eventually(`a check says ${message}`, async () => {
     const verdict = await agent.check(plugin as never, 2_000, { size: 3 });
     return verdict.message === message;
@@ -28,15 +32,15 @@ Deno.test("an edited drop-in and its imports are used without a restart; a check
     const mine = await agent.load("mine", "monitor");
     const slowly = await agent.load("slow", "monitor");
     agent.dropIns.watch(WATCH_MS);
-    await says(agent, mine, "first");
+    await waitForMessage(agent, mine, "first");
     await agent.write("word.ts", "export const word: string = 'another';");
-    await says(agent, mine, "another");
+    await waitForMessage(agent, mine, "another");
     const working = agent.check(slowly, 30_000);
     await agent.write(
       "mine.ts",
       file("'number ' + options.more", 'more: { type: "duration", default: "2s", description: "x" }'),
     );
-    await says(agent, mine, "number 2000");
+    await waitForMessage(agent, mine, "number 2000");
     assert.equal((await working).message, "old");
     assert.deepEqual(agent.notes.at(-1), { kind: "drop-in-renewed", dropIn: "mine" });
     assert.deepEqual(agent.dropIns.states().map(({ misdeed }) => misdeed), [null, null]);
@@ -77,14 +81,14 @@ for (const [what, text, reason] of bad) {
     await DropInAgent.with({ "mine.js": file("'old'") }, async (agent) => {
       const mine = await agent.load("mine", "monitor");
       agent.dropIns.watch(WATCH_MS);
-      await says(agent, mine, "old");
+      await waitForMessage(agent, mine, "old");
       await agent.write("mine.js", text);
       await eventually("it is told", () => agent.dropIns.states()[0]!.outdated !== null);
       assert.match(agent.dropIns.states()[0]!.outdated!, reason);
       assert.equal(agent.notes.at(-1)!.kind, "drop-in-outdated");
-      await says(agent, mine, "old");
+      await waitForMessage(agent, mine, "old");
       await agent.write("mine.js", file("'repaired'"));
-      await says(agent, mine, "repaired");
+      await waitForMessage(agent, mine, "repaired");
       assert.equal(agent.dropIns.states()[0]!.outdated, null);
     }, { loadMs: loadMsOf(what) });
   });

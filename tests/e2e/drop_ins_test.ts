@@ -109,11 +109,11 @@ Deno.test("a drop-in that modifies a shared prototype is moved to its own proces
 Deno.test("a host that has to be killed repeatedly is restarted with a growing delay", async () => {
   await DropInAgent.with({ "exits.js": monitor("Deno.exit(1);") }, async (agent) => {
     const plugin = await agent.load("exits", "monitor");
-    const said: string[] = [];
-    for (let index = 0; index < 4; index++) said.push((await agent.check(plugin, 2_000)).message);
-    assert.match(said[0]!, /called exit/);
-    assert.match(said[1]!, /called exit/);
-    assert.match(said[2]!, /restarts in 2\d\d ms|restarts in 250 ms/);
+    const messages: string[] = [];
+    for (let index = 0; index < 4; index++) messages.push((await agent.check(plugin, 2_000)).message);
+    assert.match(messages[0]!, /called exit/);
+    assert.match(messages[1]!, /called exit/);
+    assert.match(messages[2]!, /restarts in 2\d\d ms|restarts in 250 ms/);
   });
 });
 

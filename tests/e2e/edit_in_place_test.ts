@@ -10,8 +10,8 @@ editTest("a rename takes effect only when all servers have restarted with it", a
   await site.write(text);
   await site.restart(standby);
   await site.all("the standby waits", ({ file }) => file.waits?.servers?.join() === active.name, [standby]);
-  const { text: said } = await site.baton(standby, "status");
-  assert.match(said.replaceAll(/\s+/g, " "), new RegExp(`WARNING.*${active.name}`));
+  const { text: output } = await site.baton(standby, "status");
+  assert.match(output.replaceAll(/\s+/g, " "), new RegExp(`WARNING.*${active.name}`));
   assert.deepEqual([site.active, site.starts], [active, 1]);
   await site.restart(active);
   await site.runs(text);

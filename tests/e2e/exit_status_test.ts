@@ -49,7 +49,7 @@ ${more.broken ? "nonsense: 1\n" : ""}`,
     }).spawn();
     const late = setTimeout(() => agent.kill("SIGKILL"), PATIENCE_MS);
     try {
-      const said = new Response(agent.stderr).text();
+      const output = new Response(agent.stderr).text();
       if (more.stop) {
         while (await Deno.stat(up).then(() => false, () => true)) {
           await new Promise((resolve) => setTimeout(resolve, 50));
@@ -59,7 +59,7 @@ ${more.broken ? "nonsense: 1\n" : ""}`,
       const { code } = await agent.status;
       const left = await Deno.stat(up).then(() => true, () => false);
       assert.equal(left, false, "something of the group was left");
-      return [code, await said];
+      return [code, await output];
     } finally {
       clearTimeout(late);
     }
@@ -74,7 +74,7 @@ Deno.test("baton run exits with 0 when it is stopped, with 2 for an invalid conf
   const [wrong, problem] = await exitOf({ broken: true });
   assert.equal(wrong, 2, problem);
   assert.match(problem, /nonsense/);
-  const [ended, said] = await exitOf({ finalAction: "stop-service" });
-  assert.equal(ended, 3, said);
-  assert.match(said, /final .*"stop-service"/);
+  const [ended, output] = await exitOf({ finalAction: "stop-service" });
+  assert.equal(ended, 3, output);
+  assert.match(output, /final .*"stop-service"/);
 });

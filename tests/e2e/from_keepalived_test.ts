@@ -18,10 +18,10 @@ Deno.test("from keepalived: the address follows the tracked script and fails bac
     await Deno.writeTextFile(`${directory}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   }
   const has = (server) => existsSync(`${directory}/${server}/machine/nics/eth0/addresses/10.0.1.100`);
-  const told = (server) => Deno.readTextFileSync(`${directory}/${server}.told`).trim().split("\n").at(-1);
+  const lastNotification = (server) => Deno.readTextFileSync(`${directory}/${server}.told`).trim().split("\n").at(-1);
   const isMaster = (server, other) =>
-    until(`${server} is master`, () => has(server) && told(server) === "INSTANCE main MASTER").then(() =>
-      assert.deepEqual([has(other), told(other)], [false, "INSTANCE main BACKUP"])
+    until(`${server} is master`, () => has(server) && lastNotification(server) === "INSTANCE main MASTER").then(() =>
+      assert.deepEqual([has(other), lastNotification(other)], [false, "INSTANCE main BACKUP"])
     );
   try {
     pair.start("server1");

@@ -21,7 +21,7 @@ import { allReady, ensureActiveOn, online, until } from "./waiting.ts";
  */
 const SAME_MS = 20;
 
-interface Told {
+interface WhyAnswer {
   reference: string;
   story: {
     title: string;
@@ -34,7 +34,7 @@ interface Told {
   missing: { server: string }[];
 }
 
-async function why(machine: Machine): Promise<Told> {
+async function why(machine: Machine): Promise<WhyAnswer> {
   const { status, text, answer } = await machine.baton("why", "--last", "--json");
   assert.equal(status, 0, text);
   return JSON.parse(answer);
@@ -101,12 +101,12 @@ Deno.test("baton why: kill -9 of the active server, as reported by the survivor,
     const sumMs = story.phases.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
     assert.ok(Math.abs(sumMs - story.outageMs!) < 1, "the phases add up to the outage");
     assert.deepEqual(missing.map(({ server }) => server), ["server1"]);
-    const isTold = async (machine: Machine) => {
+    const statusMatchesReport = async (machine: Machine) => {
       const shown = await latestOf(machine);
       const { story } = await why(machine);
       return shown?.to === "server2" && Math.abs(shown.outageMs! - story.outageMs!) <= SAME_MS;
     };
-    await until("the status of server2 tells it too", () => isTold(server2));
+    await until("the status of server2 tells it too", () => statusMatchesReport(server2));
 
     const file = join(directory, "report.txt");
     const reported = await server2.baton("report", "--out", file);
@@ -133,7 +133,7 @@ Deno.test("baton why: kill -9 of the active server, as reported by the survivor,
     console.log(
       `figure outage: ${Math.round(observer.ended!.mostMs)} ms measured, ${toldMs} and ${whole.toldMs} ms told`,
     );
-    await until("server1 knows what was before its agent", () => isTold(server1));
+    await until("server1 knows what was before its agent", () => statusMatchesReport(server1));
     const journal = await server1.baton("journal", "--all", "--group", "failover1");
     assert.match(journal.text, /server2: failover1 is online after/);
     assert.match(journal.text, /server1: /);

@@ -148,7 +148,7 @@ Deno.test("init: the guide's EIP cluster, with custom server names, and warnings
 Deno.test("init: a wrong or missing answer is named with its option, and nothing is written", () =>
   withAccount(vipTopology(), async ({ directory, init }) => {
     for (
-      const [args, said] of [
+      const [args, expected] of [
         [["--ip", "10.0.99.1"], /--ip 10\.0\.99\.1: the address is inside 10\.0\.0\.0\/16 of vpc-1234abcd/],
         [["--servers", "server1,server9"], /there is no instance server9; available instances: server1, server2/],
         [["--servers", "server1"], /--servers server1: .*\btwo\b/],
@@ -160,7 +160,7 @@ Deno.test("init: a wrong or missing answer is named with its option, and nothing
     ) {
       const { status, err } = await init(["--yes", ...args]);
       assert.equal(status, 2, args.join(" "));
-      assert.match(err, said);
+      assert.match(err, expected);
     }
     assert.deepEqual(await Array.fromAsync(Deno.readDir(directory)), []);
   }));

@@ -21,8 +21,8 @@ await withFleet(async (fleet) => {
     "it waits for a proof",
     async () => /baton confirm-stopped server2 --yes/.test(await logOf(two)),
   );
-  const [told] = await bounded(systemd.receive(), AbortSignal.timeout(20_000)).finally(() => systemd.close());
-  assert.equal(new TextDecoder().decode(told), "READY=1");
+  const [notification] = await bounded(systemd.receive(), AbortSignal.timeout(20_000)).finally(() => systemd.close());
+  assert.equal(new TextDecoder().decode(notification), "READY=1");
   assert.equal(await Deno.readTextFile(join(one.directory, "cluster.yaml")), fileOf(servers));
   await command(one, ["confirm-stopped", "server2", "--yes"]);
   await until("it is ready", async () => await allReady(one) && await allReady(two));

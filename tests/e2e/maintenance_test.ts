@@ -11,22 +11,22 @@ import { allReady, answerOf, ensureActiveOn, online, until } from "./waiting.ts"
  * Retries a command until its output matches. On a busy machine, a group may just have lost its lease when the command
  * runs.
  */
-async function says(machine: Machine, expected: RegExp, ...args: string[]): Promise<void> {
-  let said = "";
+async function waitForOutput(machine: Machine, expected: RegExp, ...args: string[]): Promise<void> {
+  let output = "";
   await until(`baton ${args.join(" ")} says ${expected}`, async () => {
     // Long lines are broken to fit a terminal.
-    said = (await machine.baton(...args)).text.replace(/\s+/g, " ");
-    return expected.test(said);
-  }, { told: () => Promise.resolve(said) });
+    output = (await machine.baton(...args)).text.replace(/\s+/g, " ");
+    return expected.test(output);
+  }, { describeFailure: () => Promise.resolve(output) });
 }
 
-/** Like `says`, for facts in the output of `--json`. */
+/** Like `waitForOutput`, for facts in the output of `--json`. */
 async function returns(machine: Machine, expected: Facts, ...args: string[]): Promise<void> {
   let answer = "";
   await until(`baton ${args.join(" ")} returns ${Deno.inspect(expected)}`, async () => {
     ({ answer } = await machine.baton(...args, "--json"));
     return contains(JSON.parse(answer), expected);
-  }, { told: () => Promise.resolve(answer) });
+  }, { describeFailure: () => Promise.resolve(answer) });
 }
 
 Deno.test("maintenance: a service and both of its servers are patched, from any of them", async () => {
@@ -45,16 +45,23 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
     // A dry run and a simulation predict the outcome, and change nothing.
     const rehearsed =
       /can move from server\d to server2 now\. Nothing was done\. .*Expected outage: [\d.]+ m?s \(the group's last/;
-    await says(two, rehearsed, "move", name, two.name, "--dry-run");
-    await says(two, /: active on server\d before the fault, on server1/, "simulate", "--running", "--crash", two.name);
+    await waitForOutput(two, rehearsed, "move", name, two.name, "--dry-run");
+    await waitForOutput(
+      two,
+      /: active on server\d before the fault, on server1/,
+      "simulate",
+      "--running",
+      "--crash",
+      two.name,
+    );
     assert.equal(await versionOf(two), version);
 
     // The service is patched.
     const suspend = ["suspend", "ipw1", "--for", "2h", "--reason", "a new version"];
-    await says(two, /ipw1 is suspended by .+, until .+: a new version/, ...suspend);
-    await says(one, /has suspended the monitor ipw1 \(a new version\)/, "status");
-    await says(two, /ipw1 was suspended by/, "fail", "ipw1", "--on", one.name);
-    await says(one, /ipw1 runs again/, "resume", "ipw1");
+    await waitForOutput(two, /ipw1 is suspended by .+, until .+: a new version/, ...suspend);
+    await waitForOutput(one, /has suspended the monitor ipw1 \(a new version\)/, "status");
+    await waitForOutput(two, /ipw1 was suspended by/, "fail", "ipw1", "--on", one.name);
+    await waitForOutput(one, /ipw1 runs again/, "resume", "ipw1");
 
     // The first server is patched.
     await ensureActiveOn(one, [two]);

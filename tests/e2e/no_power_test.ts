@@ -49,9 +49,9 @@ Deno.test("--no-power: a server that can't stop its group stays on, reports the 
     cluster.isolate(one);
     await until("server2 carries", () => online(two));
     await until("server1 says it", async () => ((await withheldBy(one))?.length ?? 0) > 0);
-    const [said] = await withheldBy(one) ?? [];
-    assertContains(said, { text: /app1: no response/ });
-    assertContains(said, { kind: "power-withheld", action: "reboot", group: "failover1" });
+    const [withheld] = await withheldBy(one) ?? [];
+    assertContains(withheld, { text: /app1: no response/ });
+    assertContains(withheld, { kind: "power-withheld", action: "reboot", group: "failover1" });
     assert.equal((await answerOf(one)).view.groups[0]?.status, "offline-failure");
     const { text } = await one.baton("status", "-o", "wide");
     assert.match(text, /^Power actions: DISABLED \(--no-power\).*\n {2}\d\d:\d\d:\d\d .*--no-power/m);

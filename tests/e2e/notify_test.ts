@@ -20,7 +20,7 @@ Deno.test("notify: a failover, the lost server and its return are each reported 
 `,
     "{ detection: 6s }",
   );
-  const told = () => Promise.resolve(JSON.stringify(alerts, null, 2));
+  const describeAlerts = () => Promise.resolve(JSON.stringify(alerts, null, 2));
   try {
     pair.start("server1");
     pair.start("server2");
@@ -31,18 +31,18 @@ Deno.test("notify: a failover, the lost server and its return are each reported 
       : ["server2", "server1"] as const;
     // During a slow start a server may have seemed unreachable.
     const open = () => alerts.reduce((sum, { status }) => sum + { firing: 1, resolved: -1, event: 0 }[status], 0);
-    await until("nothing is open", () => open() === 0, { told });
+    await until("nothing is open", () => open() === 0, { describeFailure: describeAlerts });
     alerts.length = 0;
 
     await pair.end(lost, "SIGKILL");
-    await until("both are told", () => alerts.length >= 2, { told });
+    await until("both are told", () => alerts.length >= 2, { describeFailure: describeAlerts });
     const failover = alerts.find(({ kind }) => kind === "failover")!;
     assert.deepEqual([failover.what, failover.server], [`orders has failed over to ${left}`, left]);
     assert.match(failover.why, new RegExp(`${lost} has been unreachable for .* orders is online after`));
 
     pair.start(lost);
     const aboutLost = () => alerts.filter(({ subject }) => subject.name === lost).map(({ status }) => status);
-    await until("its return is told", () => aboutLost().includes("resolved"), { told });
+    await until("its return is told", () => aboutLost().includes("resolved"), { describeFailure: describeAlerts });
     assert.deepEqual(aboutLost(), ["firing", "resolved"]);
     const journal = await journalIn(`${pair.directory}/${left}`);
     assertContains(journal, { kind: "receiver-fails", receiver: "deaf", message: /\(6 : Timeout/ });

@@ -40,7 +40,7 @@ const cases: [string, RegExp][] = [
 /** Runs `work` in a directory with a configuration, a key and a drop-in, where the file `open` is world-writable. */
 async function withOpen(
   open: string,
-  work: (directory: string, baton: (...argv: string[]) => Promise<{ code: number; said: string }>) => Promise<void>,
+  work: (directory: string, baton: (...argv: string[]) => Promise<{ code: number; output: string }>) => Promise<void>,
 ): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "baton-owned-" });
   try {
@@ -58,7 +58,7 @@ async function withOpen(
         signal: AbortSignal.timeout(60_000),
       }).output();
       const lines = new TextDecoder().decode(stderr).split("\n");
-      return { code, said: lines.filter((line) => !line.includes("warning:")).join("\n") };
+      return { code, output: lines.filter((line) => !line.includes("warning:")).join("\n") };
     });
   } finally {
     await removeDirectory(directory);
@@ -71,9 +71,9 @@ for (const [open, message] of cases) {
     ignore: Deno.build.os === "windows",
     fn: () =>
       withOpen(open, async (_, baton) => {
-        const { code, said } = await baton("run", "--server", "server1");
-        assert.equal(code, 2, said);
-        assert.match(said, message);
+        const { code, output } = await baton("run", "--server", "server1");
+        assert.equal(code, 2, output);
+        assert.match(output, message);
       }),
   });
 }
@@ -84,9 +84,9 @@ for (const [open, message] of cases.slice(0, 3)) {
     ignore: Deno.build.os === "windows",
     fn: () =>
       withOpen(open, async (_, baton) => {
-        const { code, said } = await baton("check", "--here", "--server", "server1");
-        assert.equal(code, 2, said);
-        assert.match(said, message);
+        const { code, output } = await baton("check", "--here", "--server", "server1");
+        assert.equal(code, 2, output);
+        assert.match(output, message);
       }),
   });
 }
@@ -102,12 +102,12 @@ Deno.test({
       await Deno.writeTextFile(join(directory, "cluster.yaml"), `${FILE}plugins: { mine: { allow: { run: [sh] } } }\n`);
       const hasRun = () => Deno.stat(ran).then(() => true, () => false);
       const checked = await baton("check");
-      assert.deepEqual([checked.code, await hasRun()], [0, false], checked.said);
+      assert.deepEqual([checked.code, await hasRun()], [0, false], checked.output);
       const asked = await baton("status");
-      assert.match(asked.said, /^error: no agent responds at/);
+      assert.match(asked.output, /^error: no agent responds at/);
       assert.equal(await hasRun(), false);
       await Deno.writeTextFile(join(directory, "plugins", "mine.js"), `${run};\n${DROP_IN}`);
-      const refused = (await baton("check")).said;
+      const refused = (await baton("check")).output;
       assert.match(refused, /"mine".*withheld.*not allowed to run .*mine\.js is owned by/);
       // A drop-in that no other user may change gets the permissions that the configuration grants.
       await Deno.chmod(join(directory, "plugins", "mine.js"), 0o644);

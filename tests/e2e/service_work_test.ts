@@ -21,7 +21,7 @@ Deno.test("service work: both servers report the wait, and a resource is suspend
     await Deno.writeTextFile(`${directory}/next`, state);
     await Deno.rename(`${directory}/next`, `${directory}/db`);
   };
-  const says = (server: typeof SERVERS[number], command: string, words: RegExp) =>
+  const waitForOutput = (server: typeof SERVERS[number], command: string, words: RegExp) =>
     until(`${server} says ${words}`, async () => words.test((await pair.ask(server, ...command.split(" "))).text));
   const journal = async (server: string) =>
     (await (await fetch(`http://${pair.at(server)}/api/v1/status`)).json()).reasons;
@@ -30,7 +30,7 @@ Deno.test("service work: both servers report the wait, and a resource is suspend
       await set(server, "stopped");
       pair.start(server);
     }
-    await says("server1", "status", /orders +online/);
+    await waitForOutput("server1", "status", /orders +online/);
     const { carrier: active } = await (await fetch(`http://${pair.at("server1")}/groups/orders/active`)).json();
     const standby = SERVERS.find((server) => server !== active)!;
 

@@ -41,8 +41,8 @@ const get = (pair: Pair, server: typeof SERVERS[number], path: string) => fetch(
 /** Waits until `/readyz` returns this word on both servers. */
 async function ready(pair: Pair, word: string): Promise<void> {
   for (const server of SERVERS) {
-    const says = () => get(pair, server, "/readyz").then((answer) => answer.text(), () => "");
-    await until(`${server} says ${word}`, async () => (await says()).trim() === word);
+    const readiness = () => get(pair, server, "/readyz").then((answer) => answer.text(), () => "");
+    await until(`${server} says ${word}`, async () => (await readiness()).trim() === word);
   }
 }
 
@@ -98,13 +98,13 @@ Deno.test("truth: a stopped agent is reported as a move, and the last server sen
     "finalAction: stop-service",
     `notify: { hook: { webhook: { url: "${url}" }, severity: notice, after: 10m } }\n`,
   );
-  const told = () => Promise.resolve(JSON.stringify(alerts, null, 2));
+  const describeAlerts = () => Promise.resolve(JSON.stringify(alerts, null, 2));
   try {
     await ready(pair, "ready");
     const { carrier: activeServer } = await (await get(pair, "server1", "/groups/orders/active")).json();
     const last = SERVERS.find((server) => server !== activeServer)!;
     await pair.end(activeServer, "SIGTERM");
-    await until("it is told", () => alerts.length > 0, { told });
+    await until("it is told", () => alerts.length > 0, { describeFailure: describeAlerts });
     assert.deepEqual(alerts.map(({ what }) => what), [`orders has moved to ${last}`]);
     await until("its check has passed", async () => /up +normal/.test((await pair.ask(last, "status")).text));
 

@@ -26,21 +26,23 @@ export interface Patience {
   /** The polling interval; use a shorter one for a state that lasts only a moment. */
   everyMs?: number;
   /** Returns details for the error message. */
-  told?: () => Promise<string>;
+  describeFailure?: () => Promise<string>;
 }
 
 /** Waits until `met` is true, and returns the milliseconds that it took. Fails at the timeout. */
 export async function until(
   what: string,
   met: () => boolean | Promise<boolean>,
-  { withinMs = PATIENCE_MS, everyMs = POLL_INTERVAL_MS, told }: Patience = {},
+  { withinMs = PATIENCE_MS, everyMs = POLL_INTERVAL_MS, describeFailure }: Patience = {},
 ): Promise<number> {
   const startedMs = performance.now();
   while (performance.now() - startedMs < withinMs) {
     if (await met()) return performance.now() - startedMs;
     await new Promise((resolve) => setTimeout(resolve, everyMs));
   }
-  const details = told ? await told() : (await Promise.all([...queriedMachines].map(describe))).join("\n");
+  const details = describeFailure
+    ? await describeFailure()
+    : (await Promise.all([...queriedMachines].map(describe))).join("\n");
   assert.fail(`not within ${withinMs} ms: ${what}\n${details}`);
 }
 

@@ -62,11 +62,11 @@ Deno.test("baton witness: writes two configurations to apply one after the other
 
 Deno.test("baton witness: refuses a cluster that has a witness, one that needs none, and flow-style YAML", () =>
   inDirectory(async (directory, baton) => {
-    const refused = async (text: string, said: RegExp, status: number, ...more: string[]) => {
+    const refused = async (text: string, expected: RegExp, status: number, ...more: string[]) => {
       await Deno.writeTextFile(join(directory, "c.yaml"), text);
       const end = await baton("witness", "-c", "c.yaml", ...more);
       assert.equal(end.status, status, end.err);
-      assert.match(end.err, said);
+      assert.match(end.err, expected);
     };
     await refused(
       WEAK.replace("type: ping, addresses: [10.0.0.9]", "type: s3, bucket: votes"),

@@ -45,8 +45,8 @@ Deno.test("witness: in a partition one server runs the group, none while the buc
     assert.equal(observer.activeServers().length, 1);
     assert.equal(observer.overlaps, 0);
     for (const machine of cluster.machines) {
-      const said = (await answerOf(machine)).reasons.filter(({ code }) => code === "dual-active");
-      assert.deepEqual(said, []);
+      const splitBrains = (await answerOf(machine)).reasons.filter(({ code }) => code === "dual-active");
+      assert.deepEqual(splitBrains, []);
     }
   } finally {
     await cluster.close();

@@ -71,12 +71,12 @@ export class Fingerprints {
   }
 
   /** Returns the tokens themselves, each with its path. */
-  tell(world: SmallWorld): string[] {
+  describe(world: SmallWorld): string[] {
     this.words = [];
     this.#write(world);
-    const told = this.words.map((path, i) => `${path} ${this.#tokens[i]}`);
+    const lines = this.words.map((path, i) => `${path} ${this.#tokens[i]}`);
     this.words = null;
-    return told;
+    return lines;
   }
 
   #write(world: SmallWorld): void {

@@ -64,8 +64,8 @@ for (const small of SMALL) {
         assert.equal(goOn(other, move), broken, done.join("; "));
         if (broken !== undefined) return;
         if (prints.of(one).join() === prints.of(other).join()) continue;
-        const mine = prints.tell(one);
-        const theirs = prints.tell(other);
+        const mine = prints.describe(one);
+        const theirs = prints.describe(other);
         const differences = mine.filter((text, index) => text !== theirs[index]).slice(0, 5);
         assert.fail(`after ${done.join("; ")} they differ in\n${differences.join("\n")}`);
       }

@@ -20,16 +20,16 @@ export interface Played {
 }
 
 /** Replays a path. `withTrace`: also record all messages. */
-export function play(small: Small, way: Way, told = false): Played {
+export function play(small: Small, way: Way, withTrace = false): Played {
   const moves = movesOf(small);
   const world = firstWorld(small);
-  if (told) world.told = [];
+  if (withTrace) world.trace = [];
   try {
     for (const step of way) {
       const move = moves[step];
       if (!move) world.pass();
       else if (move.possible(world)) {
-        world.told?.push(`${world.nowMs / 1_000} -- ${move.text}`);
+        world.trace?.push(`${world.nowMs / 1_000} -- ${move.text}`);
         move.act(world);
       }
     }

@@ -83,7 +83,7 @@ function among<Word extends string>(name: "cluster" | "only", words: readonly Wo
 if (args.play !== undefined) {
   const { small, way } = parseWay(await Deno.readTextFile(args.play));
   const { world, violation } = play(small, way, true);
-  console.log([...world.told ?? [], violation ?? "all invariants held"].join("\n"));
+  console.log([...world.trace ?? [], violation ?? "all invariants held"].join("\n"));
   Deno.exit(violation === undefined ? 0 : 1);
 }
 
@@ -141,7 +141,7 @@ async function runSearch(bounds: Bounds, goesOn: () => boolean): Promise<boolean
   if (!found) return tasks.length === 0;
   const way = shorten(bounds.small, found.way);
   const { world, violation } = play(bounds.small, way, true);
-  console.log([formatWay(bounds.small, way), ...world.told ?? [], violation].join("\n"));
+  console.log([formatWay(bounds.small, way), ...world.trace ?? [], violation].join("\n"));
   Deno.exit(1);
 }
 

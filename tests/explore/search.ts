@@ -221,9 +221,9 @@ export class Search {
 
   /** Reports a cluster that keeps changing although it is undisturbed. */
   #restless(world: SmallWorld): never {
-    const before = this.#fingerprints.tell(world);
+    const before = this.#fingerprints.describe(world);
     world.pass();
-    const now = this.#fingerprints.tell(world).filter((text, index) => text !== before[index]);
+    const now = this.#fingerprints.describe(world).filter((text, index) => text !== before[index]);
     throw new Violation(`the cluster never comes to rest: ${now.slice(0, 3).join(", ")}`);
   }
 

@@ -61,7 +61,7 @@ export class SlowStop {
   }
 
   /** Reports the end of a lease to the switch. */
-  tell(untilMs: number, timing: GroupTiming): void {
+  extendDeadline(untilMs: number, timing: GroupTiming): void {
     this.#offMs = Math.max(this.#offMs, deadlineMs(untilMs, timing) + powerMs(timing.stopMs, timing.stopTimeMs));
   }
 

@@ -54,7 +54,7 @@ export class SmallWorld implements MirrorWorld {
   /** For how many intervals no server has run the group although there was no fault. */
   idle = 0;
   /** The trace, if a caller wants one. */
-  told: string[] | null = null;
+  trace: string[] | null = null;
   readonly #queue: [Server, Event][] = [];
 
   /** Creates a cluster in which nothing has started, or a copy of another one. */
@@ -111,7 +111,7 @@ export class SmallWorld implements MirrorWorld {
       if (server.slow) server.slow.fire(this.nowMs);
       else server.downAtMs = Math.min(server.downAtMs, this.nowMs + STOP_MS);
     }
-    this.say(server, "The agent ends.");
+    this.log(server, "The agent ends.");
   }
 
   /** The machine loses its power. */
@@ -139,7 +139,7 @@ export class SmallWorld implements MirrorWorld {
   /** From now on the service of a server is slow to stop. */
   slowDown(server: Server, manner: StopManner): void {
     server.slow = new SlowStop(manner);
-    this.#tell(server);
+    this.#extendDeadline(server);
   }
 
   /** Ends the stall of an agent. It gets either a clock tick or its queued events first. */
@@ -214,10 +214,10 @@ export class SmallWorld implements MirrorWorld {
     const engine = server.own();
     if (!engine) return;
     const output = engine.step(event, this.nowMs);
-    if (this.told) { for (const reason of output.reasons) this.say(server, messageOf(reason)); }
+    if (this.trace) { for (const reason of output.reasons) this.log(server, messageOf(reason)); }
     this.freezes.heard(server, output.reasons);
     if (this.spec.monitors.length > 0) judge(server.name, server.service, output.reasons);
-    this.#tell(server);
+    this.#extendDeadline(server);
     if (output.reasons.some(({ kind }) => kind === "operator-discards")) this.mirror?.giveUp();
     const write = output.persist;
     // A write that only probes the disk changes nothing that could be lost.
@@ -240,8 +240,8 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** Adds a line to the trace, if there is one. */
-  say(server: Server, text: string): void {
-    this.told?.push(`${this.nowMs / 1_000} ${server.name} ${text}`);
+  log(server: Server, text: string): void {
+    this.trace?.push(`${this.nowMs / 1_000} ${server.name} ${text}`);
   }
 
   /** Reports the state of a server's replica to its engine, if it has changed. */
@@ -336,7 +336,7 @@ export class SmallWorld implements MirrorWorld {
     server.downAtMs = Infinity;
     server.raising = epoch;
     if (this.spec.monitors.length > 0) server.service = started(server.service, this.nowMs);
-    this.#tell(server);
+    this.#extendDeadline(server);
     this.freezes.starts(server);
     this.#judge(server, epoch);
     if (!this.mirror) return this.promoted(server);
@@ -373,8 +373,8 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** Reports the end of the lease to the switch of a slow service. */
-  #tell({ active, slow, engine }: Server): void {
-    if (active && slow && engine) slow.tell(engine.leaseUntilMs(GROUP), engine.timing(GROUP));
+  #extendDeadline({ active, slow, engine }: Server): void {
+    if (active && slow && engine) slow.extendDeadline(engine.leaseUntilMs(GROUP), engine.timing(GROUP));
   }
 
   /** Processes the events of slow stops that are due before `untilMs`, in time order. */

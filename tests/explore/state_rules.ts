@@ -135,7 +135,7 @@ const LENGTHS: ReadonlySet<string> = new Set([
 ]);
 
 /** Messages of which only the presence matters. */
-const SAID: ReadonlySet<string> = new Set(["crowded", "slow", "unwell"]);
+const PRESENCE_ONLY: ReadonlySet<string> = new Set(["crowded", "slow", "unwell"]);
 
 /** Counters of which only the differences matter. */
 const EPOCHS: ReadonlySet<string> = new Set(["epoch", "claim", "under"]);
@@ -188,7 +188,7 @@ export function ruleOf(branch: Branch, field: string): Rule {
 
 function newRule(branch: Branch, field: string): Rule {
   const path = `${branch.name}.${field}`;
-  const kind = SAID.has(field) || path === "leave.reason"
+  const kind = PRESENCE_ONLY.has(field) || path === "leave.reason"
     ? "said"
     : IGNORED.has(path) || REASONS.has(field)
     ? "ignored"

@@ -31,11 +31,11 @@ groups: { web: { resources: { app: { type: script, start: [sh, -c, "echo >>${kit
       cwd: control,
       stdin: "null",
     }).output();
-    const said = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+    const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
     return {
       code,
-      said,
-      changed: [...said.matchAll(/ changed=(\d+)/g)].reduce((sum, [, count]) => sum + Number(count), 0),
+      said: output,
+      changed: [...output.matchAll(/ changed=(\d+)/g)].reduce((sum, [, count]) => sum + Number(count), 0),
     };
   };
   const all = (what, met) =>

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import { viewOf } from "../unit/http/agent_view.ts";
-import { toldOf } from "../unit/http/told.ts";
+import { sampleOutage } from "../unit/http/told.ts";
 import { agentOf, operationsOf } from "../unit/http/endpoint.ts";
 import { pythonEnv } from "./python_env.ts";
 
@@ -56,7 +56,7 @@ Deno.test("the endpoint responds as the document specifies to all requests that 
       engineState: () => ({}),
       history: {
         read: () => Promise.resolve({ server: "server1", nowMs: 0, records: [], missing: [] }),
-        why: () => Promise.resolve({ told: toldOf(), missing: [] }),
+        why: () => Promise.resolve({ whyReport: sampleOutage(), missing: [] }),
       },
       recoverMirror: () => Promise.resolve("done"),
       apply: () =>

@@ -107,25 +107,27 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
     cluster.observer.start();
     server1.start();
     server2.start();
-    const told = () => logs(cluster);
+    const describeLogs = () => logs(cluster);
     await ensureActiveOn(server1, [server2], cluster.observer);
-    await until("both are ready", () => allReady(server1), { told });
+    await until("both are ready", () => allReady(server1), { describeFailure: describeLogs });
     const monitorIsNormal = async () =>
       (await server1.status())?.view.monitors.find(({ name }) => name === monitor)?.status === "normal";
-    await until("the monitor has looked", monitorIsNormal, { told });
-    const said = async () =>
+    await until("the monitor has looked", monitorIsNormal, { describeFailure: describeLogs });
+    const monitorLines = async () =>
       (await answerOf(server1)).reasons.filter((reason) => reason.monitor === monitor).map(({ text }) => text);
-    assert.ok(!(await said()).some((text) => noticed.test(text)), "the error was there before");
+    assert.ok(!(await monitorLines()).some((text) => noticed.test(text)), "the error was there before");
 
     const cli = new AwsCli(cluster.sandbox.endpoint("server2"), clientEnv(cluster.sandbox.endpoint("server2")));
     await cli.ec2(...steal);
-    await until("the monitor reports it", async () => (await said()).some((text) => noticed.test(text)), { told });
+    await until("the monitor reports it", async () => (await monitorLines()).some((text) => noticed.test(text)), {
+      describeFailure: describeLogs,
+    });
     await until(
       "the address leads to server1 again, and the monitor is content",
       async () => cluster.target() === "server1" && await online(server1) && await monitorIsNormal(),
-      { told },
+      { describeFailure: describeLogs },
     );
-    const texts = await said();
+    const texts = await monitorLines();
     assert.match(texts.findLast((text) => noticed.test(text))!, /was repaired in place/);
     assert.doesNotMatch(texts.join("\n"), /reactivation/);
     assert.deepEqual(cluster.observer.activeServers(), ["server1"], "the group did not move");

@@ -50,7 +50,7 @@ async function inDirectory(work: (directory: string) => Promise<void>): Promise<
   }
 }
 
-async function lint(...paths: string[]): Promise<{ status: number; said: string }> {
+async function lint(...paths: string[]): Promise<{ status: number; printed: string }> {
   const { directory } = await pythonEnv();
   const command = Deno.build.os === "windows"
     ? join(directory, "Scripts", "cfn-lint.exe")
@@ -61,7 +61,7 @@ async function lint(...paths: string[]): Promise<{ status: number; said: string 
     signal: AbortSignal.timeout(LINT_MS),
   }).output();
   const decoder = new TextDecoder();
-  return { status: code, said: decoder.decode(stdout) + decoder.decode(stderr) };
+  return { status: code, printed: decoder.decode(stdout) + decoder.decode(stderr) };
 }
 
 /** Returns the policy of the stack's role as text: moto returns it as Python would print it. */
@@ -100,15 +100,15 @@ Deno.test("cloudformation: cfn-lint accepts all templates, and rejects a broken 
       template(directory, "witness-existing", witnessed(VIP), "--network", "existing", "--tables", "1"),
       template(directory, "witness-alone", witnessed(VIP), "--witness"),
     ]);
-    assert.deepEqual(await lint(...paths), { status: 0, said: "" });
+    assert.deepEqual(await lint(...paths), { status: 0, printed: "" });
     const broken = join(directory, "broken.template.yaml");
     await Deno.writeTextFile(
       broken,
       (await Deno.readTextFile(paths[0]!)).replace("Ref: Server1Interface", "Ref: Nothing"),
     );
-    const { status, said } = await lint(broken);
+    const { status, printed } = await lint(broken);
     assert.notEqual(status, 0);
-    assert.match(said, /Nothing/);
+    assert.match(printed, /Nothing/);
   }));
 
 Deno.test("cloudformation: moto deploys the VIP cluster: a route in every table, source/destination checks off, only the rules that are needed", () =>

@@ -64,13 +64,13 @@ function nameAll(talk: Conversation, net: Network): void {
 }
 
 /** The requests of both users to one endpoint. */
-interface Told {
+interface EndpointRequests {
   actions: Map<string, number>;
   compared: number;
   differences: Set<string>;
 }
 
-const told = new Map<EndpointName, Told>();
+const requestsByEndpoint = new Map<EndpointName, EndpointRequests>();
 
 async function conversation(
   endpoint: EndpointName,
@@ -84,11 +84,12 @@ async function conversation(
       await play(talk);
     } finally {
       talk.close();
-      const sum = told.get(endpoint) ?? { actions: new Map<string, number>(), compared: 0, differences: new Set() };
+      const sum = requestsByEndpoint.get(endpoint) ??
+        { actions: new Map<string, number>(), compared: 0, differences: new Set() };
       for (const [action, count] of talk.actions) sum.actions.set(action, (sum.actions.get(action) ?? 0) + count);
       sum.compared += talk.compared;
       for (const name of talk.differences) sum.differences.add(name);
-      told.set(endpoint, sum);
+      requestsByEndpoint.set(endpoint, sum);
     }
   });
 }
@@ -135,16 +136,16 @@ for (const endpoint of ["sandbox", "moto"] as const) {
 }
 
 Deno.test("conformance: both endpoints were sent the same requests", () => {
-  const [sandbox, moto] = [told.get("sandbox"), told.get("moto")];
+  const [sandbox, moto] = [requestsByEndpoint.get("sandbox"), requestsByEndpoint.get("moto")];
   assert.ok(sandbox && moto, "a conversation did not take place");
   // These are polled, so their counts depend on timing.
   const polled = ["DescribeInstances", "DescribeVolumes", "DescribeSnapshots"];
-  const counts = ({ actions }: Told) =>
+  const counts = ({ actions }: EndpointRequests) =>
     Object.fromEntries([...actions].filter(([action]) => !polled.includes(action)).sort());
   assert.deepEqual(counts(sandbox), counts(moto));
   assert.equal(sandbox.compared, moto.compared);
   assert.deepEqual([...sandbox.differences].sort(), [...moto.differences].sort());
-  const total = (one: Told) => [...one.actions.values()].reduce((sum, count) => sum + count, 0);
+  const total = (one: EndpointRequests) => [...one.actions.values()].reduce((sum, count) => sum + count, 0);
   console.log(
     `conformance: ${sandbox.actions.size} actions; ${total(sandbox)} requests to the sandbox, ${
       total(moto)
@@ -157,5 +158,5 @@ Deno.test("conformance: exactly the observed differences are documented", async 
   const text = await Deno.readTextFile(new URL("../../sandbox/differences.md", import.meta.url));
   const [, list = ""] = /\n## EC2: differences of moto\n(.*?)\n## /s.exec(text) ?? [];
   const written = [...list.matchAll(/^- `([a-z-]+)`/gm)].map((match) => match[1]!);
-  assert.deepEqual(written.toSorted(), [...told.get("moto")?.differences ?? []].sort());
+  assert.deepEqual(written.toSorted(), [...requestsByEndpoint.get("moto")?.differences ?? []].sort());
 });

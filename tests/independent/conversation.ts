@@ -137,8 +137,8 @@ export class Conversation {
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       // The request ID differs each time; AWS's message does not.
-      const said = error.message.replace(/, request [^)]*\)/, ")");
-      seen = `Fault ${error.code} ${error.uncertain ? "uncertain" : "certain"}: ${said}`;
+      const output = error.message.replace(/, request [^)]*\)/, ")");
+      seen = `Fault ${error.code} ${error.uncertain ? "uncertain" : "certain"}: ${output}`;
     }
     this.#compare(title, seen, expected, difference);
   }

@@ -30,21 +30,21 @@ const KEPT = 2_000;
 /** Starts moto and waits until it answers. `env`: for `moto_server.py`. */
 export async function startMoto(env: Readonly<Record<string, string>> = {}): Promise<Moto> {
   const { python } = await pythonEnv();
-  let said = "";
+  let output = "";
   for (let start = 0; start < STARTS; start++) {
     const port = freePort();
     const server = new MotoProcess(python, port, env);
     if (await server.answers()) return server;
     await server[Symbol.asyncDispose]();
-    said = server.said;
+    output = server.output;
   }
-  throw new Error(`moto did not start within ${START_MS / 1_000} s; it said: ${said.trim()}`);
+  throw new Error(`moto did not start within ${START_MS / 1_000} s; it said: ${output.trim()}`);
 }
 
 class MotoProcess implements Moto {
   readonly url: string;
   readonly env: Record<string, string>;
-  said = "";
+  output = "";
   readonly #process: Deno.ChildProcess;
   readonly #heard: Promise<void>;
   #ended = false;
@@ -80,7 +80,7 @@ class MotoProcess implements Moto {
 
   async #listen(): Promise<void> {
     for await (const text of this.#process.stderr.pipeThrough(new TextDecoderStream())) {
-      this.said = (this.said + text).slice(-KEPT);
+      this.output = (this.output + text).slice(-KEPT);
     }
     this.#ended = true;
   }

@@ -41,19 +41,19 @@ for (const kind of ["vip", "eip"] as const) {
     server2.start();
     await ensureActiveOn(server1, [server2]);
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni1), "after the start");
-    await until("both are ready", () => allReady(server1), { told: logs });
+    await until("both are ready", () => allReady(server1), { describeFailure: logs });
 
     await server1.kill();
-    await until("server2 carries", () => online(server2), { told: logs });
+    await until("server2 carries", () => online(server2), { describeFailure: logs });
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni2), "after kill -9");
     assert.deepEqual(cluster.activeServers(), ["server2"]);
 
     server1.start();
-    await until("both are ready again", () => allReady(server2), { told: logs });
+    await until("both are ready again", () => allReady(server2), { describeFailure: logs });
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni2), "no failback by itself");
     const moved = await server2.baton("move", "failover1", "server1");
     assert.equal(moved.status, 0, moved.text);
-    await until("server1 carries again", () => online(server1), { told: logs });
+    await until("server1 carries again", () => online(server1), { describeFailure: logs });
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni1), `after the planned move\n${logs()}`);
     assert.deepEqual(cluster.activeServers(), ["server1"]);
 
@@ -61,10 +61,10 @@ for (const kind of ["vip", "eip"] as const) {
     await until("the monitor of the zone is normal", async () => {
       const zone = (await server1.status())?.view.monitors.find(({ name }) => name === "awsazw1");
       return zone?.status === "normal";
-    }, { told: logs });
+    }, { describeFailure: logs });
 
     assert.equal(await server1.stop(), 0);
-    await until("server2 carries after the orderly stop", () => online(server2), { told: logs });
+    await until("server2 carries after the orderly stop", () => online(server2), { describeFailure: logs });
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni2), "after the orderly stop");
     assert.equal(await server2.stop(), 0);
     assert.deepEqual(cluster.activeServers(), [], "the last server left something behind");

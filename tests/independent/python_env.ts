@@ -68,7 +68,7 @@ async function install({ directory, python }: PythonEnv): Promise<void> {
 }
 
 async function run(command: string, args: string[], otherwise: string): Promise<void> {
-  let said: string;
+  let output: string;
   try {
     const { success, stderr } = await new Deno.Command(command, {
       args,
@@ -78,11 +78,11 @@ async function run(command: string, args: string[], otherwise: string): Promise<
       signal: AbortSignal.timeout(INSTALL_MS),
     }).output();
     if (success) return;
-    said = new TextDecoder().decode(stderr).trim().slice(-1_500);
+    output = new TextDecoder().decode(stderr).trim().slice(-1_500);
   } catch (error) {
-    said = error instanceof Error ? error.message : String(error);
+    output = error instanceof Error ? error.message : String(error);
   }
-  throw new Error(`${otherwise} (${command} ${args.slice(0, 3).join(" ")}: ${said})`);
+  throw new Error(`${otherwise} (${command} ${args.slice(0, 3).join(" ")}: ${output})`);
 }
 
 /** Takes the lock, so that two concurrent runs install only once. */

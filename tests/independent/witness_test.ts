@@ -106,10 +106,10 @@ Deno.test("witness s3: a store that ignores conditions is detected", async () =>
     [/^if-none-match:/i, /overwrote an existing record/],
     [/^if-match:/i, /conditional on an outdated version/],
   ];
-  for (const [strip, said] of cases) {
+  for (const [strip, output] of cases) {
     relay.strip = strip;
     const { honoured, message } = await probeConditions(s3, context);
     assert.equal(honoured, false);
-    assert.match(message, said);
+    assert.match(message, output);
   }
 });

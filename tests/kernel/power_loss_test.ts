@@ -72,10 +72,10 @@ Deno.test("power loss: after every prefix of the writes, the state is the latest
     }
     await Deno.remove(join(directory, ".."), { recursive: true });
     const { number, remembers } = known.get(content)!;
-    const said = `write ${checks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
-    assert.ok(number === confirmed || number === confirmed + 1, said);
+    const description = `write ${checks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
+    assert.ok(number === confirmed || number === confirmed + 1, description);
     // Before the first state was acknowledged there may be none, and the agent has to know that.
-    assert.equal(remembers, number > 0, said);
+    assert.equal(remembers, number > 0, description);
   };
   try {
     for (const entry of log) {

@@ -42,21 +42,21 @@ export function kindOf(work: Exclude<Work, { kind: "keepalived" }>): Kind {
 }
 
 /** Does the lane's work, and reports each result. */
-async function runLane(network: Network, order: LaneOrder, tell: (news: LaneNews) => void): Promise<void> {
+async function runLane(network: Network, order: LaneOrder, report: (news: LaneNews) => void): Promise<void> {
   const { work, directory } = order;
   if (work.kind === "keepalived") {
-    return await keepalived(network, directory, work.runs, (row) => tell({ row }));
+    return await keepalived(network, directory, work.runs, (row) => report({ row }));
   }
   const cluster = await LabCluster.make(network, kindOf(work), directory, order.executable);
   try {
     await cluster.start();
-    if (work.kind === "faults") await faults(cluster, work, tell);
-    else if (work.kind === "drawn") await drawnFaults(cluster, directory, work, tell);
+    if (work.kind === "faults") await faults(cluster, work, report);
+    else if (work.kind === "drawn") await drawnFaults(cluster, directory, work, report);
     else {
       const random = randomOf(work.seed);
-      for (let count = 0; count < work.count; count++) tell({ kill: await killOnce(cluster, random) });
+      for (let count = 0; count < work.count; count++) report({ kill: await killOnce(cluster, random) });
     }
-    tell({ looks: cluster.observer.looks });
+    report({ looks: cluster.observer.looks });
   } finally {
     await cluster.close();
   }
@@ -65,7 +65,7 @@ async function runLane(network: Network, order: LaneOrder, tell: (news: LaneNews
 async function faults(
   cluster: LabCluster,
   work: Extract<Work, { kind: "faults" }>,
-  tell: (news: LaneNews) => void,
+  report: (news: LaneNews) => void,
 ): Promise<void> {
   for (let round = 0; round < work.runs; round++) {
     for (
@@ -74,7 +74,7 @@ async function faults(
       )
     ) {
       const row = await trial(cluster, fault);
-      tell({ row });
+      report({ row });
       if (row.problems.length > 0) console.error(`${fault.name}, ${row.system}:\n${await cluster.logs(25)}`);
     }
   }
@@ -83,13 +83,13 @@ async function faults(
 if (import.meta.main) {
   const { Network } = await import("./network.ts");
   const order = JSON.parse(Deno.args[0] ?? "{}") as LaneOrder;
-  const tell = (news: LaneNews) => Deno.stdout.writeSync(new TextEncoder().encode(`${JSON.stringify(news)}\n`));
+  const report = (news: LaneNews) => Deno.stdout.writeSync(new TextEncoder().encode(`${JSON.stringify(news)}\n`));
   let status = 0;
   try {
-    await runLane(Network.of(order.network), order, tell);
+    await runLane(Network.of(order.network), order, report);
   } catch (error) {
     status = 1;
-    tell({ failure: `${join(order.directory)}: ${error instanceof Error ? error.message : String(error)}` });
+    report({ failure: `${join(order.directory)}: ${error instanceof Error ? error.message : String(error)}` });
   }
   Deno.exit(status);
 }

@@ -28,13 +28,13 @@ let numbers = 0;
 function probe(name: string, address: string, done: () => void): void {
   const socket = connect({ host: address, port: Number(port) });
   const number = name === COUNTED ? ++numbers : 0;
-  let said = "";
+  let output = "";
   socket.setTimeout(TIMEOUT_MS, () => socket.destroy());
   socket.on("error", () => {});
   socket.on("data", (bytes: Uint8Array) => {
-    said += new TextDecoder().decode(bytes);
-    if (!said.endsWith("\n")) return;
-    lines.push(`${nowMs().toFixed(1)} ${name} ${number} ${said.trim()}`);
+    output += new TextDecoder().decode(bytes);
+    if (!output.endsWith("\n")) return;
+    lines.push(`${nowMs().toFixed(1)} ${name} ${number} ${output.trim()}`);
     socket.destroy();
   });
   socket.on("close", done);

@@ -4,7 +4,7 @@
  * @module
  */
 import { findOutageReport } from "../../core/features/history/find_story.ts";
-import { renderTold } from "../../core/features/history/why_text.ts";
+import { renderWhyReport } from "../../core/features/history/why_text.ts";
 import { styleFor } from "../../core/base/style.ts";
 import { SWITCH_NEWS } from "../../core/cluster/stopping/stop_budget.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
@@ -32,7 +32,7 @@ const STOPPING_MS = 250;
 const LEAST_MS = 50;
 
 /** The answer of `baton why --last` after a fault. */
-export interface ToldFault {
+export interface ReportedFault {
   /** The command's output. */
   text: string;
   /** How long the client got no answer, in milliseconds; 0 if that was no outage. */
@@ -42,15 +42,15 @@ export interface ToldFault {
 }
 
 /** Queries `server` for what has happened since `startMs`. */
-export async function toldBy(server: LabServer, cluster: LabCluster, startMs: number): Promise<ToldFault> {
-  const { told, missing } = await findOutageReport((query) => server.history(query), {}, buildWhyReport);
+export async function reportedBy(server: LabServer, cluster: LabCluster, startMs: number): Promise<ReportedFault> {
+  const { whyReport, missing } = await findOutageReport((query) => server.history(query), {}, buildWhyReport);
   const { client, observer } = cluster;
   const answered = client.acknowledged.map(({ atMs }) => atMs);
   const busy = [...client.pauses, ...observer.pauses, ...observer.starved];
   const outages = outagesOf(answered, busy, startMs, nowMs(), LEAST_MS);
   const longest = outages.sort((a, b) => a.toMs - a.fromMs - (b.toMs - b.fromMs)).at(-1);
   const clientMs = longest ? longest.toMs - longest.fromMs : 0;
-  const { story } = told;
+  const { story } = whyReport;
   const recent = story !== null && (story.servedMs ?? Infinity) > startMs ? story : null;
   // Without a report there was no outage, but the client may have seen a short gap.
   const spans = recent === null ? [{ leastMs: 0, mostMs: OUTAGE_MS }] : meantBy(recent, {
@@ -65,7 +65,7 @@ export async function toldBy(server: LabServer, cluster: LabCluster, startMs: nu
   const toleranceMs = TOLERANCE_MS + lateMs;
   const fits = apartMs(spans, { leastMs: clientMs, mostMs: clientMs }) <= toleranceMs;
   return {
-    text: renderTold(told, missing, undefined, styleFor(false)),
+    text: renderWhyReport(whyReport, missing, undefined, styleFor(false)),
     clientMs: Math.round(clientMs),
     problems: fits
       ? []

@@ -10,7 +10,7 @@ import type { Expected, LabFault } from "./faults.ts";
 import { pairwiseMs } from "./intervals.ts";
 import { LABELS } from "./kinds.ts";
 import type { Observer } from "./observer.ts";
-import { toldBy, type ToldFault } from "./told.ts";
+import { reportedBy, type ReportedFault } from "./told.ts";
 
 /** A row of the table. Times in milliseconds. */
 export interface Row {
@@ -33,7 +33,7 @@ export interface Row {
   /** The violated expectations; empty if the trial passed. */
   problems: string[];
   /** The reports of `baton why` while the fault lasted, and after the recovery. */
-  told: ToldFault[];
+  told: ReportedFault[];
 }
 
 /** The delay between the end of the fault and the check for leftovers, so that late timers have fired. */
@@ -65,7 +65,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
   const outageMs = cluster.client.outageMs(startMs, lastMs);
   // The client may be served before the agent has read the routes back. Until then the reported outage has no end.
   if (expected === "either" || expected === "moves") await until(FAILOVER_MS, () => isOnline(cluster, holders));
-  const told = await Promise.all(holders.map((name) => toldBy(cluster.server(name), cluster, startMs)));
+  const told = await Promise.all(holders.map((name) => reportedBy(cluster.server(name), cluster, startMs)));
   let rejoined = "";
   await cluster.heal();
   if (expected === "splits") {
@@ -77,7 +77,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
     // After a split brain the group stays down until an operator starts it.
     await cluster.startGroup();
   }
-  told.push(await toldBy(await cluster.settle(), cluster, startMs));
+  told.push(await reportedBy(await cluster.settle(), cluster, startMs));
   const endMs = nowMs();
   const two = cluster.observer.twoMs(startMs, endMs);
   const answering = cluster.servers.map(({ name }) => cluster.client.answering(name));

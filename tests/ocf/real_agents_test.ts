@@ -61,10 +61,10 @@ async function drive(type: string, options: Record<string, unknown>, isActive: (
   // The same stop through the commands of the dead man's switch, which needs no Baton agent.
   await resource.activate(activateContext(context, "start", 2));
   const [probe] = (await resource.stopPlan!(context)).probe!;
-  const saysDown = async () => (await os.exec(probe!, { signal: signal() })).status === 0;
-  assert.equal(await saysDown(), false);
+  const reportsDown = async () => (await os.exec(probe!, { signal: signal() })).status === 0;
+  assert.equal(await reportsDown(), false);
   for (const command of guard) assert.equal((await os.exec(command, { signal: signal() })).status, 0);
-  assert.deepEqual([await isActive(), await saysDown()], [false, true]);
+  assert.deepEqual([await isActive(), await reportsDown()], [false, true]);
 }
 
 Deno.test("every agent that is installed has meta-data that can be used", async () => {

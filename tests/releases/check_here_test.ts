@@ -40,13 +40,13 @@ groups: { ${group("first")}, ${group("second")} }
       const { code, stdout } = await batonCommand(["check", "--here", "--server", "server1", "--json"], { cwd, env })
         .output();
       const [report] = JSON.parse(new TextDecoder().decode(stdout)).reports;
-      const said = (report.findings as { status: string; group: string; message: string }[])
+      const findingLines = (report.findings as { status: string; group: string; message: string }[])
         .map(({ status, group, message }) => `${status} ${group}: ${message}`).join("\n");
       assert.equal(code, 2);
       assert.match(report.version, version);
-      assert.match(said, /^error second: this Baton version can't read the witness record c\/second /m);
-      assert.doesNotMatch(said, /c\/first/);
-      return said;
+      assert.match(findingLines, /^error second: this Baton version can't read the witness record c\/second /m);
+      assert.doesNotMatch(findingLines, /c\/first/);
+      return findingLines;
     };
 
     const torn = join(cwd, "state/state.json");

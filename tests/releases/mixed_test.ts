@@ -196,12 +196,12 @@ class MixedCluster {
       assert.deepEqual([groups[0].state, groups[0].servers], ["online", [to.name]]);
       assert.match(await done(asked.batonOf(path, "status")), new RegExp(`${GROUP} .*${to.name}`));
       // Each history is written in the background.
-      let told;
+      let report;
       await until(`${asked.name} tells the change from the histories of all servers`, async () => {
-        told = await asked.batonOf(path, "why", GROUP, "--json");
-        const { story, missing } = told.status === 0 ? JSON.parse(told.answer) : {};
+        report = await asked.batonOf(path, "why", GROUP, "--json");
+        const { story, missing } = report.status === 0 ? JSON.parse(report.answer) : {};
         return missing?.length === 0 && story?.from?.server === from.name && story.to?.server === to.name;
-      }, { told: () => told.text });
+      }, { describeFailure: () => report.text });
       assert.match(await done(asked.batonOf(path, "why", GROUP)), new RegExp(`${from.name}.*${to.name}`, "s"));
     }
   }

@@ -14,7 +14,7 @@ const MAX_CHECKS = 30;
 /** The interval between checks; long enough for a move or a graceful shutdown. */
 const CHECK_MS = 2_000;
 /** The kinds of reasons that are printed for a check. */
-const TOLD = ["recovery", "recovery-script", "recovery-skipped", "final-action", "final-action-suppressed"];
+const PRINTED_KINDS = ["recovery", "recovery-script", "recovery-skipped", "final-action", "final-action-suppressed"];
 
 /** Plays one combination of counts. */
 export function escalation(spec: ClusterSpec, words: Words, open: (spec: ClusterSpec) => World): string[] {
@@ -42,10 +42,10 @@ export function escalation(spec: ClusterSpec, words: Words, open: (spec: Cluster
       lines.push(`${label(check)} nobody watches any more`);
       break;
     }
-    const told = world.trace.length;
+    const printed = world.trace.length;
     at.deliver({ type: "verdict", monitor: monitor.name, verdict: { status: "error", code: 6, message: "refused" } });
     world.run(CHECK_MS);
-    const steps = world.trace.slice(told).filter(isStep);
+    const steps = world.trace.slice(printed).filter(isStep);
     for (const step of steps) lines.push(`${label(check)} ${step.server} ${textOf(step)}`);
     if (steps.length === 0) {
       lines.push(`${label(check)} ${at.name} nothing more`);
@@ -62,5 +62,5 @@ function label(check: number): string {
 }
 
 function isStep({ reason }: Line): boolean {
-  return TOLD.includes(reason.code) || (reason.kind === "world" && /goes down|agent ends/.test(reason.text));
+  return PRINTED_KINDS.includes(reason.code) || (reason.kind === "world" && /goes down|agent ends/.test(reason.text));
 }

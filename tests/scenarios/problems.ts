@@ -1,12 +1,12 @@
 /** The output of the scenario command `problems`: the problems that a server reports, with their next steps. */
 import { problemsOf } from "../../core/problems/problems.ts";
-import { tellProblem } from "../../core/sentences/problems/tell.ts";
+import { describeProblem } from "../../core/sentences/problems/tell.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 
 /** A few lines for each problem. */
 export function problemsAt({ name, engine }: Machine): string[] {
   if (!engine) return [`the agent of ${name} is down`];
-  const problems = problemsOf({ view: engine.view() }).map(tellProblem);
+  const problems = problemsOf({ view: engine.view() }).map(describeProblem);
   if (problems.length === 0) return [`${name} knows of no problem`];
   return problems.flatMap(({ kind, severity, what, why, todo }) => [
     `${severity} ${kind}: ${what}`,

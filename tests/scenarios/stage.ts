@@ -55,7 +55,7 @@ const MARKS = { info: " ", warning: "!", error: "!!" } as const;
 export class Stage {
   #spec: ClusterSpec | null = null;
   #world: World | null = null;
-  #told = 0;
+  #printed = 0;
   #tolerated = 0;
 
   /** `observer` is called after every event. */
@@ -103,8 +103,8 @@ export class Stage {
 
   /** Returns the trace lines since the last call. */
   #news(world: World): string[] {
-    const lines = world.trace.slice(this.#told).map(lineOf);
-    this.#told = world.trace.length;
+    const lines = world.trace.slice(this.#printed).map(lineOf);
+    this.#printed = world.trace.length;
     const tolerated = world.tolerated ?? [];
     const [first] = tolerated.slice(this.#tolerated);
     if (first !== undefined) lines.push(`two carriers: ${first.text}`);

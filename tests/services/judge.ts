@@ -10,7 +10,7 @@ import { type Column, DETECTION_MS } from "./manager.ts";
 import { CHECK_MS, SERVICES } from "./services.ts";
 
 /** The tolerance between the outage that `baton why` reports and the client's. */
-const TOLD_WITHIN_MS = 1_000 + CHECK_MS;
+const REPORT_TOLERANCE_MS = 1_000 + CHECK_MS;
 /** How much Baton may add to the service's own times after `kill -9`. */
 const KILL_ADDS_MS = 500;
 /** How much it may add to the downtime of a single server during routine work. */
@@ -148,7 +148,8 @@ export function judge(result: Result, others: readonly Result[]): Findings {
     event === "hang" && (result.unnoticedMs ?? 0) > HANG_NOTICED_MS &&
       `not noticed within ${seconds(HANG_NOTICED_MS)} s`,
     health !== "right" && `baton health says ${health}`,
-    toldMs !== undefined && Math.abs(toldMs - causedMs) > TOLD_WITHIN_MS && `baton why reports ${seconds(toldMs)} s`,
+    toldMs !== undefined && Math.abs(toldMs - causedMs) > REPORT_TOLERANCE_MS &&
+      `baton why reports ${seconds(toldMs)} s`,
     ownMs !== undefined && longestMs - ownMs > KILL_ADDS_MS && `the service's own times are only ${seconds(ownMs)} s`,
   );
   return { failed: [...unsafe, ...harm], missed };

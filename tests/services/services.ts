@@ -228,13 +228,13 @@ postgresql:
   if (guest.number === 1) {
     await guest.run(`cp -a ${POSTGRES.data} ${data} && install -o postgres /dev/null ${data}/postgresql.conf`);
   } else {
-    await guest.up(patroniSays("primary", addressOf(1)), 300_000);
+    await guest.up(patroniCheck("primary", addressOf(1)), 300_000);
   }
   await guest.enable("patroni");
-  await guest.up(patroniSays(guest.number === 1 ? "primary" : "replica"), 300_000);
+  await guest.up(patroniCheck(guest.number === 1 ? "primary" : "replica"), 300_000);
 }
 
-function patroniSays(role: string, host = "127.0.0.1"): string {
+function patroniCheck(role: string, host = "127.0.0.1"): string {
   return `busybox wget -qO- http://${host}:8008/${role}`;
 }
 
@@ -256,7 +256,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     recipe: RECIPES.patroni,
     ridesOutBlips: true,
     elects: {
-      isReady: `${patroniSays("replica")} && pgrep -f "^postgres: .*walreceiver"`,
+      isReady: `${patroniCheck("replica")} && pgrep -f "^postgres: .*walreceiver"`,
       takeOver: "patronictl -c /etc/patroni/config.yml switchover --force --candidate $HOSTNAME",
     },
   },

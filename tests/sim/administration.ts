@@ -223,14 +223,14 @@ export class Administration {
 
   #expectUntouched(what: string, meanwhile: () => void): void {
     const { length } = this.#service.starts;
-    this.world.tell(`episode: ${what}`);
+    this.world.log(`episode: ${what}`);
     meanwhile();
     if (this.#service.starts.length > length) throw new Violation(`${what} is restarted or moved`);
   }
 
   #expectRecovery(what: string, withinMs: number): void {
     const { length } = this.#service.starts;
-    this.world.tell(`episode: ${what}`);
+    this.world.log(`episode: ${what}`);
     this.#expect(withinMs, `${what} is not recovered in time`, () => this.#service.starts.length > length);
   }
 

@@ -220,7 +220,7 @@ export class Applies {
       const { asked, strict } = decision.proposal ?? {};
       const own = one === machine && { ownInLife: one.life };
       one.prepared = asked && { generation: version.generation, servers, asked, strict: strict!, ...own };
-      one.tellGeneration();
+      one.reportGeneration();
     }
     this.world.note(machine, `Generation ${version.generation} is prepared on ${asked.map(({ name }) => name)}.`);
     this.#stamp(asked, version, decision.proposal, manner.lost);
@@ -366,7 +366,7 @@ export class Applies {
     if (this.#prepared.get(machine)?.version !== version) return;
     this.#prepared.delete(machine);
     machine.prepared = undefined;
-    machine.tellGeneration();
+    machine.reportGeneration();
   }
 
   /** Each server compares the configuration with the one that it runs: at most one vote may differ. */
@@ -410,7 +410,7 @@ export class Applies {
           asked: proposal.asked,
           strict: false,
         };
-        machine.tellGeneration();
+        machine.reportGeneration();
         machine.deliver({ type: "proposal", proposal: null });
         if (state !== "done") return;
       }
@@ -474,7 +474,7 @@ export class Applies {
     this.#prepared.delete(machine);
     machine.file = spec;
     machine.applied = applied;
-    machine.tellGeneration();
+    machine.reportGeneration();
   }
 
   #poll(machine: Machine): void {

@@ -14,7 +14,7 @@ import { MOST_RELAXATIONS } from "../../core/cluster/stopping/last_resort.ts";
 import { failService } from "../../core/simulation/services.ts";
 import type { Asker } from "../../core/cluster/reasons/why.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
-import { toldView } from "../../core/sentences/view.ts";
+import { describeView } from "../../core/sentences/view.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";
@@ -89,16 +89,16 @@ function slowDown(world: World, machine: Machine, alone: boolean, random: Random
   if (of.includes("disk")) {
     const most = random.chance(0.2) ? HANGING_MS : random.between(timing.leaseMs / 20, LONGEST_SYNC_MS);
     machine.syncMs = [random.chance(0.5) ? most : 0, most];
-    world.tell(`grey: the disk of ${machine.name} takes ${machine.syncMs.map(Math.round).join("..")} ms`);
+    world.log(`grey: the disk of ${machine.name} takes ${machine.syncMs.map(Math.round).join("..")} ms`);
   }
   if (of === "processor") {
     machine.stepMs = random.between(1, timing.pauseMs);
-    world.tell(`grey: each step of ${machine.name} takes ${Math.round(machine.stepMs)} ms`);
+    world.log(`grey: each step of ${machine.name} takes ${Math.round(machine.stepMs)} ms`);
   }
   if (of.includes("link")) {
     const most = random.between(1, tieBreaker && (!alone || of.includes("disk")) ? LATEST_IN_LEASE_MS : LATEST_MS);
     const lateMs = [random.chance(0.5) ? most : 0, most] as const;
-    world.tell(`grey: the links of ${machine.name} take ${lateMs.map(Math.round).join("..")} ms more`);
+    world.log(`grey: the links of ${machine.name} take ${lateMs.map(Math.round).join("..")} ms more`);
     for (const { name } of world.machines) {
       if (name === machine.name) continue;
       world.network.delay(machine.name, name, lateMs);
@@ -118,7 +118,7 @@ function poke(world: World, slow: readonly Machine[], spare: number, random: Ran
   const to = random.pick(world.spec.servers);
   const pauseMs = random.between(1, world.spec.timing.pauseMs);
   if (!activeServer) return "nothing";
-  world.tell(`grey: ${what} (${group} on ${activeServer.name})`);
+  world.log(`grey: ${what} (${group} on ${activeServer.name})`);
   if (what === "monitor") {
     const monitor = world.spec.monitors.find(({ recovery: { target } }) =>
       target.kind === "group" && target.group === group
@@ -236,7 +236,9 @@ function beyond(world: World, slow: readonly Machine[]): boolean {
 function excuses(world: World): string {
   return world.machines.map(({ name, engine }) =>
     `${name}: ${
-      engine ? toldView(engine.view()).groups.map(({ waiting, status }) => waiting?.text ?? status).join(", ") : "down"
+      engine
+        ? describeView(engine.view()).groups.map(({ waiting, status }) => waiting?.text ?? status).join(", ")
+        : "down"
     }`
   ).join("; ");
 }

@@ -11,7 +11,7 @@ import { isKind, type Kind, KINDS } from "./kinds.ts";
 import { search } from "./pool.ts";
 import { loadPreviousEngine } from "./previous_engine.ts";
 import { shrink } from "./shrink.ts";
-import { tell } from "./tell.ts";
+import { formatTrace } from "./tell.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
 /** No more seeds are tried after this many violations. */
@@ -107,7 +107,7 @@ const previousEngine = args.pauses || args.recovery ? await loadPreviousEngine()
 function show(plan: Plan): number {
   const { world, violation } = play(plan, { keepTrace: true, previousEngine });
   console.log(formatPlan(plan));
-  for (const line of tell(world.trace, { all: args.all })) console.log(line);
+  for (const line of formatTrace(world.trace, { all: args.all })) console.log(line);
   console.log(violation ?? "all invariants held");
   return violation === undefined ? 0 : 1;
 }

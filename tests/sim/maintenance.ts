@@ -24,7 +24,7 @@ export function maintain(world: World): void {
     const refused = random.pick(world.machines).deliver({ type: "operator", request })?.refused;
     if (refused !== undefined) throw new Violation(`${request.op} was refused: ${refused.kind}`);
   };
-  world.tell(`maintenance: ${drained.name} is drained, ${monitor} is suspended`);
+  world.log(`maintenance: ${drained.name} is drained, ${monitor} is suspended`);
   // A server with recorded errors takes no group.
   for (const { name: group } of groups) ask({ op: "reset", group, by: "operator" });
   const untilMs = world.nowMs + SUSPENDED_MS;
@@ -34,7 +34,7 @@ export function maintain(world: World): void {
   const boundMs = 3 * timing.detectionMs + MOVE_MS * groups.length;
   within(world, boundMs, `${drained.name} is drained, and still carries something`, () => isEmpty(world, drained));
   const restarted = random.chance(0.3) ? world.machines : [drained];
-  world.tell(`maintenance: ${restarted.map(({ name }) => name).join(" and ")} restart`);
+  world.log(`maintenance: ${restarted.map(({ name }) => name).join(" and ")} restart`);
   for (const machine of restarted) {
     machine.crash();
     machine.start();

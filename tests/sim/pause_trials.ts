@@ -39,7 +39,7 @@ export function tryPause(world: World): void {
 /** No server has quorum for a while, and the links of the holder heal last. The same processes resume at once. */
 const blackout: Trial = (world, holder, { name }, random) => {
   const { detectionMs, intervalMs } = world.spec.timing;
-  world.tell(`trial: nobody has quorum while ${holder.name} has ${name}`);
+  world.log(`trial: nobody has quorum while ${holder.name} has ${name}`);
   const before = epochOn(holder, name);
   for (const machine of world.machines) isolate(world, machine);
   world.run(random.between(detectionMs, 2 * detectionMs));
@@ -56,7 +56,7 @@ const blackout: Trial = (world, holder, { name }, random) => {
 
 /** The holder receives nothing, but its heartbeats arrive. Another server takes over as fast as from a silent one. */
 const deafHolder: Trial = (world, holder, group) => {
-  world.tell(`trial: ${holder.name} hears nothing, and is still heard`);
+  world.log(`trial: ${holder.name} hears nothing, and is still heard`);
   isolate(world, holder);
   for (const { name } of world.machines) world.mend(holder.name, name);
   expectTakeover(world, holder, group, isMixed(world) ? 2 : 1);
@@ -66,7 +66,7 @@ const deafHolder: Trial = (world, holder, group) => {
 /** The holder returns after a takeover. Its pause ends at once, and its successor is not disturbed. */
 const lateReturn: Trial = (world, holder, group) => {
   const { intervalMs, leaseMs } = world.spec.timing;
-  world.tell(`trial: ${holder.name} is cut off until another server has ${group.name}`);
+  world.log(`trial: ${holder.name} is cut off until another server has ${group.name}`);
   isolate(world, holder);
   const successor = expectTakeover(world, holder, group, 1);
   world.heal();
@@ -80,7 +80,7 @@ const lateReturn: Trial = (world, holder, group) => {
 
 /** Only the tie-breaker comes back. The group restarts as soon as it would have without a pause. */
 const weakVote: Trial = (world, holder, { name }) => {
-  world.tell(`trial: ${holder.name} gets only the tie-breaker back`);
+  world.log(`trial: ${holder.name} gets only the tie-breaker back`);
   const [before, waitMs] = [epochOn(holder, name), longestWaitMs(world)];
   for (const machine of world.machines) isolate(world, machine);
   world.run(waitMs);

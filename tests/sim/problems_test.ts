@@ -6,7 +6,7 @@ import { strict as assert } from "node:assert";
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import type { View } from "../../core/cluster/view.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
-import { tellProblem, type ToldProblem } from "../../core/sentences/problems/tell.ts";
+import { type DescribedProblem, describeProblem } from "../../core/sentences/problems/tell.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";
@@ -23,14 +23,14 @@ const POLL_INTERVAL_MS = 100;
 const NONSENSE =
   /undefined|null|NaN|Infinity|\[object|: $|\(\)| {2}|\.\.|this version of Baton|this Baton version can't display|nobody/;
 
-const told = (view: View): ToldProblem[] => problemsOf({ view }).map(tellProblem);
+const told = (view: View): DescribedProblem[] => problemsOf({ view }).map(describeProblem);
 
 /** Inspects a world, and adds a line to `wrong` for each outage without a valid next step. */
 class Observer {
   readonly wrong = new Set<string>();
   inspections = 0;
   /** The messages so far, with numbers left out. */
-  readonly said = new Set<string>();
+  readonly messages = new Set<string>();
   #nextMs = 0;
 
   /** Resets the clock for another world. */
@@ -48,7 +48,7 @@ class Observer {
     const problems = told(view);
     for (const { kind, what, why, todo } of problems) {
       for (const text of [what, why, ...todo]) {
-        this.said.add(text.replace(/\d+/g, "N"));
+        this.messages.add(text.replace(/\d+/g, "N"));
         if (NONSENSE.test(text)) this.wrong.add(`${server}: ${kind} says: ${text}`);
       }
       if (todo.length === 0) this.wrong.add(`${server}: nothing to do about ${kind}`);
@@ -87,7 +87,7 @@ function requests(view: View): { step: string; request: OperatorRequest }[] {
   return found;
 }
 
-const everSaid = new Set<string>();
+const allMessages = new Set<string>();
 
 for (const file of files) {
   Deno.test(`problems: ${file.slice(0, -".txt".length).replaceAll("_", " ")}`, () => {
@@ -106,7 +106,7 @@ for (const file of files) {
         assert.equal(refused, undefined, `${machine.name}: ${step}`);
       }
     }
-    for (const step of observer.said) everSaid.add(step);
+    for (const step of observer.messages) allMessages.add(step);
   });
 }
 for (const kind of KINDS) {

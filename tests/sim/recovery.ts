@@ -102,7 +102,7 @@ export class RecoveryStories {
     const standbys = this.#standbys(active);
     const fault = random.pick([REFUSED, WRONG, HANGS, { symptom: "service-down" }]);
     const broken = standbys.length > 1 && !this.#isMixed && random.chance(0.3) ? [active, standbys[0]!] : [active];
-    this.world.tell(`story: the service breaks on ${broken.map(({ name }) => name).join(" and ")}`);
+    this.world.log(`story: the service breaks on ${broken.map(({ name }) => name).join(" and ")}`);
     for (const { name } of broken) service.broken.set(name, fault);
     if (!active.isPrevious) {
       const isMeasured = active.engine!.state().monitors[0]!.startTookMs !== null;
@@ -125,7 +125,7 @@ export class RecoveryStories {
   /** `active`: undefined if the check is broken from the first start on. */
   #brokenCheck(active: Machine | undefined): void {
     const service = this.#service, random = this.#random, { world } = this;
-    world.tell("story: the check breaks on every server");
+    world.log("story: the check breaks on every server");
     service.checkFault = random.pick([REFUSED, WRONG, HANGS]);
     if (active && random.chance(0.3)) {
       world.run(random.between(0, 20_000));
@@ -178,7 +178,7 @@ export class RecoveryStories {
     }
     const isMeasured = active.engine!.state().monitors[0]!.startTookMs !== null;
     const shows = random.pick<CheckFault>([REFUSED, { symptom: "starting" }, { ...REFUSED, activity: "busy" }]);
-    world.tell("story: the service crashes, and a restart cures it");
+    world.log("story: the service crashes, and a restart cures it");
     const takesMs = shows === REFUSED || !isMeasured ? service.usualMs : random.between(5_000, GRACE_MS - 2_000);
     service.recovery = { takesMs, shows };
     this.#expect(EVENTUALLY_MS, "a crashed service is not restarted", () => !service.recovery);
@@ -203,7 +203,7 @@ export class RecoveryStories {
   }
 
   #interrupt(machine: Machine, forMs: number): void {
-    this.world.tell(`story: ${machine.name} is away`);
+    this.world.log(`story: ${machine.name} is away`);
     if (this.#random.chance(0.5)) machine.crash();
     else machine.kill();
     this.world.run(forMs);
@@ -226,7 +226,7 @@ export class RecoveryStories {
 
   #expectUntouched(what: string, meanwhile: () => void): void {
     const { length } = this.#service.starts;
-    this.world.tell(`story: ${what}`);
+    this.world.log(`story: ${what}`);
     meanwhile();
     if (this.#service.starts.length > length) throw new Violation(`${what} is restarted or moved`);
   }

@@ -45,7 +45,7 @@ export class Runner {
 
   perform(action: Action): void {
     const { world } = this;
-    if (world.keepTrace && !SILENT.has(action.what)) world.tell(`plan: ${formatAction(this.spoken(action))}`);
+    if (world.keepTrace && !SILENT.has(action.what)) world.log(`plan: ${formatAction(this.spoken(action))}`);
     if (action.what === "roles") {
       this.roles = rolesOf(world, new Params(action).number("pick")) ?? null;
       return;

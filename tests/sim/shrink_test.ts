@@ -46,14 +46,14 @@ Deno.test("shrink: a history without a violation can't be shrunk", () => {
 });
 
 Deno.test("simulator: removing an action changes nothing before it, and none of the network's random numbers after it", () => {
-  const told = (trace: readonly Line[], untilMs: number) =>
+  const traceLines = (trace: readonly Line[], untilMs: number) =>
     trace.filter(({ ms }) => ms < untilMs).map((line) => `${line.ms} ${line.server} ${textOf(line)}`);
   for (let seed = 1; seed <= 10; seed++) {
     const plan = planOf(seed, { kind: "three" });
     const kept = plan.actions.slice(0, Math.floor(plan.actions.length / 2));
     const untilMs = plan.actions[kept.length]!.atMs;
-    const whole = told(play(plan, { keepTrace: true }).world.trace, untilMs);
-    const half = told(play({ ...plan, actions: kept }, { keepTrace: true }).world.trace, untilMs);
+    const whole = traceLines(play(plan, { keepTrace: true }).world.trace, untilMs);
+    const half = traceLines(play({ ...plan, actions: kept }, { keepTrace: true }).world.trace, untilMs);
     assert.deepEqual(half, whole, `seed ${seed}`);
   }
 });

@@ -35,9 +35,9 @@ Deno.test("simulator: an administrator's restart causes no recovery, and a crash
 
 function fingerprint(seed: number): string {
   const { world, violation, heartbeats, simulatedMs } = history(seed, { keepTrace: true });
-  const told = world.trace.map((line) => `${line.ms} ${line.server} ${line.reason.code} ${textOf(line)}`);
-  assert.ok(told.length > 20, `seed ${seed} has a trace`);
-  return createHash("sha256").update(JSON.stringify([told, violation, heartbeats, simulatedMs])).digest("hex");
+  const traceLines = world.trace.map((line) => `${line.ms} ${line.server} ${line.reason.code} ${textOf(line)}`);
+  assert.ok(traceLines.length > 20, `seed ${seed} has a trace`);
+  return createHash("sha256").update(JSON.stringify([traceLines, violation, heartbeats, simulatedMs])).digest("hex");
 }
 
 Deno.test("simulator: the same seed reproduces exactly the same history", () => {

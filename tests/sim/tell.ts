@@ -5,7 +5,7 @@ import { type Line, textOf } from "../../core/simulation/trace.ts";
 const CHATTER: ReadonlySet<string> = new Set(["started", "peer-heard", "swept", "activated", "deactivated", "refused"]);
 
 /** Formats the trace, with times in seconds relative to `zeroMs`. `all` includes the repetitive lines. */
-export function tell(trace: readonly Line[], { zeroMs = 0, all = false } = {}): string[] {
+export function formatTrace(trace: readonly Line[], { zeroMs = 0, all = false } = {}): string[] {
   return trace.filter(({ reason }) => all || !CHATTER.has(reason.code)).map((line) => {
     const { ms, server, reason } = line;
     const seconds = ((ms - zeroMs) / 1_000).toFixed(3).padStart(9);

@@ -49,7 +49,7 @@ const blip: Trial = (world, activeServer, group) => {
     if (isOnline(activeServer, group)) return false;
     throw new Violation(`${activeServer.name} gives ${group.name} up in a blip of ${forMs} ms`);
   };
-  world.tell(`trial: a blip of ${forMs} ms at ${activeServer.name}`);
+  world.log(`trial: a blip of ${forMs} ms at ${activeServer.name}`);
   isolate(world, activeServer);
   runUntil(world, forMs, untouched);
   world.heal();
@@ -60,7 +60,7 @@ const blip: Trial = (world, activeServer, group) => {
 const confirmedStop: Trial = (world, activeServer, group) => {
   const timing = activeServer.engine!.timing(group.name);
   if (selfFenceBudgetMs(timing) < worstConfirmationMs(timing)) return;
-  world.tell(`trial: ${activeServer.name} is cut off until its lease of ${group.name} has ended`);
+  world.log(`trial: ${activeServer.name} is cut off until its lease of ${group.name} has ended`);
   expectPatience(world, activeServer, group, () => {
     isolate(world, activeServer);
     runUntil(world, timing.detectionMs, () => !isOnline(activeServer, group));
@@ -70,7 +70,7 @@ const confirmedStop: Trial = (world, activeServer, group) => {
 
 /** The agent is killed and comes back at once, and its service is slow to stop. The machine stays on. */
 const restart: Trial = (world, activeServer, group) => {
-  world.tell(`trial: the agent of ${activeServer.name} is killed, and restarts`);
+  world.log(`trial: the agent of ${activeServer.name} is killed, and restarts`);
   expectPatience(world, activeServer, group, () => {
     activeServer.kill();
     activeServer.start();
@@ -81,7 +81,7 @@ const restart: Trial = (world, activeServer, group) => {
 const failoverAtLast: Trial = (world, activeServer, { name: group }) => {
   const others = world.machines.filter((machine) => machine !== activeServer).map(({ name }) => name);
   const ask = (request: OperatorRequest) => activeServer.deliver({ type: "operator", request });
-  world.tell(`trial: ${group} fails on ${activeServer.name} while it has nowhere to go`);
+  world.log(`trial: ${group} fails on ${activeServer.name} while it has nowhere to go`);
   // A server that cools down takes no group.
   ask({ op: "reset", group, by: "operator" });
   for (const server of others) ask({ op: "drain", server, force: false, by: "operator" });
@@ -99,7 +99,7 @@ const failoverAtLast: Trial = (world, activeServer, { name: group }) => {
 function failback(world: World, { name: group, servers: [first, to] }: GroupSpec): void {
   const preferred = world.machine(first!);
   const lateMs = 3 * world.spec.timing.detectionMs;
-  world.tell(`trial: ${group} is moved to ${to}, and ${first} restarts`);
+  world.log(`trial: ${group} is moved to ${to}, and ${first} restarts`);
   // A server with errors gets no group back.
   preferred.deliver({ type: "operator", request: { op: "reset", group, by: "operator" } });
   preferred.deliver({ type: "operator", request: { op: "move", group, to: to!, by: "operator" } });

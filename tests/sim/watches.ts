@@ -25,7 +25,7 @@ export interface WatchedChange {
 }
 
 /** The part of a heartbeat that an agent adds. */
-interface Said {
+interface WatchReport {
   server: string;
   generation: number;
   digest: string;
@@ -36,7 +36,7 @@ interface Said {
 /** The state of one agent. */
 interface Agent {
   life: number;
-  board: Map<string, Said>;
+  board: Map<string, WatchReport>;
   own?: { change: WatchedChange; watch: Watch };
 }
 
@@ -61,7 +61,7 @@ export function watchOf(before: ClusterSpec, after: ClusterSpec, view: View): Wa
 
 export class Watches {
   readonly #agents = new Map<Machine, Agent>();
-  readonly #said = new Map<string, Said>();
+  readonly #reports = new Map<string, WatchReport>();
   readonly #changes = new Map<ClusterSpec, WatchedChange>();
 
   /** Observes the steps of these machines. Until this is called, the watch costs a history nothing. */
@@ -85,7 +85,7 @@ export class Watches {
     const failure = own?.watch.failure;
     if (!own || failure?.server !== machine.as) return undefined;
     const { change, watch } = own;
-    if ("waits" in undoOf(watch, change, machine.engine!.view(), [this.#saidBy(machine), ...board.values()])) {
+    if ("waits" in undoOf(watch, change, machine.engine!.view(), [this.#reportOf(machine), ...board.values()])) {
       return undefined;
     }
     const asked = machines.filter(({ as }) => change.order.includes(as));
@@ -98,12 +98,12 @@ export class Watches {
 
   #stepped(machine: Machine, events: readonly Event[], { heartbeat, reasons }: Output): void {
     const agent = this.#agentOf(machine), { own } = agent;
-    if (heartbeat) this.#said.set(keyOf(heartbeat), this.#saidBy(machine));
+    if (heartbeat) this.#reports.set(keyOf(heartbeat), this.#reportOf(machine));
     for (const event of events) {
-      const said = event.type === "heartbeat" && this.#said.get(keyOf(event.heartbeat));
-      if (!said) continue;
-      agent.board.set(said.server, said);
-      if (own?.change.generation === said.generation) own.watch = afterNews(own.watch, said.watch);
+      const report = event.type === "heartbeat" && this.#reports.get(keyOf(event.heartbeat));
+      if (!report) continue;
+      agent.board.set(report.server, report);
+      if (own?.change.generation === report.generation) own.watch = afterNews(own.watch, report.watch);
     }
     if (own?.change.spec === machine.spec) own.watch = afterStep(own.watch, machine.as, machine.engine!.state());
     const change = this.#changes.get(machine.spec);
@@ -122,7 +122,7 @@ export class Watches {
     return engine!.queries.status(group) !== "online" || !watch.groups.some((one) => one.group === group);
   }
 
-  #saidBy(machine: Machine): Said {
+  #reportOf(machine: Machine): WatchReport {
     const { own } = this.#agentOf(machine);
     const running = machine.spec === machine.file ? "committed" : "earlier";
     return {

@@ -30,12 +30,12 @@ Deno.test("nginx: README.md, on two servers where it already runs, leads to a fa
     await init("--recipe nginx");
     const commands = /Then on both:\s+```sh\n([^`]*)/.exec(README)![1]!.replaceAll("sudo ", "");
     const install = (guest: Guest) => guest.run(`cd ${HOME} && PATH=$PATH:/host && { ${commands} } 2>&1`, SLOW_MS);
-    const said = (await install(b)).replaceAll(/\s+/g, " ");
+    const output = (await install(b)).replaceAll(/\s+/g, " ");
     assert.match(
-      said,
+      output,
       /nginx is running here.*takes control of the service without restarting it.*is running with \/etc\/baton\/cluster.yaml/,
     );
-    assert.doesNotMatch(said, /warning/);
+    assert.doesNotMatch(output, /warning/);
     assert.equal(await b.run("stat -c '%U %a' /etc/baton/baton.key /usr/local/bin/baton"), "root 600\nroot 755\n");
     const asUser = await b.run(
       "cd / && setpriv --reuid=1000 --clear-groups --regid=1000 baton status 2>&1; true",

@@ -114,7 +114,9 @@ export class Client {
         } catch (error) {
           if (error instanceof Answered) throw error;
           if (signal.aborted) break;
-          trouble = `${server} can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${said(error)}`;
+          trouble = `${server} can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${
+            describeError(error)
+          }`;
         }
       }
       await elapsed(AGAIN_MS, signal);
@@ -217,7 +219,7 @@ async function request(
   return bytes;
 }
 
-function said(error: unknown): string {
+function describeError(error: unknown): string {
   const { name, message } = error as Error;
   return name === "TimeoutError" || name === "AbortError" ? "no response" : message;
 }

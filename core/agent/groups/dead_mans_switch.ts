@@ -130,11 +130,11 @@ export class GroupSwitch {
   #planned: string | undefined;
   /** True while the switch may send its release. */
   #settled = false;
-  #told: Promise<unknown> = Promise.resolve();
+  #settleSent: Promise<unknown> = Promise.resolve();
   /** Aborts when the group needs no switch any more. */
   #needed = new AbortController();
   /** True once the journal has reported that the switch would be killed together with the agent's service. */
-  #toldTied = false;
+  #hasReportedTied = false;
   /** The timing of the lease under which the switch was armed. Its deadline uses the current timing instead. */
   #timing: StopTiming;
   /** The deadline that was last sent to the switch, on the clock of `performance.now()`. */
@@ -346,9 +346,9 @@ export class GroupSwitch {
    */
   settle(isQuiet: boolean): Promise<unknown> {
     const settled = isQuiet && this.#unseenNow.size === 0;
-    if (!this.#armed || !this.#sealed || settled === this.#settled) return this.#told;
+    if (!this.#armed || !this.#sealed || settled === this.#settled) return this.#settleSent;
     this.#settled = settled;
-    return this.#told = atMost(PIPE_MS, this.#armed.settle(settled));
+    return this.#settleSent = atMost(PIPE_MS, this.#armed.settle(settled));
   }
 
   /** Gives the switch a new release if the other servers would no longer accept the old one. */
@@ -434,8 +434,8 @@ export class GroupSwitch {
     const armed = this.#armed = await this.contexts.os.deadMansSwitch(plan);
     this.#sealed = plan.release ? { fingerprint: this.#planned, checkedMs: performance.now() } : null;
     this.#settled = false;
-    if (armed.tied !== undefined && !this.#toldTied) {
-      this.#toldTied = true;
+    if (armed.tied !== undefined && !this.#hasReportedTied) {
+      this.#hasReportedTied = true;
       this.extras.report?.({ kind: "switch-tied", group: this.group.name, message: armed.tied });
     }
     void armed.weakened?.then((message) => this.extras.report?.({ kind: "switch-lost", group: plan.group, message }));
@@ -476,7 +476,7 @@ export class GroupSwitch {
     });
     if (fired) return;
     // The cause, such as too little memory, may keep another switch from being started for a while.
-    for (let told = false;;) {
+    for (let isReported = false;;) {
       try {
         return await this.#next(async () => {
           // Without a lease, the next step takes the group down, unless it is paused.
@@ -486,8 +486,8 @@ export class GroupSwitch {
         });
       } catch (error) {
         const message = error instanceof Error ? error.message : String(error);
-        if (!told) this.extras.report?.({ kind: "switch-lost", group: this.group.name, message });
-        told = true;
+        if (!isReported) this.extras.report?.({ kind: "switch-lost", group: this.group.name, message });
+        isReported = true;
       }
       if (!await elapsed(AGAIN_MS, needed)) return;
     }

@@ -27,7 +27,7 @@ import type { ListenerWatch } from "../../os/service_control.ts";
 import { activateContext } from "../../plugin/context.ts";
 import type { ActivateContext, PluginContext } from "../../plugin/contract.ts";
 import type { Contexts } from "../contexts.ts";
-import { messageOf, saidOf } from "../fault_text.ts";
+import { failureDetailsOf, messageOf } from "../fault_text.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
@@ -510,9 +510,9 @@ export class GroupOrders {
     const refresh = (stage: "starting" | "running") =>
       fence && bounded(signal, REFRESH_MS, (within) => fence.refresh(stage, within), 0).catch(() => {});
     const isUnit = this.#processes.isUnit(resource);
-    const tellsSwitch = isUnit || this.#guard.needsProcessScan(resource);
+    const informsSwitch = isUnit || this.#guard.needsProcessScan(resource);
     const unknown = { all: [], clients: [], outside: undefined };
-    if (tellsSwitch) this.#guard.started(resource, trackingGapAfter(unknown));
+    if (informsSwitch) this.#guard.started(resource, trackingGapAfter(unknown));
     if (!isUp) await refresh("starting");
     const inspectProcesses = isUnit || programs
       ? await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, () => this.#processes.watchStart(resource, signal, isUp), 0)
@@ -525,7 +525,7 @@ export class GroupOrders {
         trackingGapAfter(await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, inspectProcesses, 0).catch(() => unknown));
       const isIdle = found?.kind === "no-member" && fence?.startsOnDemand && fence.unpausable === undefined;
       const trackingGap = isIdle ? undefined : found;
-      if (tellsSwitch) this.#guard.started(resource, trackingGap);
+      if (informsSwitch) this.#guard.started(resource, trackingGap);
       if (signal.aborted) return;
       this.#fences.started(resource, trackingGap);
       if (fencedBy === "processes") this.#keepStopTime(resource, trackingGap);
@@ -781,7 +781,7 @@ export class GroupOrders {
 
 function failureOf(error: unknown): Failure {
   const timedOut = isTimeout(error);
-  return { ...saidOf(error), ...(timedOut ? { timedOut } : {}) };
+  return { ...failureDetailsOf(error), ...(timedOut ? { timedOut } : {}) };
 }
 
 function eventOf(progress: StopProgress, group: string, epoch: number): Event {

@@ -199,7 +199,7 @@ function runChecks(resource: ResourceConfig, { config, contexts, signal }: Inspe
     check: (context: PluginContext) => Promise<Verdict>,
   ) =>
     bounded(signal, timeoutMs, (within) => check(contexts.of({ ...subject, group }, within)))
-      .then((said) => soundVerdict(subject.type, said)).catch(unknownVerdict);
+      .then((result) => soundVerdict(subject.type, result)).catch(unknownVerdict);
   if (plugin.check) {
     return Promise.all([runCheck({ name, options, type }, activateTimeoutMs, plugin.check.bind(plugin))]);
   }

@@ -127,26 +127,26 @@ export class InheritedSwitch implements DeadMansSwitch {
   alive(ms: number): void {
     const firesMs = this.#unsent.firesMs = uptimeMs() + ms;
     if (firesMs < this.#firesMs) this.#firesAt(firesMs);
-    this.#say("");
+    this.#queueLine("");
   }
 
   deadline(ms: number): void {
-    if (Number.isFinite(ms)) this.#say(LINES.by(uptimeMs() + ms));
+    if (Number.isFinite(ms)) this.#queueLine(LINES.by(uptimeMs() + ms));
   }
 
   hurry(): void {
-    this.#say(LINES.hurry());
+    this.#queueLine(LINES.hurry());
   }
 
   fenced(): void {
-    this.#say(LINES.fenced());
+    this.#queueLine(LINES.fenced());
   }
 
   calm(): void {
-    this.#say(LINES.calm());
+    this.#queueLine(LINES.calm());
   }
 
-  #say(line: string): void {
+  #queueLine(line: string): void {
     if (!this.#mayListen) return;
     this.#unsent.lines += line;
     this.#sending ??= this.#send();

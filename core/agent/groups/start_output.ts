@@ -52,8 +52,8 @@ export class StartOutputs {
     };
   }
 
-  #keepOutput(resource: string, program: string, status: number, said: readonly string[]): void {
-    const lines = said.slice(-MAX_LINES).map((line) => plainText(line, MAX_LINE));
+  #keepOutput(resource: string, program: string, status: number, output: readonly string[]): void {
+    const lines = output.slice(-MAX_LINES).map((line) => plainText(line, MAX_LINE));
     this.#latest.set(resource, { program: plainText(program, MAX_LINE), status, at: new Date().toISOString(), lines });
   }
 }

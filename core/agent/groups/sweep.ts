@@ -15,7 +15,7 @@ import type { StopFailure } from "../../cluster/stopping/executor.ts";
 import type { ResourceConfig } from "../../config/config.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { isDropIn, traitsOf } from "../../plugin/stop_plan.ts";
-import { messageOf, saidOf } from "../fault_text.ts";
+import { failureDetailsOf, messageOf } from "../fault_text.ts";
 import type { GroupProcesses } from "./members.ts";
 
 /** The timeout for the startup cleanup of one resource. */
@@ -56,8 +56,8 @@ export async function evaluateCleanup(
   for (const { resource: name, cause: error } of left) {
     const message = messageOf(error);
     const resource = work.resources.find((one) => one.name === name);
-    if (resource === undefined) return { failure: saidOf(error) };
-    const { message: _message, ...cause } = saidOf(error);
+    if (resource === undefined) return { failure: failureDetailsOf(error) };
+    const { message: _message, ...cause } = failureDetailsOf(error);
     const runs = await isSeen(resource, work, signal);
     const isProgram = traitsOf(resource, work.server).programs && !isDropIn(resource.plugin);
     // A timeout is never ignored: a stop that hangs must be waiting for something.

@@ -64,7 +64,7 @@ export class Beacons {
    * their name.
    */
   readonly #settled = new Set<string>();
-  readonly #toldMs = new Map<string, number>();
+  readonly #reportedMs = new Map<string, number>();
   /** The configured servers at each host address. */
   readonly #byHost = new Map<string, string[]>();
 
@@ -220,8 +220,8 @@ export class Beacons {
     // their own rate limit, so that unauthenticated packets can't crowd them out.
     const key = `${more.blind ? "blind" : cause} ${server}`;
     const nowMs = performance.now();
-    if (nowMs - (this.#toldMs.get(key) ?? -Infinity) < MIN_EVENT_INTERVAL_MS) return false;
-    this.#toldMs.set(key, nowMs);
+    if (nowMs - (this.#reportedMs.get(key) ?? -Infinity) < MIN_EVENT_INTERVAL_MS) return false;
+    this.#reportedMs.set(key, nowMs);
     this.settings.onUnclear({ type: "unclear", server, cause, message, ...more });
     return true;
   }

@@ -228,8 +228,8 @@ export class Interconnect {
     const added = { keys: keys.ids, ...defined({ file: file?.(), instance: instance?.() }) };
     const news = this.#stateSender.next({ ...heartbeat, ...added });
     for (const server of this.settings.peers.keys()) {
-      const said = this.#stateSender.isKnownTo(server) ? { digest: news.digest } : news;
-      const body = pack(keys.for(server), cluster, server, heartbeat, said);
+      const payload = this.#stateSender.isKnownTo(server) ? { digest: news.digest } : news;
+      const body = pack(keys.for(server), cluster, server, heartbeat, payload);
       if (body.length > MAX_PACKET_BYTES) {
         return this.#refusals.count({ kind: "heartbeat-too-large", maxBytes: MAX_PACKET_BYTES });
       }

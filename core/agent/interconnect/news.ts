@@ -132,11 +132,11 @@ function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupN
 }
 
 /** Returns `facts` with the reasons from `raw` added; undefined if one of them is invalid. */
-function withReasons(facts: GroupNews, said: Record<string, unknown>): GroupNews | undefined {
+function withReasons(facts: GroupNews, raw: Record<string, unknown>): GroupNews | undefined {
   const news = { ...facts };
   for (const key of REASONS) {
-    if (said[key] === undefined) continue;
-    const reason = condition.safeParse(said[key]);
+    if (raw[key] === undefined) continue;
+    const reason = condition.safeParse(raw[key]);
     if (!reason.success) return undefined;
     news[key] = reason.data;
   }

@@ -21,7 +21,7 @@ const OTHERS: Trouble = { kind: "more-trouble" };
 
 interface Kind {
   /** The time of the last report. */
-  saidMs: number;
+  reportedMs: number;
   /** The time of the latest refusal. */
   latestMs: number;
   /** The number of refusals since the last report. */
@@ -34,7 +34,7 @@ export class Refusals {
   readonly #lines = new TokenBucket(LINES.perSecond, LINES.atOnce);
 
   constructor(
-    private readonly say: (journalEvent: JournalEvent) => void,
+    private readonly report: (journalEvent: JournalEvent) => void,
     private readonly nowMs = () => performance.now(),
   ) {}
 
@@ -58,12 +58,12 @@ export class Refusals {
         kind = this.#kinds.get(key);
       }
     }
-    if (!kind) this.#kinds.set(key, kind = { saidMs: -Infinity, latestMs: nowMs, unsaid: 0 });
+    if (!kind) this.#kinds.set(key, kind = { reportedMs: -Infinity, latestMs: nowMs, unsaid: 0 });
     kind.latestMs = nowMs;
     kind.unsaid += 1;
-    if (nowMs - kind.saidMs < REPORT_INTERVAL_MS || !this.#lines.take(nowMs)) return;
+    if (nowMs - kind.reportedMs < REPORT_INTERVAL_MS || !this.#lines.take(nowMs)) return;
     const times = kind.unsaid;
-    Object.assign(kind, { saidMs: nowMs, unsaid: 0 });
-    this.say({ ...trouble, ...defined({ from }), times } as JournalEvent);
+    Object.assign(kind, { reportedMs: nowMs, unsaid: 0 });
+    this.report({ ...trouble, ...defined({ from }), times } as JournalEvent);
   }
 }

@@ -44,7 +44,7 @@ export async function findDeath(
       parts.markOf(group),
       () => own.plugin.check(parts.contexts.of({ name: own.name, options: own.options, group }, within)),
     );
-  const verdict = await bounded(signal, own.timeoutMs, ask).then((said) => soundVerdict(own.type, said))
+  const verdict = await bounded(signal, own.timeoutMs, ask).then((result) => soundVerdict(own.type, result))
     .catch(() => undefined);
   if (verdict?.status !== "error" || (asksManager && verdict.symptom !== "service-down")) return undefined;
   const message = asksManager ? verdict.message : `all processes of ${resource} have exited (${verdict.message})`;

@@ -22,7 +22,7 @@ import type { PluginContext } from "../../plugin/contract.ts";
 import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/look.ts";
 import type { Contexts, Subject } from "../contexts.ts";
-import { saidOf } from "../fault_text.ts";
+import { failureDetailsOf } from "../fault_text.ts";
 import { lasting, named, withMark } from "../groups/leftover_processes.ts";
 import type { ActivityWatch } from "./activity.ts";
 import type { CrashWatch } from "./crash_watch.ts";
@@ -60,12 +60,12 @@ export async function checkOnce(
   groupMark?: string,
 ): Promise<{ verdict: Verdict; timedOut: boolean }> {
   try {
-    const said: unknown = await bounded(
+    const result: unknown = await bounded(
       signal,
       timeoutMs,
       (within) => startingFor(groupMark, () => plugin.check(contextOf(within))),
     );
-    return { verdict: soundVerdict(type, said), timedOut: false };
+    return { verdict: soundVerdict(type, result), timedOut: false };
   } catch (error) {
     const timedOut = isTimeout(error);
     const verdict: Verdict = error instanceof DOMException && timedOut
@@ -229,7 +229,7 @@ export class MonitorRunner {
       signal,
       Math.min(timeoutMs, this.#localProbeMs),
       (within) => startingFor(this.parts.groupMark, () => ask(this.contexts.of(this.#subject, within))),
-    ).then((said) => soundVerdict(type, said)).catch(unknownVerdict);
+    ).then((result) => soundVerdict(type, result)).catch(unknownVerdict);
     if (signal.aborted || verdict.status !== "error") return false;
     this.#report(verdict, false, performance.now() - startedMs, { isLocalProbe: true });
     return true;
@@ -241,7 +241,7 @@ export class MonitorRunner {
     const { verdict, check } = this.#result!, startedMs = performance.now();
     const timeoutMs = Math.min(REPAIR_TIMEOUT_MS, this.config.timeoutMs / 2);
     const repair = await until(this.parts.repair?.(timeoutMs) ?? Promise.resolve(false), signal)
-      .then((isDone) => ({ isDone }), (error) => ({ isDone: false, failure: saidOf(error) }));
+      .then((isDone) => ({ isDone }), (error) => ({ isDone: false, failure: failureDetailsOf(error) }));
     if (signal.aborted) return;
     if (!repair.isDone) {
       return this.report(this.config.name, verdict, { ...check, repair: { ...repair, isDone: false } });
@@ -313,7 +313,7 @@ const SCAN_TIMEOUT_MS = 3_000;
 export class CheckLeftovers {
   #nextMs = -Infinity;
   /** The number of processes in the last report. */
-  #told = 0;
+  #reportedCount = 0;
 
   constructor(
     private readonly monitor: string,
@@ -339,8 +339,8 @@ export class CheckLeftovers {
     const left = await bounded(signal, SCAN_TIMEOUT_MS, (within) => lasting(this.mark, this.os, within)).catch(
       () => [],
     );
-    if (signal.aborted || left.length < Math.max(1, 2 * this.#told)) return;
-    this.#told = left.length;
+    if (signal.aborted || left.length < Math.max(1, 2 * this.#reportedCount)) return;
+    this.#reportedCount = left.length;
     const { monitor } = this;
     this.record([warning({ kind: "check-leftovers", monitor, count: left.length, processes: named(left) })]);
   }

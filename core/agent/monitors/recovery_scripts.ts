@@ -13,7 +13,7 @@ import { MARK_VARIABLE } from "../../os/marked_processes.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { plainText } from "../../base/plain_text.ts";
 import { bounded, isTimeout } from "../../base/deadline.ts";
-import { saidOf } from "../fault_text.ts";
+import { failureDetailsOf } from "../fault_text.ts";
 
 /** An order to run a script. */
 export type ScriptOrder = Extract<Command, { do: "script" }>;
@@ -98,9 +98,9 @@ export class RecoveryScripts {
         (within) => this.parts.os.exec(script.command, { env, signal: within }),
       );
       if (result.status === 0) return undefined;
-      const said = (result.stderr.trim() || result.stdout.trim()).split("\n").at(-1)?.slice(0, 300) ||
+      const lastLine = (result.stderr.trim() || result.stdout.trim()).split("\n").at(-1)?.slice(0, 300) ||
         "no output";
-      const plain = plainText(said);
+      const plain = plainText(lastLine);
       const message = `${script.command[0]} exited with status ${result.status}: ${plain}`;
       return { code: SCRIPT_FAILED, symptom: "program-failed", message };
     } catch (thrown) {
@@ -133,10 +133,10 @@ export class RecoveryScripts {
 }
 
 function failureOf(thrown: unknown, { command, timeoutMs }: RecoveryScript): Failure {
-  if (thrown instanceof Fault) return saidOf(thrown);
+  if (thrown instanceof Fault) return failureDetailsOf(thrown);
   if (isTimeout(thrown)) {
     const message = `${command[0]} did not finish within ${duration(timeoutMs)} and was killed`;
     return { code: FAULT_CODES.timeout, symptom: "too-slow", message, timedOut: true };
   }
-  return saidOf(thrown);
+  return failureDetailsOf(thrown);
 }

@@ -5,14 +5,14 @@
  * @module
  */
 import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { FenceConfig } from "../../config/config.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { Symptom } from "../../base/symptom.ts";
 import { faultVerdict, soundVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Contexts, Subject } from "../contexts.ts";
-import { saidOf, shownSaid } from "../fault_text.ts";
+import { failureDetailsOf, verdictDetailsOf } from "../fault_text.ts";
 
 /** The latest finding on whether another server could be stopped. */
 export interface FenceTarget {
@@ -50,7 +50,7 @@ export interface FenceState {
 }
 
 /** The result of one `fence` command. */
-export interface FenceAnswer extends Said {
+export interface FenceAnswer extends ReportedFailure {
   server: string;
   request: number;
   /** True if the server is off for certain. */
@@ -236,12 +236,12 @@ export class FenceRunner {
 
   async #ready({ plugin, type, timeoutMs }: FenceConfig, target: string): Promise<Verdict> {
     try {
-      const said: unknown = await bounded(
+      const result: unknown = await bounded(
         this.#stop.signal,
         Math.min(CHECK_TIMEOUT_MS, timeoutMs),
         (signal) => plugin.ready(this.contexts.fence(this.#subject, target, signal)),
       );
-      return soundVerdict(type, said);
+      return soundVerdict(type, result);
     } catch (thrown) {
       return faultVerdict(thrown);
     }
@@ -249,7 +249,7 @@ export class FenceRunner {
 
   #keep({ type }: FenceConfig, state: FenceTarget, verdict: Verdict): void {
     const { status } = verdict;
-    const found = shownSaid(verdict);
+    const found = verdictDetailsOf(verdict);
     const { code = null, symptom = null, message } = found;
     const changed = state.ready !== status || state.code !== code;
     Object.assign(state, { ready: status, code, symptom, message, checkedAt: new Date().toISOString() });
@@ -262,7 +262,7 @@ export class FenceRunner {
 }
 
 function failed(server: string, request: number, thrown: unknown): FenceAnswer {
-  return { server, request, stopped: false, ...saidOf(thrown) };
+  return { server, request, stopped: false, ...failureDetailsOf(thrown) };
 }
 
 function internal(symptom: Symptom, message: string): Fault {

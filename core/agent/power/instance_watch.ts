@@ -9,15 +9,15 @@ import type { InstanceStatus } from "../../aws/ec2.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { LastHeard } from "../../cluster/queries.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { Contexts } from "../contexts.ts";
-import { saidOf } from "../fault_text.ts";
+import { failureDetailsOf } from "../fault_text.ts";
 import { INSTANCE_ID } from "../schemas.ts";
 
 /** The latest response from EC2. */
 export interface InstancesView {
   /** The failure of the latest request to EC2; null if it succeeded, or if none was sent yet. */
-  failure: Said | null;
+  failure: ReportedFailure | null;
   servers: (InstanceStatus & {
     /** The name of another server. */
     server: string;
@@ -68,7 +68,7 @@ export class InstanceWatch {
           servers: await bounded(signal, POLL_TIMEOUT_MS, (within) => this.#poll(heard, within)),
         };
       } catch (thrown) {
-        this.view = { failure: saidOf(thrown), servers: [] };
+        this.view = { failure: failureDetailsOf(thrown), servers: [] };
       }
       [polledMs, polledKey] = [performance.now(), about];
     } while (await elapsed(this.intervals.shortestMs, signal));

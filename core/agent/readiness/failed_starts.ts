@@ -12,7 +12,7 @@ import { defined } from "../../base/defined.ts";
 import type { Intent } from "../../cluster/protocol/message.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { Reason } from "../../cluster/reasons.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 
@@ -31,7 +31,7 @@ export interface FailedStartsParts {
 interface FailedStart {
   /** The resource or monitor. */
   name: string;
-  failure: Said;
+  failure: ReportedFailure;
   blocksUntilMs: number;
   digest: string;
   /** The operator's intent for the group (run, stop, move or freeze) when it was last examined. */
@@ -98,7 +98,7 @@ export class FailedStarts {
     }
   }
 
-  #record(group: string, name: string, failure: Said, blocksMs: number): void {
+  #record(group: string, name: string, failure: ReportedFailure, blocksMs: number): void {
     this.#failed.set(group, {
       name,
       failure,

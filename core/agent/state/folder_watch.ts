@@ -30,7 +30,7 @@ export class DirectoryWatch {
     while (!signal.aborted) {
       const problem = await this.#check(signal);
       if (signal.aborted) return;
-      if (problem !== this.problem) record([told(this.dir, problem)]);
+      if (problem !== this.problem) record([reasonFor(this.dir, problem)]);
       this.problem = problem;
       await elapsed(this.intervalMs, signal);
     }
@@ -70,7 +70,7 @@ export class DirectoryWatch {
   }
 }
 
-function told(dir: string, problem: string | null): Reason {
+function reasonFor(dir: string, problem: string | null): Reason {
   return problem === null
     ? info({ kind: "state-folder-back", dir })
     : error({ kind: "state-folder-lost", dir, message: problem });

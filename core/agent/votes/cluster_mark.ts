@@ -11,7 +11,7 @@ import { createHmac } from "node:crypto";
 import { join } from "node:path";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { endpointText } from "../../config/servers.ts";
 import { foreignText } from "../../sentences/witness.ts";
@@ -83,7 +83,7 @@ export class ClusterMark {
 }
 
 /** Returns the failure for a record that may not be this cluster's; undefined if it is. */
-export function foreignFailure(...facts: Parameters<typeof foreignText>): Said | undefined {
+export function foreignFailure(...facts: Parameters<typeof foreignText>): ReportedFailure | undefined {
   const message = foreignText(...facts);
   return message === undefined ? undefined : { code: FAULT_CODES.foreign, message };
 }

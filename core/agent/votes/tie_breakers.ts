@@ -9,11 +9,11 @@
 import { bounded, elapsed } from "../../base/deadline.ts";
 import { numbered } from "../../cluster/numbers.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { ClusterConfig, QuorumConfig } from "../../config/config.ts";
 import { soundVerdict } from "../../plugin/verdict.ts";
 import type { Contexts } from "../contexts.ts";
-import { faultText, saidOf, shownSaid } from "../fault_text.ts";
+import { failureDetailsOf, faultText, verdictDetailsOf } from "../fault_text.ts";
 
 /** The latest answer of one tie-breaker. */
 export interface TieBreakerState {
@@ -26,7 +26,7 @@ export interface TieBreakerState {
   /** The response of the witness or tie-breaker, or why there was none. */
   message: string;
   /** The failure of the latest request; null if it succeeded. */
-  failure: Said | null;
+  failure: ReportedFailure | null;
 }
 
 /** Gets the answers of the tie-breakers. Times are on the clock that the tie-breakers were given, in milliseconds. */
@@ -94,7 +94,7 @@ export class TieBreakers {
       await drop();
       signal.throwIfAborted();
       throw new Error(
-        `${this.contexts.server} can't reach the new tie-breakers (${heard.said}), so the previous ones stay in use`,
+        `${this.contexts.server} can't reach the new tie-breakers (${heard.latestMessage}), so the previous ones stay in use`,
       );
     }
     const take = () => {
@@ -118,7 +118,7 @@ export interface OtherTieBreakers {
 /** Holds back the results of new tie-breakers until they count. */
 class FirstAnswers implements TieBreakerListener {
   readonly reached: Promise<void>;
-  said = "no response yet";
+  latestMessage = "no response yet";
   #reached: () => void = () => {};
   #latest: Parameters<TieBreakerListener["answer"]> | null = null;
   #counts = false;
@@ -130,7 +130,7 @@ class FirstAnswers implements TieBreakerListener {
   answer(startedMs: number, reached: boolean, message: string): void {
     if (this.#counts) return this.listener.answer(startedMs, reached, message);
     this.#latest = [startedMs, reached, message];
-    this.said = message.replace(/\.$/, "");
+    this.latestMessage = message.replace(/\.$/, "");
     if (reached) this.#reached();
   }
 
@@ -207,7 +207,7 @@ class Round {
    * Notes the answer of one tie-breaker. If it is the only one, its answer is the combined one, which is reported
    * already.
    */
-  #changed(state: TieBreakerState, message: string, failure: Said | null): void {
+  #changed(state: TieBreakerState, message: string, failure: ReportedFailure | null): void {
     const before = state.reached;
     const reached = failure === null;
     Object.assign(state, { reached, message, failure });
@@ -223,18 +223,18 @@ class Round {
   async #ask(tieBreaker: QuorumConfig): Promise<Pick<TieBreakerState, "message" | "failure">> {
     try {
       const subject = { name: tieBreaker.name, options: tieBreaker.options };
-      const said: unknown = await bounded(
+      const result: unknown = await bounded(
         this.#stop.signal,
         tieBreaker.timeoutMs,
         (signal) => tieBreaker.plugin.probe(this.contexts.of(subject, signal)),
       );
-      const verdict = soundVerdict(tieBreaker.type, said);
+      const verdict = soundVerdict(tieBreaker.type, result);
       const { status, message } = verdict;
       if (status === "normal") return { message, failure: null };
-      const failure = shownSaid(verdict);
+      const failure = verdictDetailsOf(verdict);
       return { message: failure.code === undefined ? message : numbered(failure.code, message), failure };
     } catch (error) {
-      return { message: faultText(error), failure: saidOf(error) };
+      return { message: faultText(error), failure: failureDetailsOf(error) };
     }
   }
 }
@@ -284,19 +284,19 @@ export class CombinedAnswer {
     const { startedMs, reached } = answer;
     // A tie-breaker that has not been probed yet may still respond. If it does not, its own failure is added later.
     const others = this.tieBreakers.some((name) => name !== answer.name && this.#latest.get(name)?.reached !== false);
-    return reached || !others ? { startedMs, reached, message: said([answer]) } : undefined;
+    return reached || !others ? { startedMs, reached, message: joinMessages([answer]) } : undefined;
   }
 
   #all({ startedMs }: TieBreakerAnswer): Together | undefined {
     const known = this.tieBreakers.flatMap((name) => this.#latest.get(name) ?? []);
     const silent = known.filter(({ reached }) => !reached);
-    if (silent.length > 0) return { startedMs, reached: false, message: said(silent) };
+    if (silent.length > 0) return { startedMs, reached: false, message: joinMessages(silent) };
     if (known.length < this.tieBreakers.length) return undefined;
     const oldestMs = Math.min(...known.map((answer) => answer.startedMs));
-    return oldestMs < this.#silentMs ? undefined : { startedMs: oldestMs, reached: true, message: said(known) };
+    return oldestMs < this.#silentMs ? undefined : { startedMs: oldestMs, reached: true, message: joinMessages(known) };
   }
 }
 
-function said(answers: readonly TieBreakerAnswer[]): string {
+function joinMessages(answers: readonly TieBreakerAnswer[]): string {
   return answers.map(({ name, message }) => `${name}: ${message}`).join("; ");
 }

@@ -8,14 +8,14 @@
  */
 import type { Command, Event, WitnessOutcome } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import { numbered } from "../../cluster/numbers.ts";
 import type { WitnessConfig } from "../../config/config.ts";
 import { soon } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { atMost, bounded, timeoutError } from "../../base/deadline.ts";
 import type { Contexts } from "../contexts.ts";
-import { saidOf } from "../fault_text.ts";
+import { failureDetailsOf } from "../fault_text.ts";
 import { type ClusterMark, foreignFailure } from "./cluster_mark.ts";
 import { readRecord, recordText } from "./witness_record.ts";
 import { isDenied } from "./write_probe.ts";
@@ -34,7 +34,7 @@ export interface WitnessState {
   /** The response of the witness or tie-breaker, or why there was none. */
   message: string;
   /** The failure of the latest request, if it has a numeric code; otherwise null. */
-  failure: Said | null;
+  failure: ReportedFailure | null;
   /** The witness's latest response time, in milliseconds. */
   latencyMs: number | null;
 }
@@ -61,7 +61,7 @@ export class WitnessRunner {
   readonly #stop = new AbortController();
   readonly #queues = new Map<string, Queue>();
   /** For each group, why its record belongs to another cluster; null if it belongs to this one. */
-  readonly #foreign = new Map<string, Said | null>();
+  readonly #foreign = new Map<string, ReportedFailure | null>();
   /** The overdue requests that are still running. */
   readonly #overdue = new Set<Promise<void>>();
 
@@ -97,7 +97,7 @@ export class WitnessRunner {
       await bounded(this.#stop.signal, PREPARE_MS, (signal) => plugin.prepare!(this.#context(signal)));
     } catch (error) {
       if (!this.#stop.signal.aborted) {
-        return { name, failure: saidOf(error) };
+        return { name, failure: failureDetailsOf(error) };
       }
     }
     return undefined;
@@ -155,7 +155,7 @@ export class WitnessRunner {
       if (outcome.kind !== "unreached") this.#answer(command, outcome);
     });
     this.#overdue.add(late);
-    return unreached(saidOf(timeoutError(isExtended ? 2 * timeoutMs : timeoutMs)));
+    return unreached(failureDetailsOf(timeoutError(isExtended ? 2 * timeoutMs : timeoutMs)));
   }
 
   #answer({ group, request }: WitnessCommand, outcome: WitnessOutcome, isStrained = false): void {
@@ -180,7 +180,7 @@ export class WitnessRunner {
       );
     } catch (error) {
       if (command.do === "witness-write" && isDenied(error)) this.isWriteDenied = true;
-      return unreached(saidOf(error));
+      return unreached(failureDetailsOf(error));
     }
   }
 
@@ -247,7 +247,7 @@ export class WitnessRunner {
   }
 }
 
-function unreached(failure: Said): WitnessOutcome {
+function unreached(failure: ReportedFailure): WitnessOutcome {
   return { kind: "unreached", message: numbered(failure.code, failure.message), failure };
 }
 

@@ -12,7 +12,7 @@ import { Fault } from "../../base/fault.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { ClusterConfig, WitnessConfig } from "../../config/config.ts";
 import type { Contexts } from "../contexts.ts";
-import { saidOf } from "../fault_text.ts";
+import { failureDetailsOf } from "../fault_text.ts";
 
 /** The longest time between two probes, in milliseconds. A shorter `preflight.interval` applies too. */
 export const PROBE_MS = 300_000;
@@ -39,7 +39,7 @@ export interface WriteProbeParts {
 
 /** Returns whether a store has refused a request for lack of permission. */
 export function isDenied(thrown: unknown): boolean {
-  return DENIED.includes(saidOf(thrown).symptom) || (thrown as { denied?: unknown } | null)?.denied === true;
+  return DENIED.includes(failureDetailsOf(thrown).symptom) || (thrown as { denied?: unknown } | null)?.denied === true;
 }
 
 /** The write probe of one agent. */
@@ -111,7 +111,7 @@ export class WriteProbe {
       if (!isRead && (isTransient || !this.parts.isReached())) return undefined;
       // An access policy may allow only the vote records, and deny the probe's key.
       const fails = isDenied(thrown) ? this.parts.isVoteDenied() : isRead;
-      const { code, message } = saidOf(thrown);
+      const { code, message } = failureDetailsOf(thrown);
       return [{ kind: fails ? "write" : "write-untested", name, code, message }];
     }
   }

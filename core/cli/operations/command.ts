@@ -9,7 +9,7 @@ import { monitorsMeant } from "../../cluster/protocol/standing.ts";
 import type { MonitorView, SuspensionView } from "../../cluster/view.ts";
 import { type CommandWords, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
 import { OPERATIONS } from "../../operations/table.ts";
-import type { ToldView } from "../../sentences/view.ts";
+import type { DescribedView } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 import { AgentClient } from "../agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
@@ -154,12 +154,12 @@ async function run(name: string, options: Options, runFlag: RunFlag): Promise<nu
     }
     const { on } = await operate();
     if (waitsFor === "drain") {
-      const fate = (view: ToldView) => drainProgress(view, about, options.string("wait") !== undefined);
+      const fate = (view: DescribedView) => drainProgress(view, about, options.string("wait") !== undefined);
       return await reach(client, [{ about, missing: `${about} is not drained`, fate }], waitMs, options);
     }
     if (waitsFor === "suspension") await printSuspension(client, about, options);
-    else if (waitsFor === "resumption") await tellResumption(client, about, options);
-    else if (waitsFor === "version") await tellVersion(client, options);
+    else if (waitsFor === "resumption") await printResumption(client, about, options);
+    else if (waitsFor === "version") await printVersion(client, options);
     else {printDone(options, {
         about,
         state: "accepted",
@@ -212,7 +212,7 @@ function inOrder(groups: readonly { name: string; stopAfter?: readonly string[] 
   return names;
 }
 
-async function tellVersion(client: AgentClient, options: Options): Promise<void> {
+async function printVersion(client: AgentClient, options: Options): Promise<void> {
   const { cluster, view: { version } } = await client.status();
   const text = version?.couldUse
     ? `the cluster "${cluster}" can be raised to cluster version ${version.couldUse}; nothing was changed`
@@ -220,7 +220,7 @@ async function tellVersion(client: AgentClient, options: Options): Promise<void>
   printDone(options, { about: cluster, state: "done", text });
 }
 
-async function tellResumption(client: AgentClient, name: string, options: Options): Promise<void> {
+async function printResumption(client: AgentClient, name: string, options: Options): Promise<void> {
   const meant = monitorsMeant((await client.status()).view.monitors, name);
   const other = meant.find(({ suspended }) => suspended);
   const text = other?.suspended?.with

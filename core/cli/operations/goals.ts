@@ -6,7 +6,7 @@
  */
 import { duration, measured } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import type { ToldView } from "../../sentences/view.ts";
+import type { DescribedView } from "../../sentences/view.ts";
 import type { AgentClient } from "../agent_client.ts";
 import { printMessage, UsageError, WorkError } from "../command.ts";
 import type { Options } from "../options.ts";
@@ -26,7 +26,7 @@ export interface Goal {
   /** The message for a goal that is not reached, such as `web is not online`. */
   missing: string;
   /** Returns the state of the operation. `nowMs` is the wall-clock time of the view. */
-  fate(view: ToldView, nowMs: number): Progress;
+  fate(view: DescribedView, nowMs: number): Progress;
 }
 
 /** Returns the time that `--wait` gives, in milliseconds. Throws a {@linkcode UsageError}. */
@@ -71,9 +71,15 @@ export async function awaitGoals(
   const results = [...refused];
   const end = (about: string, state: Result["state"], text: string) =>
     results.push({ about, state, text, afterMs: Math.round(passedMs()) });
-  // `line` is the current progress line, `told` the last one printed, and `failedPolls` counts the consecutive polls that
+  // `line` is the current progress line, `lastPrinted` the last one printed, and `failedPolls` counts the consecutive polls that
   // showed a failure.
-  let left = goals.map((goal) => ({ goal, text: "the operation was requested", line: "", told: "", failedPolls: 0 }));
+  let left = goals.map((goal) => ({
+    goal,
+    text: "the operation was requested",
+    line: "",
+    lastPrinted: "",
+    failedPolls: 0,
+  }));
   const isPatient = options.string !== undefined && options.string("wait") === undefined;
   for (let limitMs = waitMs; left.length > 0 && passedMs() < limitMs;) {
     const askedMs = passedMs();
@@ -119,10 +125,10 @@ export async function awaitGoals(
 }
 
 /** Prints the state of an operation, unless only the durations in its text have changed. */
-function showProgress(one: { goal: Goal; line: string; told: string }, passedMs: number): void {
+function showProgress(one: { goal: Goal; line: string; lastPrinted: string }, passedMs: number): void {
   const kind = one.line.replace(/[\d.]+ (?:ms|s|min|h|days)\b/g, "");
-  if (kind === one.told) return;
-  one.told = kind;
+  if (kind === one.lastPrinted) return;
+  one.lastPrinted = kind;
   printMessage(`${measured(passedMs).padStart(7)}  ${one.goal.about}: ${one.line}`);
 }
 

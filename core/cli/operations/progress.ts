@@ -9,7 +9,7 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import { whereIs } from "../../explain/where.ts";
 import { resetAfter } from "../../sentences/problems/away.ts";
 import { clause } from "../../sentences/why.ts";
-import type { ToldDrain, ToldGroup, ToldView, Worded } from "../../sentences/view.ts";
+import type { DescribedDrain, DescribedGroup, DescribedView, Worded } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 
 /** The requested operation. */
@@ -32,7 +32,7 @@ export type Progress =
 const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
 
 /** Returns the state of `request` for the group `name`. `nowMs` is the wall-clock time of the view. */
-export function progressOf({ groups }: ToldView, name: string, wish: GroupRequest, nowMs: number): Progress {
+export function progressOf({ groups }: DescribedView, name: string, wish: GroupRequest, nowMs: number): Progress {
   const group = groups.find((candidate) => candidate.name === name);
   if (!group) return { is: "over", text: `group ${name} no longer exists: the configuration has changed`, final: true };
   const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
@@ -64,7 +64,7 @@ const BRIEF_STATUS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the short form of a group's state, such as `starting on b`; undefined if only the full text will do. */
-function briefState(group: ToldGroup, status: string): string | undefined {
+function briefState(group: DescribedGroup, status: string): string | undefined {
   const { carrier: activeServer, known, intent, paused, waiting, why } = group;
   const wait = waiting === null ? undefined : briefWait(waiting);
   if (activeServer === null) {
@@ -103,11 +103,11 @@ function briefWait(waiting: Worded<Why>): string | undefined {
  * Returns the server that is still cleaning up after its previous agent, which ran the group. The group's status there
  * is already `offline`.
  */
-function cleaningUp({ voteRecord: { holder, released }, servers }: ToldGroup): string | undefined {
+function cleaningUp({ voteRecord: { holder, released }, servers }: DescribedGroup): string | undefined {
   return released ? undefined : servers.find(({ name, why }) => name === holder && why?.kind === "sweeping")?.name;
 }
 
-function advanceOf(groups: readonly ToldGroup[]): { isAdvancing?: true } {
+function advanceOf(groups: readonly DescribedGroup[]): { isAdvancing?: true } {
   const isMoving = groups.some(({ servers, paused }) =>
     !paused && servers.some(({ status }) => status.endsWith("pending"))
   );
@@ -115,7 +115,7 @@ function advanceOf(groups: readonly ToldGroup[]): { isAdvancing?: true } {
 }
 
 /** Returns the state of a freeze or a thaw. */
-function freezeProgress({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" | "thaw"): Progress {
+function freezeProgress({ name, frozen, intent, waiting }: DescribedGroup, op: "freeze" | "thaw"): Progress {
   if (op === "thaw") {
     if (frozen === undefined) return { is: "done", text: `${name} is no longer frozen` };
     if (!frozen.ending) {
@@ -139,14 +139,14 @@ function freezeProgress({ name, frozen, intent, waiting }: ToldGroup, op: "freez
 /** An operation that changes where the group runs. */
 export type Placing = Exclude<GroupRequest, { op: "freeze" | "thaw" }>;
 
-function isDone({ carrier: activeServer, known, intent }: ToldGroup, wish: Placing, status: string): boolean {
+function isDone({ carrier: activeServer, known, intent }: DescribedGroup, wish: Placing, status: string): boolean {
   // A server without quorum that sees no active server can't know that there is none.
   if (wish.op === "stop") return activeServer === null && known && !intent.run;
   return status === "online" && activeServer !== null && (wish.op === "start" || activeServer === wish.to);
 }
 
 /** Returns a message if a later request has superseded this one. */
-function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing): string | undefined {
+function replacement({ name, intent: { run, to, by } }: DescribedGroup, wish: Placing): string | undefined {
   if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} in the meantime`;
   if (wish.op !== "move" || to === wish.to) return undefined;
   return to === undefined
@@ -155,7 +155,7 @@ function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing
 }
 
 /** Returns a message if the group can't start without further action by an operator. */
-function heldBy({ name, startAfter, servers }: ToldGroup, groups: ToldView["groups"]): string | undefined {
+function heldBy({ name, startAfter, servers }: DescribedGroup, groups: DescribedView["groups"]): string | undefined {
   const stopped = groups.find((other) => startAfter.includes(other.name) && !other.intent.run);
   const waits = groups.find((one) => one.name === name)?.waiting;
   if (stopped && (waits?.kind === "starts-after" || servers.every(({ ready }) => ready))) {
@@ -167,7 +167,7 @@ function heldBy({ name, startAfter, servers }: ToldGroup, groups: ToldView["grou
 }
 
 /** Returns a message if the operation was attempted and can't succeed. */
-function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number): string | undefined {
+function failure(group: DescribedGroup, wish: Placing, status: string, nowMs: number): string | undefined {
   const { name, carrier: activeServer, servers } = group;
   if (wish.op === "stop") {
     return status === "offline-failure"
@@ -184,7 +184,7 @@ function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number)
 /**
  * Returns the state of a drain. With `keepWaiting`, it also waits for groups that no other server can take over now.
  */
-export function drainProgress({ servers, groups }: ToldView, name: string, patient: boolean): Progress {
+export function drainProgress({ servers, groups }: DescribedView, name: string, patient: boolean): Progress {
   const server = servers.find((each) => each.name === name);
   if (!server?.drained) return { is: "over", text: `${name} has been undrained in the meantime`, final: true };
   const { left, known } = server.drained;
@@ -226,7 +226,7 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
 }
 
 /** Returns the short form of a drain's state; undefined if a group is held up by more than the order of the moves. */
-function briefDrain(left: ToldDrain["left"]): string | undefined {
+function briefDrain(left: DescribedDrain["left"]): string | undefined {
   if (left.some(({ why }) => why !== null && why.kind !== "drains-after")) return undefined;
   const moving = left.filter(({ why }) => why === null).map(({ group }) => group);
   const queued = left.filter(({ why }) => why !== null).map(({ group }) => group);

@@ -12,7 +12,7 @@ import type { FenceState } from "../../agent/power/fence_runner.ts";
 import type { WitnessState } from "../../agent/votes/witness_runner.ts";
 import { numbered } from "../../cluster/numbers.ts";
 import { whereIs } from "../../explain/where.ts";
-import type { ToldGroup, ToldView } from "../../sentences/view.ts";
+import type { DescribedGroup, DescribedView } from "../../sentences/view.ts";
 import type { Status } from "../agent_client.ts";
 import { renderDropIns } from "../drop_in_text.ts";
 import { folded, type Style } from "../../base/style.ts";
@@ -74,7 +74,7 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
 }
 
 /** Shows how long this server's disk takes to store a vote. */
-function renderDisk({ lastMs, slow }: ToldView["disk"], style: Style): string[] {
+function renderDisk({ lastMs, slow }: DescribedView["disk"], style: Style): string[] {
   if (slow !== null) {
     return [
       `Disk: ${style.warn(`this server ${slow.text}`)}. Starting a group requires a write to Baton's ` +
@@ -88,8 +88,8 @@ function renderDisk({ lastMs, slow }: ToldView["disk"], style: Style): string[] 
 
 function renderWitness({ name, type, reached, message, latencyMs }: WitnessState, style: Style): string {
   const state = reached ? style.good("reachable") : style.warn(reached === null ? "not contacted yet" : "unreachable");
-  const said = reached ? `responded in ${measured(latencyMs ?? 0)}` : message;
-  const detail = reached === null ? `name "${name}", type ${type}` : `name "${name}", type ${type}: ${said}`;
+  const outcome = reached ? `responded in ${measured(latencyMs ?? 0)}` : message;
+  const detail = reached === null ? `name "${name}", type ${type}` : `name "${name}", type ${type}: ${outcome}`;
   return `Witness: ${state} (${detail}); only one side of a partition can get its vote`;
 }
 
@@ -167,14 +167,19 @@ function fence({ fence, view }: Status, style: Style): string[] {
   return lines;
 }
 
-function waits({ wait }: FenceState, { fence }: ToldView): string {
+function waits({ wait }: FenceState, { fence }: DescribedView): string {
   if (wait === "always" || fence?.required) {
     return "a failover waits until fencing has confirmed that the unreachable server is off";
   }
   return "a failover does not wait for fencing to power off the unreachable server";
 }
 
-function renderGroup(group: ToldGroup, starts: NonNullable<Status["starts"]>, style: Style, nowMs: number): string[] {
+function renderGroup(
+  group: DescribedGroup,
+  starts: NonNullable<Status["starts"]>,
+  style: Style,
+  nowMs: number,
+): string[] {
   const where = (group.carrier === null ? style.warn : style.good)(whereIs(group, nowMs));
   const lines = ["", `Group ${style.bold(group.name)}: ${where}, epoch ${group.epoch}`];
   if (group.leaseLeftMs !== null) lines.push(`  this server's lease expires in ${measured(group.leaseLeftMs)}`);

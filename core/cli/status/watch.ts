@@ -22,7 +22,7 @@ export interface Screen {
   /** `changed` is true if more than the times has changed since the last call. */
   draw(text: string, changed: boolean): void;
   /** Called once when the agent stops responding. If absent, that message is drawn like a status. */
-  tell?(text: string): void;
+  reportNoAgent?(text: string): void;
   close(): void;
 }
 
@@ -71,8 +71,8 @@ export async function repeat(
       if (!(thrown instanceof WorkError)) throw thrown;
       goneMs ??= Date.now();
       const gone = `No agent has responded since ${localClock(goneMs)}: ${thrown.message}`;
-      if (screen.tell !== undefined) {
-        if (drawn !== "gone") screen.tell(gone);
+      if (screen.reportNoAgent !== undefined) {
+        if (drawn !== "gone") screen.reportNoAgent(gone);
         drawn = "gone";
         continue;
       }
@@ -96,7 +96,7 @@ function keyOf({ groups, problems, servers, monitors }: StatusReport): string {
 /** JSON lines, for programs. */
 const LINES: Screen = {
   draw: (text, changed) => changed ? printNews(text) : undefined,
-  tell: printMessage,
+  reportNoAgent: printMessage,
   close: () => {},
 };
 

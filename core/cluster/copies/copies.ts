@@ -166,7 +166,7 @@ export class Replicas {
         const whole = run.spec.servers.every((server) => current[server] !== undefined);
         if (whole && run.phase === "online") this.local.data.trust(run.name);
         this.#resume(run, replica, written);
-        this.#tell(run, replica);
+        this.#logRecord(run, replica);
       } else if (run.phase === "offline") {
         this.state.chosen.delete(run.name);
         this.state.untold.delete(run.name);
@@ -234,13 +234,13 @@ export class Replicas {
   }
 
   /** Logs a new record, but not while writes are held: until then it is a proposal that may never reach a majority. */
-  #tell(run: GroupRun, { held }: Replica): void {
+  #logRecord(run: GroupRun, { held }: Replica): void {
     const { name: group, epoch } = run;
     if ((held !== undefined && this.state.resumed.get(group) !== held) || !this.state.untold.delete(group)) return;
     const { current = {} } = this.local.data.of(group) ?? {};
     const whole = run.spec.servers.every((server) => current[server] !== undefined);
     const facts = { kind: "data-current", group, epoch, current: Object.keys(current) } as const;
-    this.local.say(whole ? info(facts) : warning(facts));
+    this.local.log(whole ? info(facts) : warning(facts));
   }
 
   /**
@@ -325,7 +325,7 @@ export class Replicas {
     this.state.resumed.set(group, replica.held);
     this.local.order({ do: "resume-writes", group, held: replica.held });
     const without = run.spec.servers.filter((server) => record.current[server] === undefined);
-    this.local.say(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
+    this.local.log(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
   }
 
   /**

@@ -64,7 +64,7 @@ export class Discards {
     const { epoch, generation } = this.local.data.of(group) ?? { epoch: 0, generation: 0 };
     this.state.discards.set(group, { server, epoch, generation, certainMs: this.local.nowMs });
     this.local.urgent = true;
-    this.local.say(warning({ kind: "operator-discards", group, by, peer: server, me }));
+    this.local.log(warning({ kind: "operator-discards", group, by, peer: server, me }));
     return undefined;
   }
 

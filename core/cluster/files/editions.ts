@@ -239,7 +239,9 @@ export class ConfigRevisions {
   }
 
   /** Stores the generations that the agent reports, and the revision that came with the configuration on the disk. */
-  told({ has, runs, digest, edition: revision, prepared, commits }: Extract<Event, { type: "generation" }>): void {
+  updateGenerations(
+    { has, runs, digest, edition: revision, prepared, commits }: Extract<Event, { type: "generation" }>,
+  ): void {
     Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
     if (prepared?.asked[0] === this.local.me) this.state.abandoned = prepared.generation;
     // Only this server's commit could have decided the change, and the agent that proposed it has exited or given up.
@@ -315,7 +317,7 @@ export class ConfigRevisions {
     if (known) return;
     this.state.unknown.set(keyOf(stamp), { stamp, sinceMs: this.local.nowMs });
     const { me } = this.local, { generation } = stamp;
-    if (this.removedBy === generation) this.local.say(warning({ kind: "removed-from-file", me, generation }));
+    if (this.removedBy === generation) this.local.log(warning({ kind: "removed-from-file", me, generation }));
   }
 
   /** Returns whether a stamp forbids this server to replace its record. */
@@ -370,7 +372,7 @@ export class ConfigRevisions {
       else if (nowMs <= sinceMs + timing.detectionMs || !involved.every(denies)) continue;
       else if (!involved.some((server) => server !== me && isPending(server))) {
         this.#void(key);
-        this.local.say(warning({ kind: "stamp-void", generation: stamp.generation }));
+        this.local.log(warning({ kind: "stamp-void", generation: stamp.generation }));
       } else if (!isShown(key)) this.state.unknown.delete(key);
     }
   }

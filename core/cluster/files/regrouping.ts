@@ -90,7 +90,7 @@ export class Regrouping {
     const closed = markOf(record.edition.closed, run.name);
     if (runs < closed || !this.#isConfirmed(run, closed)) return false;
     this.revisions.advance({ cleared: marked(record.cleared, [run.name], closed) });
-    if (record.edition.givers.includes(run.name)) this.local.say(info({ kind: "handed-over", group: run.name }));
+    if (record.edition.givers.includes(run.name)) this.local.log(info({ kind: "handed-over", group: run.name }));
     return true;
   }
 

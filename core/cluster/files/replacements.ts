@@ -86,7 +86,7 @@ export class Replacements {
     const isKnown = known && !isOther && !known.gone && machine.every((name) => known.names.includes(name));
     if (machine.length === 0 || isKnown) return;
     if (isOther && !this.isGone(from)) return;
-    if (isOther) this.local.say(info({ kind: "replaced", peer: from }));
+    if (isOther) this.local.log(info({ kind: "replaced", peer: from }));
     this.state.waitingMs.delete(from);
     this.#write(from, { number: (known?.number ?? -1) + 1, names: machine });
   }
@@ -113,7 +113,7 @@ export class Replacements {
 
   /** Notes that a new machine with the name of `server` is waiting to join. */
   knocks(server: string): void {
-    if (!this.waits(server)) this.local.say(warning({ kind: "replacement-waits", peer: server }));
+    if (!this.waits(server)) this.local.log(warning({ kind: "replacement-waits", peer: server }));
     this.state.waitingMs.set(server, this.local.nowMs);
   }
 

@@ -88,7 +88,7 @@ export class Retiming {
     const next = Math.max(...stages, Math.min(...stages) + 1);
     if (next <= stage || (runs < times.generation && next < RETIMED)) return;
     this.revisions.advance({ stage: next });
-    if (next === RETIMED) this.local.say(info({ kind: "timing-changed", generation: times.generation }));
+    if (next === RETIMED) this.local.log(info({ kind: "timing-changed", generation: times.generation }));
   }
 
   /** Takes the next step for each lease whose timing differs from the configuration. */
@@ -109,11 +109,11 @@ export class Retiming {
   /** Handles the agent's answer to `retime`. After a failure, the command is repeated later. */
   answered({ name: group, lease }: GroupRun, request: number, failure: Failure | undefined): void {
     if (lease?.bridge?.request !== request || lease.isStale || lease.endedMs !== null) return;
-    if (failure) return this.local.say(warning({ kind: "not-retimed", group, failure }));
+    if (failure) return this.local.log(warning({ kind: "not-retimed", group, failure }));
     lease.timing = lease.bridge.to;
     delete lease.bridge;
     this.local.urgent = true;
-    this.local.say(info({ kind: "retimed", group, leaseMs: lease.timing.leaseMs, stopMs: lease.timing.stopMs }));
+    this.local.log(info({ kind: "retimed", group, leaseMs: lease.timing.leaseMs, stopMs: lease.timing.stopMs }));
   }
 
   #buildBridge(run: GroupRun, lease: Lease): void {

@@ -88,7 +88,7 @@ export class Freeze {
     if (run?.phase !== "adopting") return;
     run.adopt(this.#epoch(group), failure);
     const thawed = !this.local.pins.wanted(group);
-    this.local.say(
+    this.local.log(
       failure
         ? warning({ kind: "not-adopted", group, failure, thawed })
         : info({ kind: "adopted", group, epoch: run.epoch }),
@@ -102,7 +102,7 @@ export class Freeze {
     guard.is = failure ? "off" : "armed";
     if (!failure) return;
     guard.againMs = this.local.nowMs + AGAIN_MS;
-    this.local.say(warning({ kind: "not-guarded", group, failure }));
+    this.local.log(warning({ kind: "not-guarded", group, failure }));
   }
 
   /** Advances the freeze or thaw of each group. */
@@ -159,7 +159,7 @@ export class Freeze {
     const why = this.#obstacle(run);
     if (why === undefined) return this.local.pins.begin(run.name);
     this.intents.want(run.name, { run: true }, { kind: "freeze-refused", server: this.local.me, why });
-    this.local.say(warning({ kind: "freeze-refused", group: run.name, why }));
+    this.local.log(warning({ kind: "freeze-refused", group: run.name, why }));
   }
 
   /** Returns why the next agent could not adopt the group in its current state; undefined if it could. */
@@ -214,7 +214,7 @@ export class Freeze {
     run.freeze(true);
     this.#guard(run.name).is = "armed";
     this.#disarm(run);
-    this.local.say(info({ kind: "frozen", group: run.name, epoch: run.epoch, me: this.local.me }));
+    this.local.log(info({ kind: "frozen", group: run.name, epoch: run.epoch, me: this.local.me }));
   }
 
   #disarm({ name: group }: GroupRun): void {
@@ -227,7 +227,7 @@ export class Freeze {
   /** Ends the pin of a running group, once the group has its lease and its dead man's switch again. */
   #thaw(run: GroupRun): void {
     const { me } = this.local, peer = this.ballot.reclaim(run);
-    if (peer !== undefined) this.local.say(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me, peer }));
+    if (peer !== undefined) this.local.log(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me, peer }));
     if (!this.#isLeased(run)) return this.#disarm(run);
     const guard = this.#guard(run.name);
     if (guard.is === "armed") {
@@ -243,7 +243,7 @@ export class Freeze {
     const { boot } = this.local.pins.of(run.name, this.local.me);
     this.local.pins.end(run.name, this.local.me);
     if (boot === undefined) return;
-    this.local.say(info({ kind: "thawed", group: run.name, me: this.local.me }));
+    this.local.log(info({ kind: "thawed", group: run.name, me: this.local.me }));
   }
 
   #guard(group: string): Guard {

@@ -40,10 +40,10 @@ export class FreezeRequests {
     if (this.local.refused !== undefined) return;
     if (op === "freeze") {
       this.intents.want(group, { run: true, frozen: request.note }, by);
-      this.local.say(info({ kind: "operator-freezes", group, by, ...request.note }));
+      this.local.log(info({ kind: "operator-freezes", group, by, ...request.note }));
     } else {
       this.intents.want(group, { run: this.intents.of(group).run }, by);
-      this.local.say(info({ kind: "operator-thaws", group, by }));
+      this.local.log(info({ kind: "operator-thaws", group, by }));
     }
   }
 
@@ -63,7 +63,7 @@ export class FreezeRequests {
       // That server may have written data that no other replica has.
       this.local.data.doubt(group);
       if (this.local.pins.wanted(group)) this.intents.want(group, { run: true }, by);
-      this.local.say(warning({ kind: "pin-ended", group, peer: server, by }));
+      this.local.log(warning({ kind: "pin-ended", group, peer: server, by }));
     }
   }
 

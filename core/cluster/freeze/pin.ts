@@ -67,13 +67,13 @@ export function isOn({ number }: Pin): boolean {
 }
 
 /** Returns whether `theirs` has a higher number than `mine`, or the same number and a `boot` that `mine` lacks. */
-function saysMore(theirs: Pin, mine: Pin): boolean {
+function supersedes(theirs: Pin, mine: Pin): boolean {
   return theirs.number > mine.number ||
     (theirs.number === mine.number && theirs.boot !== undefined && mine.boot === undefined);
 }
 
 /** Merges two sets of pins. Returns `mine` itself if `theirs` adds nothing. */
 export function together(mine: GroupPins, theirs: GroupPins): GroupPins {
-  const news = Object.entries(theirs).filter(([server, pin]) => saysMore(pin, mine[server] ?? NO_PIN));
+  const news = Object.entries(theirs).filter(([server, pin]) => supersedes(pin, mine[server] ?? NO_PIN));
   return news.length === 0 ? mine : { ...mine, ...Object.fromEntries(news) };
 }

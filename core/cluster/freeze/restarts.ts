@@ -118,7 +118,7 @@ export class Restarts {
     if (run?.phase !== "sweeping" || !record.won || !isPromisedTo(record, this.local.me, record.epoch)) return;
     if (!this.local.remembers || extendedUntilMs(extension, run.timing) <= this.local.nowMs) return;
     run.inherit(record.epoch, extension);
-    this.local.say(info({ kind: "inherited", group, epoch: run.epoch }));
+    this.local.log(info({ kind: "inherited", group, epoch: run.epoch }));
   }
 
   /** Returns the server whose agent is restarting while it runs the group, and how much longer the others wait. */
@@ -165,7 +165,7 @@ export class Restarts {
         const fencedMs = sinceMs + lifetimeMs(pin) * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT);
         run.lease!.extension = { sinceMs, fencedMs };
         const switchMs = Math.round(sinceMs - nowMs + firesAfterMs(lifetimeMs(pin), run.timing));
-        this.local.say(
+        this.local.log(
           info({ kind: "restart-keeps", group: run.name, epoch: run.epoch, withinMs: lifetimeMs(pin), switchMs }),
         );
       } else if (nowMs - sinceMs >= Math.min(timing.leaseMs, RESTART_MS / 2)) return this.#giveUp("unconfirmed");
@@ -173,7 +173,7 @@ export class Restarts {
   }
 
   #giveUp(cause: "earlier-release" | "unconfirmed" | "configuration"): void {
-    if (this.keepsAny) this.local.say(warning({ kind: "restart-stops", cause }));
+    if (this.keepsAny) this.local.log(warning({ kind: "restart-stops", cause }));
     this.cancel();
   }
 
@@ -199,7 +199,7 @@ export class Restarts {
     if (nowMs < untilMs && !(server === me && phase === "offline")) return;
     pins.end(group, server);
     const switchAgoMs = Math.round(nowMs - untilMs + lifetimeMs(pin) - firesAfterMs(lifetimeMs(pin), timing));
-    if (server !== me) this.local.say(warning({ kind: "restart-expired", group, peer: server, switchAgoMs }));
+    if (server !== me) this.local.log(warning({ kind: "restart-expired", group, peer: server, switchAgoMs }));
   }
 }
 

@@ -39,7 +39,7 @@ export type AdoptionState = Map<string, Preexisting | "stopping">;
 /** Returns the state of a server that has found these groups at its start. */
 export function newAdoption(local: Local, found: Readonly<Record<string, Preexisting>> = {}): AdoptionState {
   for (const [group, is] of Object.entries(found)) {
-    if (is === "running") local.say(info({ kind: "preexisting-found", group, me: local.me }));
+    if (is === "running") local.log(info({ kind: "preexisting-found", group, me: local.me }));
   }
   return new Map(Object.entries(found));
 }
@@ -86,10 +86,10 @@ export class Adoption {
     const { me } = this.local;
     if (phase !== "sweeping" && (own === "stopping" || phase !== "offline")) {
       this.state.delete(group);
-      if (own === "running") this.local.say(info({ kind: "preexisting-adopted", group, me }));
+      if (own === "running") this.local.log(info({ kind: "preexisting-adopted", group, me }));
     } else if (own === "stopping") return;
     else if (this.#mustStop(run)) {
-      if (own === "running") this.local.say(warning({ kind: "preexisting-stopped", group, me }));
+      if (own === "running") this.local.log(warning({ kind: "preexisting-stopped", group, me }));
       this.state.set(group, "stopping");
       run.repeatStartupCleanup();
     } else if (own === "running" && phase === "sweeping" && this.#isFormed() && !this.waitsFor(run)) {

@@ -82,7 +82,7 @@ export class Blocks {
     const { me, pins } = this.local;
     if (isOn(pins.of(run.name, me))) return;
     pins.begin(run.name, BLOCK_BOOT);
-    if (run.blocked) this.local.say(error({ kind: "blocked", group: run.name, me, why: run.why }));
+    if (run.blocked) this.local.log(error({ kind: "blocked", group: run.name, me, why: run.why }));
   }
 
   /** Returns whether the machine may stay on although the group's cleanup fails. */
@@ -106,7 +106,7 @@ export class Blocks {
     // A server that lost its state may receive an old block after it has cleaned up the group and won it again.
     if (run.phase === "offline" || run.phase === "activating" || run.phase === "online") {
       pins.end(group, me);
-      return this.local.say(info({ kind: "unblocked", group }));
+      return this.local.log(info({ kind: "unblocked", group }));
     }
     if (this.#isConfirmed(run)) {
       if (run.phase === "stuck" && !run.lost) run.startupCleanupBlocked();
@@ -124,7 +124,7 @@ export class Blocks {
     if (!run.blocked) return { kind: "is-blocked", group, server };
     if (run.phase !== "sweeping") return { kind: "block-unconfirmed", group };
     run.excuseStartupCleanup();
-    this.local.say(warning({ kind: "operator-unblocks", group, by }));
+    this.local.log(warning({ kind: "operator-unblocks", group, by }));
     return undefined;
   }
 

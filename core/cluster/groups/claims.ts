@@ -111,7 +111,7 @@ export class Claims {
     this.state.clearing.delete(run.name);
     this.starts.begun();
     run.claim(epoch, { kind: "chosen", placement, before: this.succession.vacancy(before, placement) });
-    this.local.say(info({ kind: "claim", group: run.name, epoch, me: this.local.me, why: run.why }));
+    this.local.log(info({ kind: "claim", group: run.name, epoch, me: this.local.me, why: run.why }));
   }
 
   /** Claims a group only to prove that it runs nowhere under an earlier configuration. */
@@ -137,12 +137,12 @@ export class Claims {
   raiseEpoch(run: GroupRun): void {
     const peer = this.ballot.raiseEpoch(run);
     if (peer === undefined) return;
-    this.local.say(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me: this.local.me, peer }));
+    this.local.log(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me: this.local.me, peer }));
   }
 
   /** Withdraws a claim. */
   lose(run: GroupRun, why: Why): void {
-    this.local.say(info({ kind: "claim-lost", group: run.name, epoch: run.epoch, why }));
+    this.local.log(info({ kind: "claim-lost", group: run.name, epoch: run.epoch, why }));
     run.release(why);
     run.delayNextClaim(this.local.spec.timing.intervalMs * (1 + 3 * this.local.random()));
   }
@@ -162,7 +162,7 @@ export class Claims {
     const { me, totalVotes: total } = this.local;
     const fromOther = before !== undefined && before.holder !== null && before.holder !== this.local.me && before.won;
     const cause = moved ? "move" : fromOther && !(isAsked && before.released) ? "failover" : "start";
-    this.local.say(info({ kind: "won", group: run.name, epoch: run.epoch, me, why: run.why, votes, total, cause }));
+    this.local.log(info({ kind: "won", group: run.name, epoch: run.epoch, me, why: run.why, votes, total, cause }));
     const lost = fromOther && !before.released && before.holder ? before.holder : undefined;
     if (lost !== undefined) this.succession.follow(run, lost);
     this.starts.runs(run);

@@ -204,7 +204,7 @@ export class Decisions {
         return run.stop("move", { kind: "moved", by: intent.by, to });
       }
       const is = why === undefined ? target?.why ?? target?.slow ?? null : { kind: "held-back" as const, why };
-      this.local.say(warning({ kind: "move-waits", group: run.name, to, is }));
+      this.local.log(warning({ kind: "move-waits", group: run.name, to, is }));
     }
     if (intent.version > this.intents.served(run.name)) this.intents.serve(run.name);
     this.#failBack(run);
@@ -249,7 +249,7 @@ export class Decisions {
     if (this.local.nowMs - sinceMs < this.local.spec.timing.detectionMs) return;
     this.state.failbackSinceMs.delete(run.name);
     this.intents.want(run.name, { run: true, to: better.server }, { kind: "failback" });
-    this.local.say(info({ kind: "failback", group: run.name, to: better.server }));
+    this.local.log(info({ kind: "failback", group: run.name, to: better.server }));
   }
 
   /** Returns why this server does not claim the group; undefined if it should. */

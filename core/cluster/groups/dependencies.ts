@@ -58,14 +58,14 @@ export class Dependencies {
       if (this.local.nowMs - sinceMs < withinMs) return wait;
       const facts = { kind: "start-wait", group: run.name, wait, withinMs } as const;
       if (after.onTimeout === "abort") {
-        this.local.say(error({ ...facts, starts: false }));
+        this.local.log(error({ ...facts, starts: false }));
         const by: Asker = { kind: "start-wait", group: after.group, withinMs };
         this.intents.want(run.name, { run: false }, by);
         return { kind: "stopped", by };
       }
       const key = `${run.name} ${after.group}`;
       if (this.state.givenMs.get(key) !== sinceMs) {
-        this.local.say(warning({ ...facts, starts: true }));
+        this.local.log(warning({ ...facts, starts: true }));
       }
       this.state.givenMs.set(key, sinceMs);
     }
@@ -94,10 +94,10 @@ export class Dependencies {
     const sinceMs = this.state.stopSinceMs.get(run.name);
     if (sinceMs === undefined) {
       this.state.stopSinceMs.set(run.name, this.local.nowMs);
-      this.local.say(info({ kind: "stop-wait", ...facts }));
+      this.local.log(info({ kind: "stop-wait", ...facts }));
     } else if (this.local.nowMs - sinceMs >= stopAfter.timeoutMs) {
       if (!this.state.stopGiven.has(run.name)) {
-        this.local.say(warning({ kind: "stop-wait-over", ...facts, withinMs: stopAfter.timeoutMs }));
+        this.local.log(warning({ kind: "stop-wait-over", ...facts, withinMs: stopAfter.timeoutMs }));
       }
       this.state.stopGiven.add(run.name);
       return undefined;

@@ -57,7 +57,7 @@ export class Draining {
     if (why === undefined) this.state.told.delete(run.name);
     if (why?.kind === "no-other-able" && !this.state.told.has(run.name)) {
       this.state.told.add(run.name);
-      this.local.say(warning({ kind: "drain-waits", group: run.name, drained: me, why }));
+      this.local.log(warning({ kind: "drain-waits", group: run.name, drained: me, why }));
     }
     if (drain && why === undefined) this.#send(run, drain.by, this.#target(run, me, drain.force ?? false));
   }
@@ -103,7 +103,7 @@ export class Draining {
     // Record an intent even without a target, so that a server that joins later takes the group, even with `failover:
     // manual`.
     this.intents.want(run.name, to === undefined ? { run: true } : { run: true, to }, by);
-    this.local.say(info({ kind: "drain-moves", group: run.name, drained: this.local.me, to: to ?? null }));
+    this.local.log(info({ kind: "drain-moves", group: run.name, drained: this.local.me, to: to ?? null }));
     if (to === undefined) return run.stop("stop", { kind: "stopped", by });
     run.sendAway(true);
     run.stop("move", { kind: "moved", by, to });

@@ -22,7 +22,7 @@ import type { Votes } from "../votes/votes.ts";
 export type Self = Pick<Candidate, "ready" | "why" | "crowded" | "unwell" | "slow" | "hangs" | "errors">;
 
 /** Copies the eligibility fields, omitting those that are not set. */
-export function said({ ready, errors, why, crowded, unwell, slow, hangs }: Self): Self {
+export function pickEligibility({ ready, errors, why, crowded, unwell, slow, hangs }: Self): Self {
   const self: Self = { ready, errors };
   if (why !== undefined) self.why = why;
   if (crowded !== undefined) self.crowded = crowded;
@@ -54,7 +54,7 @@ export class Fitness {
     const unwell = run.spec.healthy?.otherwise === "any" ? this.#unwell(run) : undefined;
     const late = this.lateness.slow;
     const { slow, hangs } = late === undefined ? this.disk : { slow: late, hangs: true as const };
-    return said({ ready: why === undefined, errors: run.errors, why, crowded, unwell, slow, hangs });
+    return pickEligibility({ ready: why === undefined, errors: run.errors, why, crowded, unwell, slow, hangs });
   }
 
   /**

@@ -233,7 +233,7 @@ export class GroupRun extends GroupFacts {
     const { epoch } = this, resource = spec.name;
     this.failures.started(resource, failure);
     if (!failure) {
-      this.local.say(info({ kind: "activated", group: this.name, resource, epoch }));
+      this.local.log(info({ kind: "activated", group: this.name, resource, epoch }));
       return this.#goOn(hooks);
     }
     const why: Why = { kind: "start-failed", resource, failure };
@@ -242,11 +242,11 @@ export class GroupRun extends GroupFacts {
     ) return;
     const facts = { kind: "activation-failed", group: this.name, resource, epoch, failure, tries } as const;
     if (this.state.attempt < tries) {
-      this.local.say(warning({ ...facts, next: this.state.attempt + 1 }));
+      this.local.log(warning({ ...facts, next: this.state.attempt + 1 }));
       this.#order(spec);
       return;
     }
-    this.local.say(error(facts));
+    this.local.log(error(facts));
     this.failures.gaveUp(resource);
     this.#failedForGood(spec, why, hooks);
   }
@@ -270,7 +270,7 @@ export class GroupRun extends GroupFacts {
     }
     this.state.errors += 1;
     if (action === "continue") {
-      this.local.say(warning({ kind: "left-out", group: this.name, resource: spec.name, epoch: this.epoch }));
+      this.local.log(warning({ kind: "left-out", group: this.name, resource: spec.name, epoch: this.epoch }));
       return this.#goOn(hooks);
     }
     if (hooks.resourceFailed(this.name, action, "activation", why)) return;
@@ -286,7 +286,7 @@ export class GroupRun extends GroupFacts {
     if (spec?.name !== resource) return;
     this.failures.stopped(resource, failure);
     if (!failure) {
-      this.local.say(info({ kind: "deactivated", group: this.name, resource, epoch }));
+      this.local.log(info({ kind: "deactivated", group: this.name, resource, epoch }));
       this.state.raised -= 1;
       this.state.attempt = 0;
       if (this.handsOver) this.local.urgent = true;
@@ -297,11 +297,11 @@ export class GroupRun extends GroupFacts {
     const facts = { kind: "deactivation-failed", group: this.name, resource, epoch, failure } as const;
     const stall = failure.timedOut ? spec.deactivateStallAction : undefined;
     if (stall === undefined && this.state.attempt <= spec.deactivateRetries) {
-      this.local.say(warning({ ...facts, again: true }));
+      this.local.log(warning({ ...facts, again: true }));
       this.#orderDown(spec);
       return;
     }
-    this.local.say(error({ ...facts, again: false }));
+    this.local.log(error({ ...facts, again: false }));
     this.#enter("stuck", why);
     if (stall === undefined && hooks.block(this.name)) return;
     hooks.resourceFailed(this.name, stall ?? spec.deactivateFinalAction, "deactivation", why);
@@ -369,7 +369,7 @@ export class GroupRun extends GroupFacts {
     if (!this.pauseState || epoch !== this.epoch) return;
     this.#emergency.fenced();
     this.pauseState.isHeld = true;
-    this.local.say(warning({ kind: "paused", group: this.name, epoch, limitMs: this.spec.maxPauseMs ?? 0 }));
+    this.local.log(warning({ kind: "paused", group: this.name, epoch, limitMs: this.spec.maxPauseMs ?? 0 }));
   }
 
   pauseFailed(epoch: number, message: string): void {
@@ -384,7 +384,7 @@ export class GroupRun extends GroupFacts {
     this.state.emergency.pause = null;
     this.state.why = why;
     this.local.urgent = true;
-    this.local.say(error({ kind: "pause-ended", group: this.name, epoch: this.epoch, why }));
+    this.local.log(error({ kind: "pause-ended", group: this.name, epoch: this.epoch, why }));
   }
 
   /** Lets a paused group run again. From now on it needs its lease. */
@@ -401,7 +401,7 @@ export class GroupRun extends GroupFacts {
     this.lease.endedMs = null;
     delete this.lease.next;
     const forMs = Math.round(this.local.nowMs - this.state.emergency.sinceMs);
-    this.local.say(info({ kind: "resumed", group: this.name, epoch, forMs }));
+    this.local.log(info({ kind: "resumed", group: this.name, epoch, forMs }));
     this.#enter("online", { kind: "resumed", forMs });
     // A start that was still waiting for its monitors gets a new grace period.
     if (this.state.startedFrom !== Infinity) this.#comeUp();
@@ -434,14 +434,14 @@ export class GroupRun extends GroupFacts {
     const { emergency } = this.state;
     emergency.relaxedMs = Math.min(emergency.relaxedMs, this.local.nowMs);
     emergency.relaxations += 1;
-    this.local.say(info({ kind: "emergency-stop-relaxed", group: this.name, epoch: this.epoch }));
+    this.local.log(info({ kind: "emergency-stop-relaxed", group: this.name, epoch: this.epoch }));
     this.#down(0, "emergency-stop", false, this.why);
   }
 
   /** Returns to self-fencing, because the graceful stop has kept the group from another server for `forMs`. */
   insist(forMs: number): void {
     const why: Why = { kind: "stop-timeout", group: this.name, withinMs: forMs };
-    this.local.say(error({ kind: "emergency-stop-resumed", group: this.name, epoch: this.epoch, why }));
+    this.local.log(error({ kind: "emergency-stop-resumed", group: this.name, epoch: this.epoch, why }));
     this.selfFence(why);
   }
 
@@ -465,7 +465,7 @@ export class GroupRun extends GroupFacts {
     if (failure) {
       return this.#selfFencingFailed({ kind: "left-over", group: this.name, failure }, hooks);
     }
-    this.local.say(info({ kind: "emergency-stopped", group: this.name, epoch }));
+    this.local.log(info({ kind: "emergency-stopped", group: this.name, epoch }));
     this.release(this.why);
   }
 
@@ -492,7 +492,7 @@ export class GroupRun extends GroupFacts {
     this.#enter("offline", why);
     const epoch = this.voter.release(this.name);
     if (epoch === undefined) return;
-    this.local.say(info({ kind: "released", group: this.name, epoch }));
+    this.local.log(info({ kind: "released", group: this.name, epoch }));
   }
 
   /**
@@ -570,13 +570,13 @@ export class GroupRun extends GroupFacts {
     if (failure ? this.state.excused && resources.length > 0 : this.blocked) return this.release({ kind: "unblocked" });
     if (failure) {
       const why = { kind: "sweep-failed", group: this.name, failure, ...(this.blocked && { blocked: true }) } as const;
-      if (this.why.kind !== why.kind || this.why.failure.message !== failure.message) this.local.say(error(why));
+      if (this.why.kind !== why.kind || this.why.failure.message !== failure.message) this.local.log(error(why));
       this.state.why = why;
       this.state.leftover = seen ? "seen" : "unseen";
       this.state.unswept = resources;
       return;
     }
-    this.local.say(info({ kind: "swept", group: this.name }));
+    this.local.log(info({ kind: "swept", group: this.name }));
     this.release({ kind: "never-active" });
   }
 
@@ -628,11 +628,11 @@ export class GroupRun extends GroupFacts {
     // Only a partial deactivation ends here with this cause.
     if (this.state.cause === "stop") {
       const without = this.spec.resources.slice(this.raised).map(({ name }) => name);
-      return this.local.say(warning({ kind: "online-without", group, epoch, without }));
+      return this.local.log(warning({ kind: "online-without", group, epoch, without }));
     }
     const tookMs = Math.round(this.local.nowMs - beganMs);
     if (this.state.cause !== "recover") this.state.startTookMs = tookMs;
-    this.local.say(info({ kind: "online", group, epoch, tookMs }));
+    this.local.log(info({ kind: "online", group, epoch, tookMs }));
   }
 
   #order(resource: ResourceSpec): void {
@@ -667,7 +667,7 @@ export class GroupRun extends GroupFacts {
     this.state.cause = cause;
     this.state.attempt = 0;
     this.#enter("deactivating", why);
-    this.local.say(info({ kind: "deactivating", group: this.name, epoch: this.epoch, again, why }));
+    this.local.log(info({ kind: "deactivating", group: this.name, epoch: this.epoch, again, why }));
     this.#downFurther();
   }
 
@@ -709,7 +709,7 @@ export class GroupRun extends GroupFacts {
     if (again !== undefined) {
       // An attempt that fails early is handled only at its deadline. Otherwise it would be repeated in a tight loop.
       if (this.local.nowMs < this.state.emergency.deadlineMs) return void (this.state.emergency.failure = why);
-      this.#emergency.tell(why, again, { group: this.name, epoch: this.epoch });
+      this.#emergency.logFailure(why, again, { group: this.name, epoch: this.epoch });
       if (again.withheld) this.state.why = { kind: "stop-again", failure: why, again: again.why };
       this.#emergency.next();
       return this.#orderSelfFencing();
@@ -717,7 +717,7 @@ export class GroupRun extends GroupFacts {
     this.state.emergency.deadlineMs = Infinity;
     this.state.lost = true;
     this.#enter("stuck", why);
-    this.local.say(error({ kind: "emergency-stop-failed", group: this.name, epoch: this.epoch, why }));
+    this.local.log(error({ kind: "emergency-stop-failed", group: this.name, epoch: this.epoch, why }));
     hooks.selfFencingFailed(this.name, this.local.spec.emergencyStop, why);
   }
 }

@@ -78,7 +78,7 @@ export class Intents {
   /** Records a new intent, unless the version counter is exhausted (`numbers.ts`). */
   want(group: string, change: Pick<Intent, "run" | "to" | "recovery" | "frozen">, by: Asker): void {
     if (!hasNext(this.of(group).version)) {
-      if (!this.state.ended.has(group)) this.local.say(error(this.#end(group)));
+      if (!this.state.ended.has(group)) this.local.log(error(this.#end(group)));
       this.state.ended.add(group);
       return;
     }
@@ -119,11 +119,11 @@ export class Intents {
       if (held !== undefined) return void (this.local.refused = { kind: "move-held", group, why: held });
       if (obstacle) return void (this.local.refused = { kind: "target-unfit", group, server: request.to, obstacle });
       this.want(group, { run: true, to: request.to }, by);
-      this.local.say(info({ kind: "operator-moves", group, by, to: request.to }));
+      this.local.log(info({ kind: "operator-moves", group, by, to: request.to }));
       return;
     }
     this.want(group, { run: op === "start" }, by);
-    this.local.say(info({ kind: op === "start" ? "operator-starts" : "operator-stops", group, by }));
+    this.local.log(info({ kind: op === "start" ? "operator-starts" : "operator-stops", group, by }));
   }
 
   /** Returns a refusal if the group's version counter is exhausted; otherwise undefined. */

@@ -104,7 +104,7 @@ export class Leave {
     if (this.state.reason !== null) return;
     this.restarts.ask(keep);
     this.state.reason = why;
-    this.local.say(info({ kind: "leaving", me: this.local.me, why }));
+    this.local.log(info({ kind: "leaving", me: this.local.me, why }));
     this.local.urgent = true;
   }
 
@@ -164,7 +164,7 @@ export class Leave {
       const withinMs = Math.max(EVACUATION_MS, ...others.map(({ timing }) => timing.stopTimeMs));
       state.evacuationEndsMs = nowMs + withinMs;
       const groups = others.map(({ name }) => name);
-      this.local.say(warning({ kind: "evacuating", groups, action: state.power.action, withinMs }));
+      this.local.log(warning({ kind: "evacuating", groups, action: state.power.action, withinMs }));
     }
     for (const run of others) run.stop("failover", { kind: "leaves", server: me });
     if (others.length === 0) {
@@ -218,7 +218,7 @@ export class Leave {
     if (!this.voteTransfer.knowsSerial) {
       this.state.voteTransferDone = true;
       const unheard = this.local.others.filter((server) => !this.peers.everHeard(server));
-      this.local.say(warning({ kind: "vote-kept", me: this.local.me, unheard }));
+      this.local.log(warning({ kind: "vote-kept", me: this.local.me, unheard }));
       return;
     }
     this.voteTransfer.give(taker);
@@ -230,7 +230,7 @@ export class Leave {
     this.state.exited = true;
     this.voteTransfer.giveUp();
     const facts = { me: this.local.me, why: reason };
-    this.local.say(this.left ? info({ kind: "left", ...facts }) : warning({ kind: "left-at-once", ...facts }));
+    this.local.log(this.left ? info({ kind: "left", ...facts }) : warning({ kind: "left-at-once", ...facts }));
     this.local.urgent = true;
     if (this.state.power) this.local.order({ do: "power", ...this.state.power });
     this.local.order({ do: "exit", reason, ...(this.state.final ? { final: true } : {}) });

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Obstacle } from "../protocol/obstacle.ts";
-import { said } from "./fitness.ts";
+import { pickEligibility } from "./fitness.ts";
 import type { Local } from "../local.ts";
 import type { Candidate } from "./placement.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -21,7 +21,7 @@ export class Others {
     const news = this.peers.news(server, group);
     const heard = this.peers.fresh(server) && !this.peers.left(server);
     if (news && heard) {
-      const candidate: Candidate = { server, alive: true, last, ...said(news) };
+      const candidate: Candidate = { server, alive: true, last, ...pickEligibility(news) };
       if (news.unwell?.kind !== "unchecked") return candidate;
       delete candidate.unwell;
       return { ...candidate, unchecked: true };

@@ -34,7 +34,7 @@ export function restartInPlace(
   if (run.status !== "online") return { kind: "not-online-here", group, server: candidates.online(run) ?? null };
   const resource = target === group ? undefined : target;
   if (resource !== undefined && !run.isResourceUp(resource)) return { kind: "not-whole", resources: [resource] };
-  local.say(info({ kind: "operator-restarts", group, target, by }));
+  local.log(info({ kind: "operator-restarts", group, target, by }));
   run.reactivate(resource, { kind: "restart-requested", target, by });
   return undefined;
 }

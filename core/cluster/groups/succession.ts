@@ -53,7 +53,7 @@ export class Succession {
       pins.end(group, server, OFF_BOOT);
       this.local.data.doubt(group);
       const by = this.fencing.terminatedServers().includes(server) ? "EC2" : "The fence";
-      this.local.say(warning({ kind: "pin-ended", group, peer: server, by }));
+      this.local.log(warning({ kind: "pin-ended", group, peer: server, by }));
     }
     return undefined;
   }
@@ -72,10 +72,10 @@ export class Succession {
     if (released) return { kind: "released", server: holder, epoch };
     const is = this.absence.of(holder);
     // This includes a holder without quorum, which has waived its lease (`votes/waivers.ts`) and is not silent.
-    const said = placement.kind === "next" &&
+    const isExplained = placement.kind === "next" &&
       placement.before.some((passed) =>
         passed.server === holder && [is.kind, "sees-minority"].includes(passed.is.kind)
       );
-    return said ? null : { kind: "server", server: holder, is };
+    return isExplained ? null : { kind: "server", server: holder, is };
   }
 }

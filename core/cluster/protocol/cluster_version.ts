@@ -125,7 +125,7 @@ export class ClusterVersion {
       return { kind: "version-held-back", version, old: behind.filter((one) => !unheard.includes(one)), unheard };
     }
     this.#use(version);
-    this.local.say(info({ kind: "version-raised", version, by }));
+    this.local.log(info({ kind: "version-raised", version, by }));
     return undefined;
   }
 

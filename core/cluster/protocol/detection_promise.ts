@@ -158,7 +158,7 @@ export class DetectionPromise {
     if (lateByMs <= this.state.lateByMs) return;
     this.state.lateByMs = lateByMs;
     if (this.waitsMs > this.local.durable.detectionMs) this.#promise(this.waitsMs);
-    this.local.say(info({ kind: "peer-late", me, peer, tookMs: Math.round(tookMs), detectionMs: this.waitsMs }));
+    this.local.log(info({ kind: "peer-late", me, peer, tookMs: Math.round(tookMs), detectionMs: this.waitsMs }));
   }
 
   /** Returns the age of the heartbeats that `server` acknowledges, if it is late; undefined if it is prompt. */

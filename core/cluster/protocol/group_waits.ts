@@ -99,7 +99,7 @@ export class GroupWaits {
   }
 
   /** Adds the wait that this server announces, and the one that it echoes, to a group's entry in the heartbeat. */
-  tell({ name: group, lease }: { name: string; lease: Lease | null }, news: GroupNews): void {
+  addToHeartbeat({ name: group, lease }: { name: string; lease: Lease | null }, news: GroupNews): void {
     let needsMs = this.#own.get(group) ?? 0;
     for (let one = lease ?? undefined; one; one = one.next) {
       if (this.#isNamed(one.timing)) needsMs = Math.max(needsMs, neededWaitMs(one.timing));

@@ -85,7 +85,7 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
   if (disk.written.forgot[run.name] || parts.local.durable.forgot[run.name]) news.forgot = true;
   const replica = replicas.news(run.name);
   if (replica !== undefined) news.copy = replica;
-  parts.waits.tell(run, news);
+  parts.waits.addToHeartbeat(run, news);
   const incidents = parts.monitors.incidents(run);
   if (incidents.length > 0) news.incidents = incidents;
   if (ballot.isAsked(run)) news.claim = run.epoch;

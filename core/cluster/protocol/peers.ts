@@ -66,7 +66,7 @@ export class Peers {
     }
     const heartbeat = this.voterSet.admit(received) as AdmittedHeartbeat;
     if (peer.heartbeat === null || peer.silent || peer.heartbeat.incarnation !== heartbeat.incarnation) {
-      this.local.say(info({ kind: "peer-heard", peer: heartbeat.from, again: peer.silent }));
+      this.local.log(info({ kind: "peer-heard", peer: heartbeat.from, again: peer.silent }));
       this.local.urgent = true;
     }
     if (heartbeat.left && !peer.heartbeat?.left) {
@@ -75,7 +75,7 @@ export class Peers {
       );
       const restarts = frozen.some((name) => isRestart(heartbeat.groups[name]?.pins?.[heartbeat.from] ?? NO_PIN));
       const stays = restarts ? { restarts } : frozen.length > 0 ? { frozen } : {};
-      this.local.say(info({ kind: "peer-left", peer: heartbeat.from, ...stays }));
+      this.local.log(info({ kind: "peer-left", peer: heartbeat.from, ...stays }));
     }
     if (peer.heartbeat?.incarnation !== heartbeat.incarnation || !this.fresh(peer.name)) {
       peer.sinceMs = this.local.nowMs;
@@ -148,7 +148,7 @@ export class Peers {
     // The condition tests for a valid time, so that NaN counts as invalid too.
     if (!ack || ack.incarnation !== incarnation || ack.sentMs <= sentMs) return false;
     if (!peer.doubted) {
-      this.local.say(warning({ kind: "peer-impossible", peer: peer.name, me }));
+      this.local.log(warning({ kind: "peer-impossible", peer: peer.name, me }));
     }
     peer.candidate = { incarnation: theirs, sentMs: theirMs, taken: false };
     peer.doubted = true;
@@ -209,7 +209,7 @@ export class Peers {
       if (peer.silent || silentMs < this.local.spec.timing.detectionMs || there(peer.name) !== undefined) continue;
       peer.silent = true;
       if (peer.heartbeat?.left) continue;
-      this.local.say(warning({ kind: "peer-silent", peer: peer.name, forMs: Math.round(silentMs) }));
+      this.local.log(warning({ kind: "peer-silent", peer: peer.name, forMs: Math.round(silentMs) }));
     }
   }
 

@@ -112,12 +112,12 @@ export class Presence {
     if (blind) this.state.blindMs.set(server, nowMs);
     const known = this.state.signs.get(server);
     // Don't log for a reachable server, which has only lost a packet or two, unless a second server has its name.
-    const tell = cause === "name" || !this.peers.fresh(server);
+    const shouldLog = cause === "name" || !this.peers.fresh(server);
     const key = `${server} ${cause}`;
-    if (tell && nowMs - (this.state.toldMs.get(key) ?? -Infinity) >= QUIET_MS) {
+    if (shouldLog && nowMs - (this.state.toldMs.get(key) ?? -Infinity) >= QUIET_MS) {
       this.state.toldMs.set(key, nowMs);
       const unclear = { code: UNCLEAR_CODE + WARNING_OFFSET, cause, message };
-      this.local.say(warning({ kind: "peer-unclear", peer: server, unclear }));
+      this.local.log(warning({ kind: "peer-unclear", peer: server, unclear }));
     }
     const proven = this.#isProof(echo);
     this.state.signs.set(server, {
@@ -126,7 +126,7 @@ export class Presence {
       latestMs: nowMs,
       provenMs: proven ? nowMs : known?.provenMs ?? -Infinity,
       moment: proven ? moment ?? null : known?.moment ?? null,
-      told: known?.told === true || tell,
+      told: known?.told === true || shouldLog,
     });
   }
 
@@ -140,7 +140,7 @@ export class Presence {
     this.state.signs.delete(from);
     if (!sign.told) return;
     this.state.toldMs.delete(`${from} ${sign.cause}`);
-    this.local.say(info({ kind: "peer-understood", peer: from }));
+    this.local.log(info({ kind: "peer-understood", peer: from }));
   }
 
   /** Returns whether the packet echoes something that this server has sent recently, which rules out a replay. */

@@ -107,7 +107,7 @@ export class ResumeCheck {
    */
   handleSleep(sleep: SleepEvent): void {
     const { forMs } = sleep;
-    this.local.say(warning({ kind: "suspended", forMs: Math.round(forMs) }));
+    this.local.log(warning({ kind: "suspended", forMs: Math.round(forMs) }));
     this.peers.startAnew();
     if (this.#isShort(sleep)) return;
     for (const run of this.groups) {
@@ -135,7 +135,7 @@ export class ResumeCheck {
       // The switch of a group with a long lease has not fired yet.
       const pauses = run.canPause && switchActedMs(forMs - run.timing.leaseMs, pauseMs) === null;
       const how = pauses ? { switchAgoMs: null, pauses } : { switchAgoMs };
-      this.local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...how }));
+      this.local.log(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...how }));
       run.selfFence(why, pauses);
     }
   }

@@ -74,18 +74,18 @@ export interface Stray {
 export const STRAY_KINDS = ["unit", "service", "address", "mount"] as const;
 
 /** Limits that keep a heartbeat small: the number of troubles, how many keep their message, and a message's length. */
-const MAX_TOLD = 12;
+const MAX_TROUBLES = 12;
 const MAX_MESSAGES = 2;
 const MAX_MESSAGE_LENGTH = 160;
 /** The first message about a group that does not serve may be longer, because it can end with a unit's log lines. */
 const MAX_OUTAGE_MESSAGE_LENGTH = 600;
 
 /** Trims the troubles to fit into a heartbeat. One trouble of each group comes first, and outages precede the rest. */
-export function toldTroubles(troubles: readonly Trouble[]): Trouble[] {
+export function troublesForHeartbeat(troubles: readonly Trouble[]): Trouble[] {
   const sorted = troubles.toSorted((a, b) => Number(b.unserved ?? false) - Number(a.unserved ?? false));
   const firsts = new Map(sorted.toReversed().map((one) => [one.group, one]));
   const isFirst = (one: Trouble) => one.kind === "unpausable" ? -1 : Number(firsts.get(one.group) === one);
-  return sorted.sort((a, b) => isFirst(b) - isFirst(a)).slice(0, MAX_TOLD).map(({ message, ...trouble }, index) => {
+  return sorted.sort((a, b) => isFirst(b) - isFirst(a)).slice(0, MAX_TROUBLES).map(({ message, ...trouble }, index) => {
     if (message === undefined || index >= MAX_MESSAGES) return trouble;
     const isOutage = trouble.unserved || trouble.kind === "awaited";
     const limit = index === 0 && isOutage ? MAX_OUTAGE_MESSAGE_LENGTH : MAX_MESSAGE_LENGTH;

@@ -17,7 +17,7 @@ import type { RepairJournalEvents } from "./repair.ts";
 import type { ServiceJournalEvents } from "./service.ts";
 import type { PauseJournalEvents } from "./pause.ts";
 import type { SwitchJournalEvents } from "./switch.ts";
-import type { Said, Union } from "./kinds.ts";
+import type { ReportedFailure, Union } from "./kinds.ts";
 import type { ReasonCode } from "./code.ts";
 import type { ActiveServer, Condition, Obscurity, Step, Why } from "./why.ts";
 import type { RestartJournalEvents } from "./restart.ts";
@@ -40,7 +40,7 @@ interface OfMonitor {
 
 /** A failure reported by a plugin, AWS or the operating system. */
 interface Failed {
-  failure: Said;
+  failure: ReportedFailure;
 }
 
 interface PeerJournalEvents {
@@ -50,7 +50,7 @@ interface PeerJournalEvents {
   "peer-silent": { peer: string; forMs: number };
   /** `frozen`: groups that keep running there without an agent, if any. */
   "peer-left": { peer: string; frozen?: readonly string[]; restarts?: true };
-  "peer-unclear": { peer: string; unclear: Said & { cause: Obscurity } };
+  "peer-unclear": { peer: string; unclear: ReportedFailure & { cause: Obscurity } };
   /** `peer` acknowledges a heartbeat that was not sent yet. */
   "peer-impossible": { peer: string; me: string };
   "suspended": { forMs: number };
@@ -65,9 +65,9 @@ interface VoteJournalEvents {
   "times-too-short": { me: string; peer: string; detectionMs: number; neededMs: number };
   /** `name`: the tie-breaker, if there are several. */
   "tie-breaker-reached": { name?: string; again: boolean; message: string };
-  "tie-breaker-lost": { name?: string; failure: Said };
+  "tie-breaker-lost": { name?: string; failure: ReportedFailure };
   "witness-reached": { again: boolean };
-  "witness-lost": { failure: Said };
+  "witness-lost": { failure: ReportedFailure };
   "disk-slow": { me: string; is: Condition; limitMs: number };
   "disk-well": { me: string; tookMs: number };
   "granted": OfGroup & { peer: string; epoch: number };
@@ -89,7 +89,7 @@ interface FenceJournalEvents {
   "fence-confirmed": { peer: string; message: string };
   "terminated": { peer: string; instance: string };
   "fence-confirmed-by": { peer: string; by: string };
-  "fence-unconfirmed": { peer: string; failure: Said };
+  "fence-unconfirmed": { peer: string; failure: ReportedFailure };
 }
 
 interface GroupJournalEvents {
@@ -279,8 +279,8 @@ export type Credentials = "own" | "view" | "operate" | "none" | "wrong" | "block
 /** The events of the agent, outside the engine. */
 interface AgentJournalEvents {
   /** The result of checking whether the fence could power off `peer`. */
-  "fence-ready": { fence: string; peer: string; found: Said };
-  "fence-unready": { fence: string; peer: string; status: "warning" | "error" | "unknown"; found: Said };
+  "fence-ready": { fence: string; peer: string; found: ReportedFailure };
+  "fence-unready": { fence: string; peer: string; status: "warning" | "error" | "unknown"; found: ReportedFailure };
   /** `message`: the preflight's report on whether the server could take over the group. */
   "preflight-ready": { group: string; message: string };
   "preflight-unready": { group: string; message: string };

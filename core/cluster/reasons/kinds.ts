@@ -25,7 +25,7 @@ export type Union<Kinds> = {
  *
  * @api Failure
  */
-export interface Said {
+export interface ReportedFailure {
   /** The numeric code; `baton explain` describes it. */
   code?: number;
   /** A machine-readable name for the symptom; docs/types.md lists the names. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Said } from "./kinds.ts";
+import type { ReportedFailure } from "./kinds.ts";
 
 /** The journal events. `Why` is a parameter because that type includes {@linkcode PauseWhys}. */
 export interface PauseJournalEvents<Why> {
@@ -22,10 +22,10 @@ export interface PauseWhys {
   "pause-expired": { limitMs: number };
   /** The server has had quorum for `withinMs`, but not the confirmations that it needs to resume. */
   "pause-unconfirmed": { withinMs: number };
-  "pause-failed": { failure: Said };
-  "resume-failed": { failure: Said };
+  "pause-failed": { failure: ReportedFailure };
+  "resume-failed": { failure: ReportedFailure };
   "claimed-elsewhere": { epoch: number };
-  "cleanup-failed": { group: string; failure: Said };
+  "cleanup-failed": { group: string; failure: ReportedFailure };
   /** The holder has a head start (`groups/head_start.ts`). */
   "may-resume": { server: string; leftMs: number };
 }

@@ -1,4 +1,4 @@
-import type { Said } from "./kinds.ts";
+import type { ReportedFailure } from "./kinds.ts";
 
 /**
  * Why a group counts as serving although its check fails. `refused`: the check's own credentials or certificate trust
@@ -10,7 +10,7 @@ export type Kept = "refused" | "unrecovered";
 export interface RecoveryJournalEvents {
   /** A local restart has used up its budget. `usualMs`: the time that the service normally needs. */
   "restart-given-up": { monitor: string; afterMs: number; usualMs: number };
-  "service-kept": { monitor: string; because: Kept; failedOn: readonly string[]; failure: Said };
+  "service-kept": { monitor: string; because: Kept; failedOn: readonly string[]; failure: ReportedFailure };
   /** A failed check starts no recovery yet. */
   "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" | "progress" };
 }

@@ -1,4 +1,4 @@
-import type { Said } from "./kinds.ts";
+import type { ReportedFailure } from "./kinds.ts";
 
 /** The journal events about repairs of a cloud address without a restart (`recovery/repairs.ts`). */
 export interface RepairJournalEvents {
@@ -11,14 +11,14 @@ export interface RepairJournalEvents {
     epoch: number;
     resource: string;
     monitor: string;
-    failure: Said;
+    failure: ReportedFailure;
     passedAgoMs: number | null;
     failedAgoMs: number;
     /** The duration of the repair itself. */
     tookMs: number;
   };
   /** `failure` is that of the repair. */
-  "repair-failed": { group: string; resource: string; monitor: string; failure: Said };
+  "repair-failed": { group: string; resource: string; monitor: string; failure: ReportedFailure };
 }
 
 /** The codes of these events for `baton explain`. */

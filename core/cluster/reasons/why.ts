@@ -10,7 +10,7 @@
 import type { ReplicaState } from "../copies/copy.ts";
 import type { Obstacle } from "../protocol/obstacle.ts";
 import type { FailedStopWhys } from "./failed_stop.ts";
-import type { Said, Union } from "./kinds.ts";
+import type { ReportedFailure, Union } from "./kinds.ts";
 import type { PauseWhys } from "./pause.ts";
 import type { RestartWhys } from "./restart.ts";
 
@@ -150,12 +150,12 @@ export type Step =
 interface GroupWhys {
   "agent-started": unknown;
   "never-active": unknown;
-  "sweep-failed": { group: string; failure: Said; blocked?: boolean };
+  "sweep-failed": { group: string; failure: ReportedFailure; blocked?: boolean };
   /** Placement chose this server. `before`: what happened to the previous active server. */
   "chosen": { placement: Why; before: Why | null };
-  "start-failed": { resource: string; failure: Said };
-  "stop-failed": { resource: string; failure: Said };
-  "left-over": { group: string; failure: Said };
+  "start-failed": { resource: string; failure: ReportedFailure };
+  "stop-failed": { resource: string; failure: ReportedFailure };
+  "left-over": { group: string; failure: ReportedFailure };
   "stop-timeout": { group: string; withinMs: number };
   /** Self-fencing has failed. `again`: why it is retried. */
   "stop-again": { failure: Why; again: Why };
@@ -165,7 +165,7 @@ interface GroupWhys {
   "restart-requested": { target: string; by: string };
   "asked-to-leave": { by: string };
   "leaves": { server: string };
-  "monitor-error": { monitor: string; failure: Said; step?: Step };
+  "monitor-error": { monitor: string; failure: ReportedFailure; step?: Step };
   "lease-ended": { group: string; why: Why };
   "switch-fired": unknown;
   "stood-still": { forMs: number };
@@ -179,7 +179,7 @@ interface FreezeWhys {
   "frozen": { group: string; server: string };
   /** The agent has found the group running. */
   "adopted": unknown;
-  "not-adopted": { failure: Said };
+  "not-adopted": { failure: ReportedFailure };
   /** The agent is checking whether the group still runs. `thawed`: the freeze has been lifted. */
   "adoption-waits": { group: string; thawed: boolean };
   /** Only these votes have persisted the freeze. `alone`: it is only on the active server's disk. */
@@ -300,7 +300,7 @@ interface VoteWhys {
   "tie-breaker-unclear": { server: string; unclear: Unclear };
   "fence-unclear": { server: string; unclear: Unclear };
   "no-witness": unknown;
-  "witness-lost": Said;
+  "witness-lost": ReportedFailure;
   "witness-empty": { group: string; unseen: readonly string[]; differs?: true };
   "witness-forgot": { group: string; agoMs: number };
   "witness-waits": { holder: string; epoch: number; silentMs: number; ofMs: number };

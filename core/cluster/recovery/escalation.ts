@@ -188,10 +188,10 @@ export class Escalation {
     if (fresh) this.#begin();
     const taken: Taken = { step: this.#count(step), why };
     if (step === "script") {
-      this.#say(taken);
+      this.#logStep(taken);
       this.#run(taken, this.state.scripts);
     } else if (before?.includes(step)) {
-      this.#say(taken, true);
+      this.#logStep(taken, true);
       this.#run(
         taken,
         step === "reactivation" ? this.state.reactivations : step === "failover" ? this.state.failovers : 1,
@@ -215,7 +215,7 @@ export class Escalation {
     if (this.state.begunMs.length < LOOP || nowMs - this.state.loopToldMs < HOUR_MS) return;
     this.state.loopToldMs = nowMs;
     const { name: monitor } = this.spec;
-    this.local.say(warning({ kind: "recovery-loops", monitor, times: this.state.begunMs.length }));
+    this.local.log(warning({ kind: "recovery-loops", monitor, times: this.state.begunMs.length }));
   }
 
   /** Notes that a script has ended. */
@@ -226,7 +226,7 @@ export class Escalation {
     const { name, recovery: { target } } = this.spec;
     const { step } = taken.step;
     const facts = { monitor: name, before: step === "script" ? null : step };
-    this.local.say(
+    this.local.log(
       failure
         ? warning({ kind: "recovery-script-failed", ...facts, failure })
         : info({ kind: "recovery-script-ended", ...facts }),
@@ -241,8 +241,8 @@ export class Escalation {
   }
 
   /** `first`: the step's script runs first, and the step itself follows. */
-  #say({ step }: Taken, first = false): void {
-    this.local.say(warning({ kind: "recovery", monitor: this.spec.name, taken: step, first }));
+  #logStep({ step }: Taken, first = false): void {
+    this.local.log(warning({ kind: "recovery", monitor: this.spec.name, taken: step, first }));
   }
 
   #skipIfFrozen(): boolean {
@@ -305,7 +305,7 @@ export class Escalation {
     const { name, recovery: { target, finalAction } } = this.spec;
     switch (step.step) {
       case "reactivation":
-        this.#say(taken);
+        this.#logStep(taken);
         return this.hands.reactivate(target, { ...why, step });
       case "failover":
         return this.#failOver(taken);
@@ -320,11 +320,11 @@ export class Escalation {
     const { name: monitor, recovery: { target } } = this.spec;
     const groups = this.hands.failOver(target, { ...why, step }, monitor);
     const moved = groups.flatMap(({ group, to }) => to === undefined ? [] : [{ group, to }]);
-    if (moved.length > 0) this.local.say(warning({ kind: "recovery-moves", monitor, taken: step, groups: moved }));
+    if (moved.length > 0) this.local.log(warning({ kind: "recovery-moves", monitor, taken: step, groups: moved }));
     const stay = groups.filter(({ to }) => to === undefined);
     this.state.stranded = stay.length > 0;
     for (const { group, why } of stay) {
-      this.local.say(warning({ kind: "failover-skipped", monitor, group, why, taken: step }));
+      this.local.log(warning({ kind: "failover-skipped", monitor, group, why, taken: step }));
     }
   }
 
@@ -334,6 +334,6 @@ export class Escalation {
   }
 
   #skip(why: JournalEvent): void {
-    this.local.say(info(why));
+    this.local.log(info(why));
   }
 }

@@ -39,7 +39,7 @@ export interface FinalActionsState {
 
 /** Returns the state of a server that starts after `powerActions` such actions. */
 export function newFinalActions(powerActions: number, local: Local): FinalActionsState {
-  if (local.noPower) local.say(warning({ kind: "no-power", me: local.me }));
+  if (local.noPower) local.log(warning({ kind: "no-power", me: local.me }));
   return { powerActions };
 }
 
@@ -65,7 +65,7 @@ export class FinalActions implements GroupHooks {
   /** Takes the driver's updated count of power actions within the last hour. */
   counted(powerActions: number): void {
     if (this.#limited && powerActions < this.#limit) {
-      this.local.say(warning({ kind: "power-allowed" }));
+      this.local.log(warning({ kind: "power-allowed" }));
     }
     this.state.powerActions = powerActions;
   }
@@ -78,15 +78,15 @@ export class FinalActions implements GroupHooks {
     if (action === "none") return false;
     const restraint = this.#restraint(action, cause, facts.group);
     if (restraint !== undefined) {
-      this.local.say(error({ kind: "final-action-suppressed", action, why, because: restraint, ...facts }));
+      this.local.log(error({ kind: "final-action-suppressed", action, why, because: restraint, ...facts }));
       return false;
     }
     const taken = this.#asLast(action);
     if (this.#withholds(taken)) {
-      this.local.say(error({ kind: "final-action-withheld", action: taken, why, ...facts }));
+      this.local.log(error({ kind: "final-action-withheld", action: taken, why, ...facts }));
       return false;
     }
-    this.#say(action, taken, why, facts);
+    this.#logAction(action, taken, why, facts);
     switch (taken) {
       case "stop-resource":
       case "stop-group":
@@ -164,10 +164,10 @@ export class FinalActions implements GroupHooks {
   selfFencingFailed(group: string, action: PowerAction, why: Why): void {
     const taken = this.#asLast(action);
     if (this.#withholds(taken)) {
-      this.local.say(error({ kind: "final-action-withheld", action: taken, why, group }));
+      this.local.log(error({ kind: "final-action-withheld", action: taken, why, group }));
       return this.leave.force(why, null);
     }
-    this.#say(action, taken, why, { group });
+    this.#logAction(action, taken, why, { group });
     if (taken === "stop-service") return this.leave.force(why, null);
     // Only a reboot that replaces a shutdown counts towards the limit. Another server may rely on the configured
     // action.
@@ -190,9 +190,9 @@ export class FinalActions implements GroupHooks {
     return this.local.noPower && (action === "shutdown" || action === "reboot");
   }
 
-  #say(asked: FinalAction, taken: FinalAction, why: Why, facts: Facts): void {
+  #logAction(asked: FinalAction, taken: FinalAction, why: Why, facts: Facts): void {
     const instead = asked === taken ? {} : { instead: asked };
-    this.local.say(error({ kind: "final-action", action: taken, why, ...instead, ...facts }));
+    this.local.log(error({ kind: "final-action", action: taken, why, ...instead, ...facts }));
   }
 
   #stop(action: "stop-resource" | "stop-group", why: Why, { group, resource }: Facts): void {

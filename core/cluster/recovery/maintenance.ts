@@ -252,7 +252,7 @@ class Service {
       const passedMs = tracking.passedMs.get(monitor.name);
       const passedAgoMs = passedMs === undefined ? null : Math.round(nowMs - passedMs);
       const facts = { work: this.#job(), limitMs, passedAgoMs, failedAgoMs: Math.round(nowMs - startedMs) };
-      this.local.say(info({ kind: "maintenance-wait", ...this.#subject, ...facts }));
+      this.local.log(info({ kind: "maintenance-wait", ...this.#subject, ...facts }));
     }
     tracking.wait.monitors.add(monitor.name);
     if (nowMs - tracking.wait.sinceMs < limitMs) return "withheld";
@@ -297,7 +297,7 @@ class Service {
     if (!wait || wait.isOverdue) return;
     const waitedMs = Math.round(this.local.nowMs - wait.sinceMs);
     const line = outcome === "back" || outcome === "dropped" ? info : warning;
-    this.local.say(line({ kind: "maintenance-over", ...this.#subject, outcome, waitedMs }));
+    this.local.log(line({ kind: "maintenance-over", ...this.#subject, outcome, waitedMs }));
   }
 
   get #subject(): { group: string; epoch: number; resource: string } {

@@ -37,7 +37,7 @@ import { newProbation, type Probation } from "./probation.ts";
 import type { Kept } from "../reasons/recovery.ts";
 import { shownCode } from "../numbers.ts";
 import { error, info, warning } from "../reasons.ts";
-import type { Said } from "../reasons/kinds.ts";
+import type { ReportedFailure } from "../reasons/kinds.ts";
 import type { Why } from "../reasons/why.ts";
 import type { MonitorSpec } from "../spec.ts";
 
@@ -219,10 +219,10 @@ export class MonitorRun {
     this.endGrace();
     const verdict = grace.latest ?? { status: "error", ...failedStart(monitor, grace) };
     const keeps = this.#keeps(verdict);
-    if (isOver && !isCertain) this.local.say(warning({ kind: "grace-over", monitor, withinMs }));
+    if (isOver && !isCertain) this.local.log(warning({ kind: "grace-over", monitor, withinMs }));
     else if (keeps) this.state.patientUntilMs = grace.sinceMs + withinMs;
     else if (!isCertain) {
-      this.local.say(warning({ kind: "restart-given-up", monitor, afterMs, usualMs: this.state.startTookMs ?? 0 }));
+      this.local.log(warning({ kind: "restart-given-up", monitor, afterMs, usualMs: this.state.startTookMs ?? 0 }));
     }
     // An unknown result is not a failure.
     if (grace.latest !== null && grace.failures === 0) return undefined;
@@ -317,7 +317,7 @@ export class MonitorRun {
     if (!clear && !this.state.running) return { kind: "monitor-not-running", monitor: name, server: me };
     if (clear && this.state.forcedBy === null) return { kind: "monitor-not-forced", monitor: name, server: me };
     this.state.forcedBy = clear ? null : by;
-    this.local.say(warning({ kind: clear ? "monitor-released" : "monitor-forced", monitor: name, by }));
+    this.local.log(warning({ kind: clear ? "monitor-released" : "monitor-forced", monitor: name, by }));
     return undefined;
   }
 
@@ -379,7 +379,7 @@ export class MonitorRun {
     if (this.#hasRecovered) this.escalation.clearExceptScripts();
     if (!this.#countFailure(verdict)) return;
     this.#keep("refused", verdict);
-    this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, "script-only");
+    this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#failureOf(verdict) }, "script-only");
   }
 
   /** Returns whether the mirror held writes during the check. */
@@ -402,22 +402,22 @@ export class MonitorRun {
    */
   #defer(because: "mirror" | "starting" | "overload" | "progress"): boolean {
     const { name: monitor, graceMs = DEFERRAL_MS } = this.spec;
-    if (this.state.deferredMs === null) this.local.say(info({ kind: "recovery-deferred", monitor, because }));
+    if (this.state.deferredMs === null) this.local.log(info({ kind: "recovery-deferred", monitor, because }));
     this.state.deferredMs ??= this.local.nowMs;
     return this.local.nowMs - this.state.deferredMs < graceMs;
   }
 
   #notYet(verdict: EngineVerdict, grace: Grace): void {
-    const told = grace.latest !== null;
+    const isLogged = grace.latest !== null;
     grace.failures += 1;
     grace.latest = verdict;
     grace.failedMs = this.local.nowMs;
     const waits = verdict.activity === "blocked" || this.#overlapsMirrorWait(verdict);
     if (waits || showsProgress(verdict)) grace.progressMs = this.local.nowMs;
-    if (told || this.state.forcedBy !== null) return;
+    if (isLogged || this.state.forcedBy !== null) return;
     const { name: monitor, graceMs = 0 } = this.spec;
     const leftMs = Math.max(0, Math.round(grace.sinceMs + graceMs - this.local.nowMs));
-    this.local.say(info({ kind: "monitor-not-yet", monitor, failure: this.#said(verdict), leftMs }));
+    this.local.log(info({ kind: "monitor-not-yet", monitor, failure: this.#failureOf(verdict), leftMs }));
   }
 
   /** Reports a slow check once, until a check is quick again. */
@@ -426,7 +426,7 @@ export class MonitorRun {
     const slow = !timedOut && took.ms > SLOW_SHARE * took.ofMs;
     if (slow && !this.state.toldSlow) {
       const { name: monitor } = this.spec;
-      this.local.say(warning({ kind: "monitor-slow", monitor, tookMs: Math.round(took.ms), ofMs: took.ofMs }));
+      this.local.log(warning({ kind: "monitor-slow", monitor, tookMs: Math.round(took.ms), ofMs: took.ofMs }));
     }
     this.state.toldSlow = slow;
   }
@@ -444,7 +444,10 @@ export class MonitorRun {
     if (adaptive && this.state.hasAnswered !== false && isOverloaded(verdict) && this.#defer("overload")) return;
     if (adaptive && this.state.hasAnswered !== false && this.#isRecovering(verdict) && this.#defer("progress")) return;
     if (this.state.kept && this.local.nowMs < this.state.patientUntilMs) return;
-    this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, this.#steps(verdict));
+    this.escalation.escalate(
+      { kind: "monitor-error", monitor, failure: this.#failureOf(verdict) },
+      this.#steps(verdict),
+    );
   }
 
   /**
@@ -464,8 +467,8 @@ export class MonitorRun {
     if (because === "unrecovered") addFailed(incident, this.local.me);
     if (because === null || because === kept) return;
     const { failedOn } = incident;
-    this.local.say(
-      warning({ kind: "service-kept", monitor: this.spec.name, because, failedOn, failure: this.#said(verdict) }),
+    this.local.log(
+      warning({ kind: "service-kept", monitor: this.spec.name, because, failedOn, failure: this.#failureOf(verdict) }),
     );
   }
 
@@ -506,9 +509,9 @@ export class MonitorRun {
     this.state.failures += 1;
     const { name: monitor, retries } = this.spec;
     const { failures } = this.state;
-    const failure = this.#said(verdict);
+    const failure = this.#failureOf(verdict);
     if (failures <= retries) {
-      this.local.say(info({ kind: "monitor-failed", monitor, failure, failures, of: retries + 1 }));
+      this.local.log(info({ kind: "monitor-failed", monitor, failure, failures, of: retries + 1 }));
       return false;
     }
     this.#become("error", verdict);
@@ -524,16 +527,16 @@ export class MonitorRun {
     this.state.saidSymptom = verdict.symptom;
     this.state.status = status;
     const { name: monitor } = this.spec;
-    const failure = this.#said(verdict);
-    if (status === "error") this.local.say(error({ kind: "monitor-error", monitor, failure }));
+    const failure = this.#failureOf(verdict);
+    if (status === "error") this.local.log(error({ kind: "monitor-error", monitor, failure }));
     else if (status === "normal") {
-      this.local.say(info({ kind: "monitor-normal", monitor, again: before !== "offline" }));
-    } else if (status === "warning") this.local.say(warning({ kind: "monitor-warning", monitor, failure }));
-    else this.local.say(warning({ kind: "monitor-unknown", monitor, failure }));
+      this.local.log(info({ kind: "monitor-normal", monitor, again: before !== "offline" }));
+    } else if (status === "warning") this.local.log(warning({ kind: "monitor-warning", monitor, failure }));
+    else this.local.log(warning({ kind: "monitor-unknown", monitor, failure }));
   }
 
   /** Returns the check's failure, with the code that is displayed. */
-  #said({ symptom, message }: EngineVerdict): Said {
+  #failureOf({ symptom, message }: EngineVerdict): ReportedFailure {
     const { code } = this.state;
     return { ...(code === undefined ? {} : { code }), ...(symptom === undefined ? {} : { symptom }), message };
   }

@@ -22,7 +22,7 @@ import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import type { Local } from "../local.ts";
 import { warning } from "../reasons.ts";
-import type { Said } from "../reasons/kinds.ts";
+import type { ReportedFailure } from "../reasons/kinds.ts";
 import type { MonitorSpec } from "../spec.ts";
 
 /** This many repairs within an hour mean that something keeps undoing them. */
@@ -37,9 +37,9 @@ interface RepairState {
   /** The errors since the latest pass or repair. */
   errors: { count: number; sinceMs: number } | null;
   /** The error for which the latest repair was ordered. */
-  ordered: Said | null;
+  ordered: ReportedFailure | null;
   /** The repairs of the last hour. */
-  done: { atMs: number; failure: Said }[];
+  done: { atMs: number; failure: ReportedFailure }[];
 }
 
 /** By the name of the monitor. */
@@ -63,7 +63,7 @@ export class Repairs {
     if (verdict.repair?.isDone === false) {
       const { failure } = verdict.repair;
       const isFirst = state.errors?.count === tolerated + 1;
-      if (failure && isFirst) this.local.say(warning({ kind: "repair-failed", group, resource, monitor, failure }));
+      if (failure && isFirst) this.local.log(warning({ kind: "repair-failed", group, resource, monitor, failure }));
       return verdict;
     }
     this.#note(state, this.#repairableEpoch(group), verdict);
@@ -95,7 +95,7 @@ export class Repairs {
     const { epoch, passedMs, errors: { sinceMs }, ordered: failure } = state;
     state.errors = state.ordered = null;
     state.done.push({ atMs: nowMs, failure });
-    this.local.say(warning({
+    this.local.log(warning({
       kind: "repaired",
       group: repairs.group,
       resource: repairs.resource,

@@ -77,7 +77,7 @@ export class Serving {
     const hasWaited = typeof results.missed?.failedMs === "number" ||
       (!wasOnline && (verdict.took?.ms ?? 0) > SLOW_FIRST_CHECK_MS);
     if (passes(verdict) && results.passedMs === null && hasWaited && checks.failing.size === 0) {
-      this.local.say(info({ kind: "service-answers", group, epoch, monitor, agoMs: 0, again: false }));
+      this.local.log(info({ kind: "service-answers", group, epoch, monitor, agoMs: 0, again: false }));
     }
     addResult(results, verdict, retries, this.local.nowMs);
     const before = this.#monitor(monitor)!.status;
@@ -149,14 +149,14 @@ export class Serving {
     if (!missed?.showsFailure || missed.failedMs === null || failing.has(monitor)) return;
     if (this.#monitor(monitor)?.forcedBy || this.#isKept(monitor) || failing.add(monitor).size > 1) return;
     const failedAgoMs = this.#ago(missed.failedMs), passedAgoMs = passedMs === null ? null : this.#ago(passedMs);
-    this.local.say(error({ kind: "service-fails", group, epoch, monitor, failedAgoMs, passedAgoMs }));
+    this.local.log(error({ kind: "service-fails", group, epoch, monitor, failedAgoMs, passedAgoMs }));
   }
 
   #answers(group: string, { results, failing }: GroupChecks, { monitor, epoch }: MonitorInEpoch): void {
     if (!failing.delete(monitor) || failing.size > 0) return;
     const agoMs = this.#ago(results.get(monitor)?.passingSinceMs ?? this.local.nowMs);
     const kept = this.#isKept(monitor) ? { kept: true } as const : {};
-    this.local.say(info({ kind: "service-answers", group, epoch, monitor, agoMs, again: true, ...kept }));
+    this.local.log(info({ kind: "service-answers", group, epoch, monitor, agoMs, again: true, ...kept }));
   }
 
   /** A service that reports that it is starting stays up, but does not serve. */

@@ -102,7 +102,7 @@ export function newSelfFencing(): SelfFencingState {
 export class SelfFencing {
   constructor(
     readonly state: SelfFencingState,
-    private readonly local: Pick<Local, "nowMs" | "say">,
+    private readonly local: Pick<Local, "nowMs" | "log">,
     private readonly timing: () => GroupTiming,
   ) {}
 
@@ -132,7 +132,7 @@ export class SelfFencing {
     cleanup.failures += 1;
     cleanup.retryMs = this.local.nowMs + inMs;
     if (Number.isInteger(Math.log2(cleanup.failures))) {
-      this.local.say(error({ kind: "cleanup-failed", ...group, why, inMs }));
+      this.local.log(error({ kind: "cleanup-failed", ...group, why, inMs }));
     }
   }
 
@@ -146,12 +146,12 @@ export class SelfFencing {
    * Logs that this attempt has failed because of `why`, with exponential backoff, because failures may continue for
    * hours.
    */
-  tell(why: Why, again: Again, group: { group: string; epoch: number }): void {
+  logFailure(why: Why, again: Again, group: { group: string; epoch: number }): void {
     const news = again.withheld && !this.state.withheld;
     this.state.withheld = again.withheld;
     if (!news && !Number.isInteger(Math.log2(this.state.tries))) return;
     const facts = { ...group, why, again: again.why };
-    this.local.say(
+    this.local.log(
       again.withheld
         ? error({ kind: "emergency-stop-withheld", ...facts })
         : warning({ kind: "emergency-stop-failed", ...facts }),

@@ -223,11 +223,11 @@ export class Fencing {
       target.stoppedMs = this.local.nowMs;
       target.failures = 0;
       this.local.urgent = true;
-      this.local.say(info({ kind: "fence-confirmed", peer: server, message: said.message }));
+      this.local.log(info({ kind: "fence-confirmed", peer: server, message: said.message }));
       return;
     }
     this.#failed(target);
-    this.local.say(error({ kind: "fence-unconfirmed", peer: server, failure: said }));
+    this.local.log(error({ kind: "fence-unconfirmed", peer: server, failure: said }));
   }
 
   /**
@@ -247,13 +247,13 @@ export class Fencing {
       return this.voter.unheard().includes(server) ? { kind: "off-is-not-enough", server } : { kind: "nothing-waits" };
     }
     this.local.urgent = true;
-    this.local.say(warning({ kind: "fence-confirmed-by", peer: server, by }));
+    this.local.log(warning({ kind: "fence-confirmed-by", peer: server, by }));
     return undefined;
   }
 
   /** Notes that a server is off for certain, because EC2 has terminated its instance. */
   terminated(server: string, instance: string): void {
-    if (!this.stopped(server)) this.local.say(info({ kind: "terminated", peer: server, instance }));
+    if (!this.stopped(server)) this.local.log(info({ kind: "terminated", peer: server, instance }));
     const said: Why = { kind: "instance-terminated", instance };
     Object.assign(this.#target(server), { fencedMs: null, stoppedMs: this.local.nowMs, failures: 0, said });
     this.local.urgent = true;
@@ -339,11 +339,11 @@ export class Fencing {
     if (nowMs - target.wantedMs > leaseMs) target.nextMs = Math.max(target.nextMs, nowMs + Math.max(delayMs, graceMs));
     target.wantedMs = nowMs;
     if (target.fencedMs !== null || nowMs < target.nextMs) return;
-    if (this.local.noPower) return this.#onlySay(server, target, why);
+    if (this.local.noPower) return this.#logWithheld(server, target, why);
     target.fencedMs = nowMs;
     target.heard = false;
     target.request = ++this.state.requests;
-    this.local.say(warning({ kind: "fencing", me: this.local.me, peer: server, why }));
+    this.local.log(warning({ kind: "fencing", me: this.local.me, peer: server, why }));
     this.local.order({ do: "fence", server, request: target.request });
   }
 
@@ -351,12 +351,12 @@ export class Fencing {
    * Logs the attempt instead of making it (`--no-power`), with exponential backoff, because this may continue for
    * hours.
    */
-  #onlySay(server: string, target: FenceTarget, why: Why): void {
+  #logWithheld(server: string, target: FenceTarget, why: Why): void {
     const { me } = this.local;
     this.#failed(target);
     target.said = { kind: "confirm-by-hand", me, server };
     if (!Number.isInteger(Math.log2(target.failures))) return;
-    this.local.say(error({ kind: "fencing-withheld", me, peer: server, why }));
+    this.local.log(error({ kind: "fencing-withheld", me, peer: server, why }));
   }
 
   #failed(target: FenceTarget): void {

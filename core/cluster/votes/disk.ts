@@ -209,9 +209,9 @@ export class Disk {
     this.state.toldSlow = slow !== undefined;
     const { me, spec: { timing } } = this.local;
     if (slow === undefined) {
-      this.local.say(info({ kind: "disk-well", me, tookMs: Math.round(this.state.tookMs ?? 0) }));
+      this.local.log(info({ kind: "disk-well", me, tookMs: Math.round(this.state.tookMs ?? 0) }));
     } else {
-      this.local.say(warning({ kind: "disk-slow", me, is: slow, limitMs: Math.round(slowMs(timing)) }));
+      this.local.log(warning({ kind: "disk-slow", me, is: slow, limitMs: Math.round(slowMs(timing)) }));
     }
   }
 

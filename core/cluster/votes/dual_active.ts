@@ -67,7 +67,7 @@ export class SplitBrain {
     const { me, spec: { survivor, tieBreaker } } = this.local;
     const activeServers = [{ server: from, epoch }, { server: me, epoch: run.epoch }];
     const stops = tieBreaker ? null : me;
-    this.local.say(error({ kind: "dual-active", group: run.name, epoch: run.epoch, carriers: activeServers, stops }));
+    this.local.log(error({ kind: "dual-active", group: run.name, epoch: run.epoch, carriers: activeServers, stops }));
     // Record the outcome as an intent, which reaches every server, even one that is down now, and survives a restart.
     if (!settled) {
       const wish = this.#survives(from) && survivor !== undefined ? { run: true, to: survivor } : { run: false };

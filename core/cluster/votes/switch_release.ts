@@ -64,7 +64,7 @@ export class SwitchReleases {
     // Heartbeats of this incarnation that are still in transit are older than the release.
     if (!this.peers.died(from)) peer.former = [...peer.former, incarnation];
     peer.heartbeat = afterRelease(last, group);
-    this.local.say(warning({ kind: "peer-died", peer: from, group, epoch }));
+    this.local.log(warning({ kind: "peer-died", peer: from, group, epoch }));
     const mine = this.voter.voteRecord(group);
     if (mine.holder === from && mine.epoch === epoch) this.voter.write(group, { ...mine, released: true });
   }

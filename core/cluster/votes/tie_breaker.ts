@@ -157,8 +157,8 @@ export class TieBreaker {
     if (this.state.reached === reached) return;
     const again = this.state.reached !== null;
     this.state.reached = reached;
-    if (reached) this.local.say(info({ kind: "tie-breaker-reached", again, message }));
-    else this.local.say(warning({ kind: "tie-breaker-lost", failure: { message } }));
+    if (reached) this.local.log(info({ kind: "tie-breaker-reached", again, message }));
+    else this.local.log(warning({ kind: "tie-breaker-lost", failure: { message } }));
   }
 
   /** True if the tie-breaker confirms the groups that this server already runs. */

@@ -133,7 +133,7 @@ export class VoteTransfer {
     state.given = { to, serial: state.serial, votes };
     this.state.giving = { to, votes };
     this.local.remember();
-    this.local.say(info({ kind: "vote-given", me: this.local.me, to }));
+    this.local.log(info({ kind: "vote-given", me: this.local.me, to }));
   }
 
   /** Returns the persisted vote transfers, for the heartbeat. */
@@ -197,7 +197,7 @@ export class VoteTransfer {
       state.serial = away;
       state.given = { to, serial: away, votes: { [me]: away } };
       this.local.remember();
-      this.local.say(warning({ kind: "vote-given-forgotten", me, to }));
+      this.local.log(warning({ kind: "vote-given-forgotten", me, to }));
     }
     const serial = closed[me] ?? 0;
     if (serial > state.serial && state.given === null) {
@@ -257,7 +257,7 @@ export class VoteTransfer {
     if (!this.#inherit(heartbeat, this.#bound)) return;
     for (const [server, serial] of taken) state.held[server] = serial;
     for (const [group, { forgot }] of Object.entries(heartbeat.groups)) if (forgot) this.local.data.doubt(group);
-    this.local.say(info({ kind: "vote-held", me: this.local.me, votes: taken.map(([server]) => server) }));
+    this.local.log(info({ kind: "vote-held", me: this.local.me, votes: taken.map(([server]) => server) }));
   }
 
   /** Gives a vote back to a server that has returned and asks for it. */
@@ -278,7 +278,7 @@ export class VoteTransfer {
     delete state.held[heartbeat.from];
     state.closed[heartbeat.from] = ask.serial;
     this.local.remember();
-    this.local.say(info({ kind: "vote-returned", to: heartbeat.from, peer: true }));
+    this.local.log(info({ kind: "vote-returned", to: heartbeat.from, peer: true }));
   }
 
   /** Takes this server's own vote back after a restart, once another server has closed the transfer. */
@@ -309,7 +309,7 @@ export class VoteTransfer {
     state.given = null;
     // The taker has lost its state, and with it the data records that this vote had to keep.
     if (heartbeat.voteTransfer.unsure.includes(this.local.me)) this.local.data.doubt();
-    this.local.say(info({ kind: "vote-returned", to: this.local.me, peer: false }));
+    this.local.log(info({ kind: "vote-returned", to: this.local.me, peer: false }));
   }
 
   /** Takes this server's vote back from a taker that is no longer configured, if no other server has it. */
@@ -321,7 +321,7 @@ export class VoteTransfer {
     }
     this.#memory.given = null;
     this.local.data.doubt();
-    this.local.say(info({ kind: "vote-returned", to: this.local.me, peer: false }));
+    this.local.log(info({ kind: "vote-returned", to: this.local.me, peer: false }));
   }
 
   /** Takes over the promises of a vote. Returns false, and does nothing, if they contradict those made here. */
@@ -331,7 +331,7 @@ export class VoteTransfer {
     for (const [name, { voteRecord: theirs }] of Object.entries(heartbeat.groups)) {
       const voteRecord = inherit(this.voter.voteRecord(name), theirs, bound, this.local.spec.tieBreaker);
       if (voteRecord === null) {
-        this.local.say(info({ kind: "vote-not-taken", me: this.local.me, peer: heartbeat.from, group: name }));
+        this.local.log(info({ kind: "vote-not-taken", me: this.local.me, peer: heartbeat.from, group: name }));
         return false;
       }
       inherited.set(name, voteRecord);
@@ -364,7 +364,7 @@ export class VoteTransfer {
   /** Logs a transfer that the taker has not confirmed by the time this agent exits. */
   giveUp(): void {
     if (this.state.giving && !this.state.given) {
-      this.local.say(warning({ kind: "vote-given-unconfirmed", me: this.local.me, to: this.state.giving.to }));
+      this.local.log(warning({ kind: "vote-given-unconfirmed", me: this.local.me, to: this.state.giving.to }));
     }
   }
 }

@@ -214,13 +214,13 @@ export class Voter {
       if (epoch === undefined || epoch <= this.voteRecord(name).epoch) continue;
       const why = this.refusal(name, heartbeat.from);
       if (why !== undefined) {
-        this.local.say(info({ kind: "refused", group: name, peer: heartbeat.from, asked: epoch, why }));
+        this.local.log(info({ kind: "refused", group: name, peer: heartbeat.from, asked: epoch, why }));
         continue;
       }
       assert(!this.holds(name), "a server that may be running a group must not vote for another server to run it");
       assert(heartbeat.from !== this.local.me, "a vote request in a received heartbeat must come from another server");
       this.write(name, { epoch, holder: heartbeat.from, won: false, released: false });
-      this.local.say(info({ kind: "granted", group: name, peer: heartbeat.from, epoch }));
+      this.local.log(info({ kind: "granted", group: name, peer: heartbeat.from, epoch }));
     }
   }
 

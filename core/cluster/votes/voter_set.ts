@@ -80,8 +80,8 @@ export class VoterSet {
       this.local.durable.theirDetectionMs[heartbeat.from] = heartbeat.detectionMs;
       this.local.remember();
     }
-    this.#tellTimes(heartbeat, patient);
-    this.#sayDifference(heartbeat.from, compatible, missing, surplus);
+    this.#trackWaitMismatch(heartbeat, patient);
+    this.#logDifference(heartbeat.from, compatible, missing, surplus);
     const votes = compatible && patient ? heartbeat.votes.filter((vote) => this.votes.includes(vote)) : [];
     return votes.length === heartbeat.votes.length ? heartbeat : { ...heartbeat, votes };
   }
@@ -99,25 +99,25 @@ export class VoterSet {
     return this.state.impatient.has(server);
   }
 
-  #tellTimes({ from, detectionMs }: Heartbeat, patient: boolean): void {
+  #trackWaitMismatch({ from, detectionMs }: Heartbeat, patient: boolean): void {
     if (patient !== this.state.impatient.has(from)) return;
     if (patient) {
       this.state.impatient.delete(from);
-      this.local.say(info({ kind: "times-fit", peer: from, detectionMs }));
+      this.local.log(info({ kind: "times-fit", peer: from, detectionMs }));
       return;
     }
     this.state.impatient.add(from);
     const { me } = this.local;
-    this.local.say(warning({ kind: "times-too-short", me, peer: from, detectionMs, neededMs: this.#neededMs }));
+    this.local.log(warning({ kind: "times-too-short", me, peer: from, detectionMs, neededMs: this.#neededMs }));
   }
 
   /** Logs each difference once. */
-  #sayDifference(from: string, counted: boolean, missing: readonly string[], surplus: readonly string[]): void {
+  #logDifference(from: string, counted: boolean, missing: readonly string[], surplus: readonly string[]): void {
     const same = missing.length + surplus.length === 0;
     const differences = same ? "" : `${surplus.join(" ")}, ${missing.join(" ")}`;
     if (differences === (this.state.warned.get(from) ?? "")) return;
     this.state.warned.set(from, differences);
-    this.local.say(
+    this.local.log(
       same
         ? info({ kind: "votes-same", peer: from })
         : warning({ kind: "votes-differ", peer: from, surplus, missing, counted }),

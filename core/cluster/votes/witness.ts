@@ -57,7 +57,7 @@ import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Leases } from "./lease.ts";
 import { info, warning } from "../reasons.ts";
-import type { Said } from "../reasons/kinds.ts";
+import type { ReportedFailure } from "../reasons/kinds.ts";
 import type { Why } from "../reasons/why.ts";
 import type { ClusterSpec } from "../spec.ts";
 import { emptyVoteRecord, isPromisedTo, type VoteRecord } from "./vote_record.ts";
@@ -378,7 +378,7 @@ export class Witness {
     page.writing = null;
     page.answeredMs = sentMs;
     page.dueMs = sentMs + this.local.spec.timing.leaseMs / READS_PER_LEASE;
-    this.#told(true, "it responded");
+    this.#setReachable(true, "it responded");
     switch (outcome.kind) {
       case "written":
         if (written) {
@@ -548,19 +548,19 @@ export class Witness {
     page.dueMs = (page.askedMs ?? this.local.nowMs) + this.local.spec.timing.intervalMs;
     page.askedMs = null;
     page.writing = null;
-    this.#told(false, message, failure);
+    this.#setReachable(false, message, failure);
   }
 
   #lost(): Why {
     return { kind: "witness-lost", message: this.state.reached ? "it has not responded recently" : this.state.message };
   }
 
-  #told(reached: boolean, message: string, failure: Said = { message }): void {
+  #setReachable(reached: boolean, message: string, failure: ReportedFailure = { message }): void {
     this.state.message = message;
     if (this.state.reached === reached) return;
     const again = this.state.reached !== null;
     this.state.reached = reached;
-    if (reached) this.local.say(info({ kind: "witness-reached", again }));
-    else this.local.say(warning({ kind: "witness-lost", failure }));
+    if (reached) this.local.log(info({ kind: "witness-reached", again }));
+    else this.local.log(warning({ kind: "witness-lost", failure }));
   }
 }

@@ -10,8 +10,11 @@ export function Verdict(
   { summary: { verdict, since, at, groups, problems: all, latestChange } }: { summary: Summary },
 ) {
   // Several problems often share a next step. Show it only with the most urgent one.
-  const said = new Set<string>();
-  const problems = all.map((one) => ({ ...one, todo: one.todo.filter((step) => !said.has(step) && said.add(step)) }));
+  const shownSteps = new Set<string>();
+  const problems = all.map((one) => ({
+    ...one,
+    todo: one.todo.filter((step) => !shownSteps.has(step) && shownSteps.add(step)),
+  }));
   const online = groups.filter(({ serving }) => serving).length;
   const unknown = groups.filter(({ state }) => state === "unknown").length;
   const count = `${online} of ${groups.length} ${groups.length === 1 ? "group" : "groups"} online`;

@@ -27,12 +27,12 @@ async function ask<Answer>(what: string, body = {}): Promise<Answer> {
   return await (await request(`/setup/${what}`, { method: "POST", headers, body: JSON.stringify(body) })).json();
 }
 
-const said = (thrown: unknown) => thrown instanceof Refused ? thrown.message : "baton setup is not responding.";
+const errorMessage = (thrown: unknown) => thrown instanceof Refused ? thrown.message : "baton setup is not responding.";
 const stepOf = (keyPath: string) => NAMES.find((name) => STEPS[name]!.includes(keyPath.split(".")[0]!)) ?? NAMES[0]!;
 
 export function Setup() {
   const [start, setStart] = useState<SetupStart | string>("");
-  useEffect(() => void settle(ask<SetupStart>("start"), setStart, (thrown) => setStart(said(thrown))), []);
+  useEffect(() => void settle(ask<SetupStart>("start"), setStart, (thrown) => setStart(errorMessage(thrown))), []);
   document.title = "Set up · Baton";
   return (
     <div>
@@ -53,7 +53,7 @@ function Wizard({ start }: { start: SetupStart }) {
   const [review, setReview] = useState<Review & { of: Values } | null>(null);
   const [found, setFound] = useState<{ of: Values; notes: Note[] } | null>(null);
   const [status, setStatus] = useState({ text: "", busy: false });
-  const failed = (thrown: unknown) => setStatus({ text: said(thrown), busy: false });
+  const failed = (thrown: unknown) => setStatus({ text: errorMessage(thrown), busy: false });
   useEffect(() => {
     let isLatest = true;
     const reviewed = (answer: Review) => isLatest && setReview({ ...answer, of: values });

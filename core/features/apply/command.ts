@@ -12,6 +12,7 @@ import { printResult, printWhole } from "../../cli/result.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import {
   agentOf,
+  changeDescription,
   follow,
   OPTIONS,
   OPTIONS_HELP,
@@ -20,7 +21,6 @@ import {
   readText,
   rehearse,
   send,
-  toldChange,
   waitOf,
 } from "./sending.ts";
 
@@ -54,9 +54,9 @@ ${OPTIONS_HELP}`,
     const waitMs = waitOf(options);
     const plan = await planOf(options, options.args[0]!);
     printPlan(options, plan);
-    const { told, warnings: fileWarnings } = plan;
+    const { description, warnings: fileWarnings } = plan;
     if (options.boolean("dry-run")) {
-      printWhole(options, { ...told?.data, fileWarnings, applied: null, ...await rehearse(options, plan) });
+      printWhole(options, { ...description?.data, fileWarnings, applied: null, ...await rehearse(options, plan) });
       return 0;
     }
     const { client, status } = await agentOf(options, plan.before?.config);
@@ -68,7 +68,7 @@ ${OPTIONS_HELP}`,
     }
     const applied = await send(options, plan, client, status);
     const results = await follow(options, plan, { client, status, applied }, waitMs);
-    printWhole(options, { ...told?.data, fileWarnings, changed: applied.changed, applied, results });
+    printWhole(options, { ...description?.data, fileWarnings, changed: applied.changed, applied, results });
     return 0;
   },
 };
@@ -90,7 +90,7 @@ Exit status: 0 the files are equivalent, 1 they differ, 2 a file is invalid.`,
     const options = readOptions("diff", argv, diff.options);
     const [oldPath, newPath] = options.args as [string, string];
     const [before, after]: ClusterConfig[] = [await openConfig(oldPath), await openConfig(newPath)];
-    const { change, words, data } = toldChange({ config: before!, text: await readText(oldPath) }, {
+    const { change, words, data } = changeDescription({ config: before!, text: await readText(oldPath) }, {
       config: after!,
       text: await readText(newPath),
     });

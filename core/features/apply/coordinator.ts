@@ -198,7 +198,7 @@ export class Coordinator {
     // After a restart, this server has to recognize its own stamps.
     await applying.versions.prepare({ applied, text, dropIns }, config).catch(async (error) => {
       await abort();
-      throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
+      throw new ApplyRefused({ kind: "not-in-place", message: errorText(error) });
     });
     const stamping = proposal ? await this.#stamp(proposal, signal) : "done";
     if (stamping === "overtaken" || (stamping === "waits" && proposal?.strict)) {
@@ -218,11 +218,11 @@ export class Coordinator {
       // If all servers have prepared the configuration, its stamps can't be withdrawn.
       if (proposal?.strict !== false || !host.view().witness) {
         await abort();
-        throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
+        throw new ApplyRefused({ kind: "not-in-place", message: errorText(error) });
       }
       host.handle({ type: "proposal", proposal: null });
-      if (stamping !== "done") throw new ApplyRefused({ kind: "undecided", message: said(error) });
-      late.push({ server: host.server, why: said(error) });
+      if (stamping !== "done") throw new ApplyRefused({ kind: "undecided", message: errorText(error) });
+      late.push({ server: host.server, why: errorText(error) });
     }
     for (const server of request.gone ?? []) host.handle({ type: "gone", server });
     const committed = await this.#ask(others, commitFile, applied, COMMIT_MS, signal);
@@ -440,10 +440,10 @@ function unheard(view: View, servers: readonly string[]): FileObstacle[] {
 }
 
 function refusalOf(error: unknown): FileRefusal {
-  return error instanceof Occupied ? error.why : { kind: "failed", message: said(error) };
+  return error instanceof Occupied ? error.why : { kind: "failed", message: errorText(error) };
 }
 
-function said(error: unknown): string {
+function errorText(error: unknown): string {
   if (error instanceof ConfigError) return error.toString();
   return error instanceof Error ? error.message : String(error);
 }

@@ -90,7 +90,7 @@ export async function join({ config, server, keys, own, refused, signal }: Newco
     onUnclear: nothing,
     onTrouble: nothing,
   });
-  const said = new Map<string, string>();
+  const lastRefusals = new Map<string, string>();
   try {
     for (let waits = true; waits && await elapsed(AGAIN_MS, signal);) {
       waits = false;
@@ -98,15 +98,15 @@ export async function join({ config, server, keys, own, refused, signal }: Newco
         interconnect.knock(peer);
         const within = AbortSignal.any([
           signal,
-          AbortSignal.timeout(said.has(peer) ? ANSWER_MS.later : ANSWER_MS.first),
+          AbortSignal.timeout(lastRefusals.has(peer) ? ANSWER_MS.later : ANSWER_MS.first),
         ]);
         const answer = await interconnect.ask(peer, joinRpc, own, within).catch(() => undefined);
         if (answer === undefined) continue;
         if ("file" in answer) return await install(config, answer.file).then(() => true);
-        if (said.get(peer) !== answer.refused) {
+        if (lastRefusals.get(peer) !== answer.refused) {
           refused(peer, answer);
         }
-        said.set(peer, answer.refused);
+        lastRefusals.set(peer, answer.refused);
         waits ||= answer.waits;
       }
     }

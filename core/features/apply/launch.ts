@@ -87,8 +87,8 @@ async function runFirstThatWorks<Result>(
 }
 
 function printUnusable(thrown: unknown): void {
-  const said = thrown instanceof Error ? thrown.message : String(thrown);
-  printToStderr(`error: ${said}\nStarting with the last applied configuration instead.`);
+  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  printToStderr(`error: ${message}\nStarting with the last applied configuration instead.`);
 }
 
 async function runEdited<Result>(

@@ -143,12 +143,12 @@ export class Applying {
   }
 
   start(): void {
-    this.#tell();
+    this.#notifyEngine();
     this.#presenter.start();
   }
 
   /** Reports the running, committed and prepared configurations to the engine. */
-  #tell(commits = false): void {
+  #notifyEngine(commits = false): void {
     const { applied: { generation: has, edition: revision }, isRunning, prepared: next } = this.versions;
     if (isRunning) this.#runs = has;
     // While this server is the coordinator, its engine has the proposal instead.
@@ -284,7 +284,7 @@ export class Applying {
       }
       await this.versions.prepare(version, config);
       this.#change = prepared.change;
-      this.#tell();
+      this.#notifyEngine();
       // A server that is shutting down may already have transferred its vote to a server that this apply leaves out
       // (`core/cluster/files/editions.ts`).
       if (applied.plan?.strict) this.#assertStays();
@@ -357,7 +357,7 @@ export class Applying {
       // Whatever the outcome, other applies need not wait for this one any more.
       this.#change = null;
       this.#hold.clear();
-      this.#tell();
+      this.#notifyEngine();
     }
     const { digest, generation, by } = own;
     this.host.record([info({ kind: "file-in-place", digest, generation, by })]);
@@ -372,7 +372,7 @@ export class Applying {
     this.#change = null;
     // The engine may report that it has no prepared configuration only once no restart can bring it back.
     await this.versions.dropPrepared();
-    this.#tell();
+    this.#notifyEngine();
   }
 
   /** Compares a configuration with the running and the committed one. Throws if the change is not allowed. */
@@ -399,10 +399,10 @@ export class Applying {
   /** Commits the prepared version. `change` is what it means for this server, if that is known. */
   async #took(applied: Applied, change: Change | null, keepsFile = false): Promise<void> {
     this.#assertMayCommit();
-    this.#tell(true);
+    this.#notifyEngine(true);
     const isAnnounced = applied.back === true || applied.plan?.asked[0] === this.host.server;
     const isSetAside = await this.versions.commit(applied, isBearable(change, applied), isAnnounced).catch((thrown) => {
-      this.#tell();
+      this.#notifyEngine();
       throw thrown;
     });
     const { path, setAsidePath: kept } = this.versions.store;
@@ -413,7 +413,7 @@ export class Applying {
     if (!keepsFile) this.#presenter.committed();
     this.#files.replaced();
     this.#taking.replaced();
-    this.#tell();
+    this.#notifyEngine();
     // The rollout awaits this too, and reports failures.
     this.#renewing = this.host.renewDropIns().catch(() => {});
   }
@@ -470,9 +470,9 @@ export class Applying {
       this.#notBeforeMs = performance.now() + AGAIN_MS;
       const failed = { kind: "failed" as const, message: firstLineOf(thrown) };
       const why = versions.rejected ? rejectedWait(versions.rejected, failed) : failed;
-      const said = fileWaitText(why);
-      if (this.#complaint !== said) this.host.record([warning({ kind: "file-not-taken-up", why })]);
-      this.#complaint = said;
+      const failureText = fileWaitText(why);
+      if (this.#complaint !== failureText) this.host.record([warning({ kind: "file-not-taken-up", why })]);
+      this.#complaint = failureText;
       this.#waits = why;
     }
   }
@@ -609,7 +609,7 @@ export class Applying {
     this.#startAfterUndo(applied);
     this.#runs = applied.generation;
     this.board.keepOnly(config.servers.map(({ name }) => name));
-    this.#tell();
+    this.#notifyEngine();
     await versions.markLoaded(committed);
   }
 }

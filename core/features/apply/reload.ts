@@ -63,7 +63,13 @@ ${OPTIONS_HELP}`,
     const outcome = isDry
       ? { applied: null, stops, raisesVersion }
       : { applied: sent.applied, results: await follow(options, plan, sent, waitMs) };
-    printWhole(options, { ...plan.told?.data, file: resolve(path), fileWarnings: plan.warnings, changed, ...outcome });
+    printWhole(options, {
+      ...plan.description?.data,
+      file: resolve(path),
+      fileWarnings: plan.warnings,
+      changed,
+      ...outcome,
+    });
     return 0;
   },
 };
@@ -129,7 +135,7 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
       // The agent may be restarting for the apply of another server.
       if (thrown.code !== FAULT_CODES.noAgent && !isContention(refusalIn(thrown))) throw thrown;
     }
-    waiting.tell("a configuration change from another server to finish");
+    waiting.report("a configuration change from another server to finish");
     await new Promise((resolve) => setTimeout(resolve, Math.random() * CONTENTION_MS.maxDelay));
   }
 }

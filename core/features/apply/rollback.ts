@@ -51,10 +51,10 @@ ${OPTIONS_HELP}`,
     const entry = chosen(entries, options.args[0]);
     const after = { config: await load(path, entry), text: entry.text };
     const plan: Plan = { ...await compared(options, after, { files: entry.dropIns, left: [] }), warnings: [] };
-    const { before, told } = plan;
+    const { before, description } = plan;
     printStep(options, `Rolling back to ${titleOf(entry)}`);
     printPlan(options, plan);
-    const data = { ...told?.data, restores: entry.generation };
+    const data = { ...description?.data, restores: entry.generation };
     if (options.boolean("dry-run")) {
       printWhole(options, { ...data, applied: null, ...await rehearse(options, plan) });
       return 0;

@@ -55,7 +55,7 @@ export interface Plan {
   /** Undefined if it can't be loaded here. The agent compares in any case. */
   before: Version | undefined;
   after: Version;
-  told: ReturnType<typeof toldChange> | undefined;
+  description: ReturnType<typeof changeDescription> | undefined;
   warnings: string[];
   /** `changed`: the files that a server lacks in this version. `left`: those that can't be sent. */
   dropIns: { files: DropInFiles; changed: string[]; left: string[] };
@@ -94,8 +94,8 @@ export async function compared(
     before?.dropIns?.[path] !== files[path] ||
     agent?.status.file?.others.some(({ dropIns }) => dropIns?.[path] !== digests[path])
   );
-  const told = before && toldChange(before, after, changed.length > 0);
-  return { before, after, told, dropIns: { files, changed, left } };
+  const description = before && changeDescription(before, after, changed.length > 0);
+  return { before, after, description, dropIns: { files, changed, left } };
 }
 
 /**
@@ -119,11 +119,11 @@ async function agentHas({ config }: Version, options: Options): Promise<boolean>
 }
 
 /** Prints what differs. Throws if that is not possible in a running cluster. */
-export function printPlan(options: Options, { told, warnings, dropIns }: Plan): void {
-  if (told) printStep(options, told.words);
+export function printPlan(options: Options, { description, warnings, dropIns }: Plan): void {
+  if (description) printStep(options, description.words);
   for (const line of warnings) printMessage(`warning: ${line}`);
-  if (told?.change.refusals.length) {
-    throw new WorkError(told.change.refusals.join("; "), FAULT_CODES.refused, told.data);
+  if (description?.change.refusals.length) {
+    throw new WorkError(description.change.refusals.join("; "), FAULT_CODES.refused, description.data);
   }
   const { changed } = dropIns;
   if (changed.length > 0) printStep(options, `Drop-in plugins to copy to all servers: ${changed.join(", ")}`);
@@ -178,7 +178,7 @@ export async function send(
 /** Prints what was applied, and waits until the cluster runs it. */
 export async function follow(
   options: Options,
-  { told, after }: Plan,
+  { description, after }: Plan,
   { client, status, applied }: Sent,
   waitMs: number,
 ): Promise<Result[] | undefined> {
@@ -186,18 +186,20 @@ export async function follow(
     printStep(options, `All servers have configuration generation ${applied.generation}${notYet(applied)}.`);
   }
   if (applied.raisesVersion) printStep(options, raiseText(applied.raisesVersion));
-  printWarnings({ told }, applied);
+  printWarnings({ description }, applied);
   if (waitMs === 0) return undefined;
   const clients = [client, AgentClient.of(after.config, options)];
-  const say = (text: string) => applied.changed === false ? undefined : printStep(options, text);
+  const report = (text: string) => applied.changed === false ? undefined : printStep(options, text);
   const { setAsidePath } = new ConfigStore(after.config.path, after.config.stateDir);
   const verbose = options.boolean("verbose");
-  return await taken(clients, applied, { before: status, waitMs, say, verbose, setAsidePath });
+  return await taken(clients, applied, { before: status, waitMs, report, verbose, setAsidePath });
 }
 
 /** Prints the warnings that only the agents have found. */
-function printWarnings({ told }: Pick<Plan, "told">, { warnings }: ApplyOutcome): void {
-  for (const warning of warnings) if (!told?.change.warnings.includes(warning)) printMessage(`warning: ${warning}`);
+function printWarnings({ description }: Pick<Plan, "description">, { warnings }: ApplyOutcome): void {
+  for (const warning of warnings) {
+    if (!description?.change.warnings.includes(warning)) printMessage(`warning: ${warning}`);
+  }
 }
 
 /** Runs the apply as a dry run on the agent, and prints the decision. Prints nothing if no agent supports that. */
@@ -239,7 +241,7 @@ function raiseText(version: number): string {
 }
 
 /** Describes a change as text, and as data for `--json`. */
-export function toldChange(before: Version, after: Version, hasNewDropIns = false) {
+export function changeDescription(before: Version, after: Version, hasNewDropIns = false) {
   const keys = keyChanges(before.text, after.text, secretOptions(before.config, after.config));
   const change = changeOf(before.config, after.config);
   const words = [...keys.map(keyChangeLine), describeChange(before.config, after.config, hasNewDropIns)].join("\n");

@@ -15,7 +15,7 @@ import type { ApplyOutcome } from "./coordinator.ts";
 
 const POLL_MS = 200;
 /** The minimum time before the command prints what it waits for, and between two such lines. */
-const SAY_MS = 3_000;
+const PROGRESS_INTERVAL_MS = 3_000;
 
 /** The states of a rollback that proceeds without an operator. */
 const UNDOING: readonly (Rollback["kind"] | undefined)[] = ["begun", "storage-pending"];
@@ -43,7 +43,7 @@ export interface Following {
   before: Pick<Status, "view">;
   waitMs: number;
   /** Prints a line of progress: a completed step, or a long wait. */
-  say(text: string): void;
+  report(text: string): void;
   /** True to explain each wait in full. */
   verbose: boolean;
   /** The path to which a rollback moves the failed configuration. */
@@ -61,10 +61,10 @@ export async function taken(
     ApplyOutcome,
     "digest" | "generation" | "order" | "cannotStart"
   >,
-  { waitMs, say, verbose, setAsidePath, ...following }: Following,
+  { waitMs, report, verbose, setAsidePath, ...following }: Following,
 ): Promise<Result[]> {
   const before = activeServersIn(following.before);
-  const told = new Set(failedStartsIn(following.before).map(failedChangeText));
+  const reported = new Set(failedStartsIn(following.before).map(failedChangeText));
   const failed: FailedChange[] = [];
   const startedMs = performance.now();
   const done = new Set<string>();
@@ -72,12 +72,12 @@ export async function taken(
   const note = (about: string, text: string) => {
     const afterMs = performance.now() - startedMs;
     results.push({ about, state: "done", text, afterMs: Math.round(afterMs) });
-    say(`${text} after ${measured(afterMs)}`);
+    report(`${text} after ${measured(afterMs)}`);
   };
   const failure = (message: string): WorkError => new WorkError(message, FAULT_CODES.refused, { results });
   let last = "";
   let brief: string | undefined;
-  let said = { wait: "", atMs: startedMs };
+  let lastProgress = { wait: "", atMs: startedMs };
   let down: string[] = [];
   while (performance.now() - startedMs < waitMs) {
     // The local agent may be restarting, and does not respond then.
@@ -103,10 +103,10 @@ export async function taken(
         note(server, `${server} uses the new configuration`);
       }
       for (const one of failedStartsIn(seen)) {
-        if (!done.has(one.server) || told.has(failedChangeText(one))) continue;
-        told.add(failedChangeText(one));
+        if (!done.has(one.server) || reported.has(failedChangeText(one))) continue;
+        reported.add(failedChangeText(one));
         failed.push(one);
-        say(failedChangeText(one));
+        report(failedChangeText(one));
       }
       const lost = failed.find((one) =>
         (watch?.bar || !watch?.groups.includes(one.group)) && isLost(one, seen, failed, done)
@@ -135,9 +135,9 @@ export async function taken(
       }
     }
     const wait = brief ?? (last.trim() || (down.length > 0 ? `Waiting for ${down.join(", ")} to come online.` : ""));
-    if (wait !== "" && wait !== said.wait && performance.now() - said.atMs > SAY_MS) {
-      said = { wait, atMs: performance.now() };
-      say(wait);
+    if (wait !== "" && wait !== lastProgress.wait && performance.now() - lastProgress.atMs > PROGRESS_INTERVAL_MS) {
+      lastProgress = { wait, atMs: performance.now() };
+      report(wait);
     }
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }

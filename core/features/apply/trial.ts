@@ -80,9 +80,9 @@ export class Trial {
   /** Records that the agent could not start with the configuration. */
   async failed(why: string): Promise<Rejected> {
     const { digest, starts } = this.remembered;
-    const said = why.slice(0, MAX_WHY);
-    await this.#remember({ digest, starts, why: said });
-    return { digest, why: { kind: "failed", message: said } };
+    const truncated = why.slice(0, MAX_WHY);
+    await this.#remember({ digest, starts, why: truncated });
+    return { digest, why: { kind: "failed", message: truncated } };
   }
 
   /**

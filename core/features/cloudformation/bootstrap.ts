@@ -114,12 +114,12 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
         "remove the option, and add it later with `baton apply`",
     );
   }
-  const told = notify.find(({ to }) =>
+  const unsafeReceiver = notify.find(({ to }) =>
     (to.kind === "webhook" && typeof to.url === "string") || secretsOf(to).some((source) => !("aws" in source))
   );
-  if (told !== undefined) {
+  if (unsafeReceiver !== undefined) {
     refuse(
-      `the URL or secrets of notification receiver "${told.name}" can't be put in EC2 user data; store them in ` +
+      `the URL or secrets of notification receiver "${unsafeReceiver.name}" can't be put in EC2 user data; store them in ` +
         "Secrets Manager, and refer to them as aws:NAME in cluster.yaml",
     );
   }

@@ -221,12 +221,12 @@ function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "ser
   const hosts = [...config.quorum, ...config.witness ? [config.witness] : [], ...config.monitors]
     .flatMap(({ options }) => [...options.values()])
     .flatMap(({ host, url, endpoint, endpoints, addresses }) => [host, url, endpoint, endpoints, addresses].flat());
-  const told = config.notify.map(({ name, to }) =>
+  const notifyTargets = config.notify.map(({ name, to }) =>
     to.kind === "smtp"
       ? to.server.host
       : to.kind === "webhook" && (typeof to.url === "string" ? to.url : `the notification receiver ${name}`)
   );
-  const named = [...hosts, ...told].filter((one) => typeof one === "string")
+  const named = [...hosts, ...notifyTargets].filter((one) => typeof one === "string")
     .map((one) => /^https?:/.test(one) && URL.canParse(one) ? new URL(one).hostname : one)
     .filter((host) => !isLoopback(host) && !(canonicalIp(host) && cidrContains(block, host)));
   // With private DNS, a VPC endpoint makes its service's regional host name resolve inside the VPC.
@@ -323,10 +323,10 @@ function askedPorts(config: ClusterConfig): number[] {
     const urls = [url, endpoint, endpoints].flat().filter((one) => typeof one === "string");
     return [...(host === undefined ? [] : [port]), ...urls.map(portOf)];
   });
-  const told = config.notify.map(({ to }) =>
+  const notifyTargets = config.notify.map(({ to }) =>
     to.kind === "smtp" ? to.server.port : to.kind === "webhook" && typeof to.url === "string" && portOf(to.url)
   );
-  return [...new Set([...asked, ...told])].filter((port): port is number =>
+  return [...new Set([...asked, ...notifyTargets])].filter((port): port is number =>
     typeof port === "number" && port > 0 && port !== 443
   );
 }

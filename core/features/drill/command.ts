@@ -108,8 +108,8 @@ refused; 2 usage error.`,
     const rehearsed = await rehearse(drillClient(client), wish, probe, stop.signal).finally(ignore);
     const verdict = verdictOf(wish, rehearsed);
     await keepResult(client, wish, rehearsed, verdict);
-    const { told, ...rest } = rehearsed;
-    const data = { group, how, promisedMs, ...verdict, ...rest, story: told?.story ?? null };
+    const { whyReport, ...rest } = rehearsed;
+    const data = { group, how, promisedMs, ...verdict, ...rest, story: whyReport?.story ?? null };
     printResult(
       options,
       data,

@@ -147,7 +147,7 @@ export class Drills {
     // From now on this server refuses a drill that is started concurrently on another server.
     this.#remember(part);
     try {
-      await this.#tellAll(part);
+      await this.#announceToAll(part);
       this.#doPart(part);
     } catch (thrown) {
       // An actor that does not respond may still inject the fault.
@@ -163,7 +163,7 @@ export class Drills {
   }
 
   /** Announces the drill to the other servers, the actor last. */
-  async #tellAll(part: Part): Promise<void> {
+  async #announceToAll(part: Part): Promise<void> {
     const { server, seen } = this.ports;
     // The servers that only record it come first, because one of them may be the only one left to report it.
     const heard = seen().view.servers.filter(({ name, status }) => name !== server && status === "online");

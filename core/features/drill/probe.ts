@@ -58,7 +58,7 @@ export class Probe {
   readonly #end = new AbortController();
   #timer: ReturnType<typeof setInterval> | undefined;
   /** The error of the latest failed check. */
-  said = "";
+  lastError = "";
 
   /** Throws a {@linkcode UsageError} if `text` is not a valid probe. */
   constructor(readonly text: string) {
@@ -106,7 +106,7 @@ export class Probe {
       await this.#ask(AbortSignal.any([AbortSignal.timeout(CHECK_MS), this.#end.signal]));
     } catch (thrown) {
       served = false;
-      this.said = thrown instanceof Error ? thrown.message : String(thrown);
+      this.lastError = thrown instanceof Error ? thrown.message : String(thrown);
     }
     this.#checks.push({ startedMs, endedMs: performance.now(), served });
   }

@@ -12,7 +12,7 @@ import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import { eligibleStandbysOf, withoutVoteObstacles } from "../../problems/reserve.ts";
 import type { Seen } from "../../problems/seen.ts";
-import { tellProblem } from "../../sentences/problems/tell.ts";
+import { describeProblem } from "../../sentences/problems/tell.ts";
 import { clause } from "../../sentences/why.ts";
 import { list } from "../../sentences/words.ts";
 
@@ -111,7 +111,7 @@ export function hindranceText(hindrance: DrillHindrance): string {
       }`;
     }
     case "problem": {
-      const { what, todo } = tellProblem(hindrance.problem);
+      const { what, todo } = describeProblem(hindrance.problem);
       const [next] = todo;
       return `drill refused: ${what}${next === undefined ? "" : `; next step: ${next}`}`;
     }

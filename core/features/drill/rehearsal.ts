@@ -15,7 +15,7 @@ import type { JoinedHistory, JoinedQuery } from "../history/joined_history.ts";
 import { recordsIn } from "../history/record_schema.ts";
 import type { HistoryRecord } from "../history/story/record.ts";
 import { reasonIn } from "../history/story/serving.ts";
-import { buildWhyReport, type Told } from "../history/story/story.ts";
+import { buildWhyReport, type WhyReport } from "../history/story/story.ts";
 import type { DrillBegun, DrillRequest } from "./drills.ts";
 import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
 import type { Probe } from "./probe.ts";
@@ -40,7 +40,7 @@ export interface Rehearsed {
   /** The measurement of the probe; null without one. */
   probe: MeasuredOutage | null;
   /** The outage report from the servers' histories; null if it is not available here. */
-  told: Omit<Told, "earlier"> | null;
+  whyReport: Omit<WhyReport, "earlier"> | null;
   missing: JoinedHistory["missing"];
   /** True if the group was moved back, because the outage was too long. */
   movedBack: boolean;
@@ -56,7 +56,7 @@ const PATIENCE_MS = 15_000;
 /** An agent that was killed on this server is restarted within this time. */
 const BACK_MS = 15_000;
 /** The histories show the end of the drill within this time. */
-const TELL_MS = 10_000;
+const HISTORY_TIMEOUT_MS = 10_000;
 /** The time from the end of an isolation until RPCs between all servers work again. */
 const AFTER_MS = 1_000;
 /** The maximum number of records to read from each server. */
@@ -86,7 +86,7 @@ export async function rehearse(
   try {
     const { epoch } = await until(stateOf(client, group), signal) ?? { epoch: 0 };
     if (probe !== undefined && !await until(probe.start(), signal)) {
-      throw new WorkError(`drill refused: the probe ${probe.text} is already failing: ${probe.said}`);
+      throw new WorkError(`drill refused: the probe ${probe.text} is already failing: ${probe.lastError}`);
     }
     const limit = maxOutageMs === null ? {} : { maxMs: maxOutageMs };
     progress.asked = true;
@@ -101,7 +101,7 @@ export async function rehearse(
     // An isolated server can send its records only after the isolation.
     const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
     await client.waiting.for(`the isolation of ${activeServer} to end`, () => delay(silentMs, signal));
-    const { told, missing, records } = await client.waiting.for(
+    const { whyReport, missing, records } = await client.waiting.for(
       "the servers to send their history",
       () => until(historyOf(client, group, epoch, signal), signal),
     );
@@ -110,7 +110,7 @@ export async function rehearse(
     return {
       carrier: activeServer,
       probe: seen,
-      told,
+      whyReport,
       missing,
       movedBack: progress.movedBack,
       shortened,
@@ -201,19 +201,21 @@ async function historyOf(
   group: string,
   epoch: number,
   signal: AbortSignal,
-): Promise<Pick<Rehearsed, "told" | "missing"> & { records: HistoryRecord[] }> {
+): Promise<Pick<Rehearsed, "whyReport" | "missing"> & { records: HistoryRecord[] }> {
   let records: HistoryRecord[] = [];
   const startedMs = performance.now();
-  while (performance.now() - startedMs < TELL_MS) {
+  while (performance.now() - startedMs < HISTORY_TIMEOUT_MS) {
     const history = await client.history({ limit: RECORDS }).catch(() => undefined);
     if (history !== undefined) {
       records = recordsIn(history.records);
-      const told = buildWhyReport(records, history.server, { group, nowMs: history.nowMs });
-      if (told.story?.drill && (told.story.to?.epoch ?? 0) > epoch) return { told, missing: history.missing, records };
+      const whyReport = buildWhyReport(records, history.server, { group, nowMs: history.nowMs });
+      if (whyReport.story?.drill && (whyReport.story.to?.epoch ?? 0) > epoch) {
+        return { whyReport, missing: history.missing, records };
+      }
     }
     await delay(POLL_INTERVAL_MS, signal);
   }
-  return { told: null, missing: [], records };
+  return { whyReport: null, missing: [], records };
 }
 
 /** Returns the result of fencing since the latest drill, as recorded by the standby that fences in a power drill. */

@@ -8,7 +8,7 @@ import { duration, exactly, noLess } from "../../base/durations.ts";
 import type { Took } from "../../agent/operations.ts";
 import type { DrillHow } from "../../cluster/reasons/drill.ts";
 import type { LongestOutage } from "../../config/longest_outage.ts";
-import { renderTold } from "../history/why_text.ts";
+import { renderWhyReport } from "../history/why_text.ts";
 import { type Style, wrapped } from "../../base/style.ts";
 import type { DrillWish, Rehearsed } from "./rehearsal.ts";
 
@@ -22,8 +22,8 @@ export interface DrillVerdict {
 }
 
 /** Returns whether the probe's result counts. If fencing failed and nothing failed over, it measured no failover. */
-export function isProbed({ probe, told, fencing }: Rehearsed): boolean {
-  return probe !== null && (told !== null || fencing?.confirmed !== false);
+export function isProbed({ probe, whyReport, fencing }: Rehearsed): boolean {
+  return probe !== null && (whyReport !== null || fencing?.confirmed !== false);
 }
 
 /** The time that a start or stop is assumed to take if none was measured, and the margin for clients to follow. */
@@ -42,8 +42,8 @@ export function limitOf({ promisedMs, expectedMs, maxOutageMs }: DrillWish): num
 
 /** Returns whether the outage was within the limit. */
 export function verdictOf(wish: DrillWish, rehearsed: Rehearsed): DrillVerdict {
-  const { probe, told } = rehearsed;
-  const measuredMs = isProbed(rehearsed) ? probe!.outageMs : told?.story?.outageMs ?? null;
+  const { probe, whyReport } = rehearsed;
+  const measuredMs = isProbed(rehearsed) ? probe!.outageMs : whyReport?.story?.outageMs ?? null;
   const outageMs = measuredMs && Math.round(measuredMs);
   const limitMs = limitOf(wish);
   return { outageMs, limitMs, passed: outageMs !== null && outageMs <= limitMs };
@@ -52,9 +52,9 @@ export function verdictOf(wish: DrillWish, rehearsed: Rehearsed): DrillVerdict {
 /** Formats the report of a drill. `verbose` selects the full text of its timeline. */
 export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, verbose = false): string {
   const { group, how, promisedMs, maxOutageMs } = wish;
-  const { probe, told, missing, movedBack, shortened, carrier: activeServer } = rehearsed;
+  const { probe, whyReport, missing, movedBack, shortened, carrier: activeServer } = rehearsed;
   const { outageMs, limitMs, passed } = verdictOf(wish, rehearsed);
-  const { story: outageReport } = told ?? {};
+  const { story: outageReport } = whyReport ?? {};
   const tooLong = maxOutageMs !== null && (outageMs ?? Infinity) > maxOutageMs;
   const limit = limitMs >= promisedMs
     ? "baton check promises"
@@ -93,7 +93,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
   const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +
     `${noLess(limitMs)}. ${found}.`;
   return [
-    ...(outageReport ? [renderTold(told!, missing, group, style, null, verbose), ""] : []),
+    ...(outageReport ? [renderWhyReport(whyReport!, missing, group, style, null, verbose), ""] : []),
     ...[...paragraphs, verdict].flatMap((text) => wrapped(text, "")),
   ].join("\n");
 }

@@ -40,7 +40,7 @@ interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
 /** The timeout for a query to another server or to the history thread. */
 const ANSWER_MS = 3_000;
 /** The maximum number of records, over all servers, from which an outage report is built. */
-const MOST_TOLD = 8_000;
+const MAX_REPORT_RECORDS = 8_000;
 /** The interval between two `alive` records. */
 const ALIVE_MS = 30_000;
 /** The maximum total size of the records in one server's response, in characters. */
@@ -172,12 +172,12 @@ export class AgentHistory {
           return await bounded(this.#signal, ANSWER_MS, (within) => this.#own(query, within));
         }
         const asked = { ...query, nowMs: Date.now() };
-        const told = await bounded(
+        const received = await bounded(
           this.#signal,
           ANSWER_MS,
           (within) => this.#ask(server, historyRpc, asked, within),
         );
-        return await this.#checking.check(told, this.#signal);
+        return await this.#checking.check(received, this.#signal);
       } catch (thrown) {
         missing.push({ server, why: thrown instanceof Error ? thrown.message : String(thrown) });
         return [];
@@ -189,7 +189,7 @@ export class AgentHistory {
   /** Builds the requested outage report from the records of all servers. */
   async why(wanted: OutageSelector): Promise<FoundOutageReport> {
     // The more servers there are, the fewer records each may send, because all of them pass through this thread.
-    const limit = Math.ceil(MOST_TOLD / (this.parts.others.length + 1));
+    const limit = Math.ceil(MAX_REPORT_RECORDS / (this.parts.others.length + 1));
     const ask = (query: HistoryQuery) => this.read({ ...query, limit: Math.min(query.limit, limit) });
     return await findOutageReport(
       ask,

@@ -99,16 +99,16 @@ export async function historyOf(
  * The function prints a notice once, and throws `thrown` if there is nothing to read.
  */
 export function ownRecords(client: AgentClient, thrown: unknown): (wish: HistoryQuery) => JoinedHistory {
-  let said = false;
+  let hasWarned = false;
   return (wish) => {
     const here = thrown instanceof WorkError && client.stateDir !== undefined ? fromFile(client.stateDir, wish) : null;
     if (here === null) throw thrown;
-    if (!said) {
+    if (!hasWarned) {
       printMessage(
         `The local agent is not responding, so only this server's own history is shown. (${(thrown as Error).message})`,
       );
     }
-    said = true;
+    hasWarned = true;
     return here;
   };
 }

@@ -6,7 +6,7 @@
  */
 import type { Reason } from "../../cluster/reasons.ts";
 import type { HistoryRecord } from "./story/record.ts";
-import type { Told, Wanted } from "./story/story.ts";
+import type { Wanted, WhyReport } from "./story/story.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import type { HistoryQuery } from "./store.ts";
 
@@ -15,7 +15,7 @@ export type OutageSelector = Omit<Wanted, "nowMs">;
 
 /** An outage report, and the servers whose records are missing. */
 export interface FoundOutageReport {
-  told: Told;
+  whyReport: WhyReport;
   missing: JoinedHistory["missing"];
   /** The journal entries of the latest shutdowns and reboots by Baton, the latest first. Absent if there are none. */
   powerActions?: Reason[];
@@ -24,7 +24,11 @@ export interface FoundOutageReport {
 /**
  * Builds an outage report from records: `core/features/history/story/story.ts`, called directly or on another thread.
  */
-export type Teller = (records: HistoryRecord[], reference: string, wanted: Wanted) => Told | Promise<Told>;
+export type ReportBuilder = (
+  records: HistoryRecord[],
+  reference: string,
+  wanted: Wanted,
+) => WhyReport | Promise<WhyReport>;
 
 /** The number of records to fetch from each server. */
 const RECORDS = 1_000;
@@ -54,7 +58,7 @@ function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundOutageRepo
 export async function findOutageReport(
   ask: (query: HistoryQuery) => Promise<JoinedHistory>,
   wanted: OutageSelector,
-  buildReport: Teller,
+  buildReport: ReportBuilder,
 ): Promise<FoundOutageReport> {
   const { atMs } = wanted;
   const about = async ({ records, server, nowMs }: JoinedHistory, atMs: number | undefined) =>
@@ -62,15 +66,19 @@ export async function findOutageReport(
   const history = await ask({ limit: RECORDS, ...(atMs === undefined ? {} : { toMs: atMs + AFTER_MS }) });
   const first = await about(history, atMs);
   // Records that were read without an agent don't show the current state.
-  const told = history.fromFile ? { ...first, now: [] } : first;
+  const whyReport = history.fromFile ? { ...first, now: [] } : first;
   const actions = powerActionsIn(history.records);
-  const endMs = told.story?.servedMs;
+  const endMs = whyReport.story?.servedMs;
   const until = history.records.filter(({ wallMs }) => wallMs <= (endMs ?? Infinity) + AFTER_MS);
-  if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing, ...actions };
+  if (!endMs || until.length >= history.records.length / 2) return { whyReport, missing: history.missing, ...actions };
   // Much has happened since, so the records of the outage may not be among the latest ones. The older records don't
   // show the current state, so `now` is kept from the first query.
   const then = await ask({ limit: RECORDS, toMs: Math.round(endMs + AFTER_MS) });
-  return { told: { ...await about(then, endMs + SAME_MS), now: told.now }, missing: then.missing, ...actions };
+  return {
+    whyReport: { ...await about(then, endMs + SAME_MS), now: whyReport.now },
+    missing: then.missing,
+    ...actions,
+  };
 }
 
 declare module "../../agent/extension.ts" {

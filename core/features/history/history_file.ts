@@ -10,7 +10,7 @@ import { atMost } from "../../base/deadline.ts";
 import { ownScript } from "../../base/own_command.ts";
 import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
 import { type HistoryRecord, recordKey } from "./story/record.ts";
-import type { Change, Told } from "./story/story.ts";
+import type { Change, WhyReport } from "./story/story.ts";
 import type { HistoryQuery, StoreLimits } from "./store.ts";
 import type { ChangesQuery, FromStore, OutageReportQuery, StoreStart, ToStore } from "./thread_messages.ts";
 
@@ -107,7 +107,7 @@ export class HistoryFile {
   }
 
   /** Builds an outage report from records, on the worker thread. Rejects like {@linkcode select}. */
-  async findOutageReport(asked: OutageReportQuery, signal: AbortSignal): Promise<Told> {
+  async findOutageReport(asked: OutageReportQuery, signal: AbortSignal): Promise<WhyReport> {
     const answer = await this.#ask({ do: "find-story", ...asked }, signal);
     if (!answer.ok) throw new Error(answer.fault.message);
     return answer.told!;

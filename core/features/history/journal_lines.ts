@@ -102,8 +102,8 @@ function lineText({ record, ms }: Placed, style: Style): string {
   const { reason } = record.event;
   const time = `${localTime(ms).slice(0, 10)} ${bareClock(ms)}`;
   const text = messageOf(reason);
-  const said = reason.level === "error" ? style.bad(text) : reason.level === "warning" ? style.warn(text) : text;
-  return `${style.dim(time)} ${record.server}: ${said}`;
+  const styled = reason.level === "error" ? style.bad(text) : reason.level === "warning" ? style.warn(text) : text;
+  return `${style.dim(time)} ${record.server}: ${styled}`;
 }
 
 // The functions below parse the times in command options: a duration ago (`2h`, `30min`), a time of day (`14:12`), or a

@@ -311,7 +311,7 @@ interface Range {
   lowMs: number;
   highMs: number;
   /** The offset that was last recorded, and when. */
-  told?: { aheadMs: number; ms: number };
+  recorded?: { aheadMs: number; ms: number };
 }
 
 /** The assumed maximum drift between two clocks, by which old bounds are widened. Quartz clocks drift less. */
@@ -346,12 +346,12 @@ export class PeerClocks {
     // The heartbeat arrived after it was sent, and was sent after ours had arrived.
     range.lowMs = Math.max(range.lowMs - driftMs, sentMs - nowMs);
     range.highMs = Math.min(range.highMs + driftMs, sentMs - ack.sentMs);
-    const { told, sinceMs, highMs, lowMs: aheadMs } = range;
-    const due = told === undefined
+    const { recorded, sinceMs, highMs, lowMs: aheadMs } = range;
+    const due = recorded === undefined
       ? nowMs - sinceMs >= FIRST_MS
-      : nowMs - told.ms >= OFFSET_INTERVAL_MS && Math.abs(told.aheadMs - aheadMs) >= CHANGE_MS;
+      : nowMs - recorded.ms >= OFFSET_INTERVAL_MS && Math.abs(recorded.aheadMs - aheadMs) >= CHANGE_MS;
     if (!due) return;
-    range.told = { aheadMs, ms: nowMs };
+    range.recorded = { aheadMs, ms: nowMs };
     // The lower bound is close to the truth: its error is the one-way latency, while the upper bound includes the wait
     // for the peer's next heartbeat.
     this.onClock(from, { incarnation, aheadMs, errorMs: Math.max(0, highMs - aheadMs) });

@@ -4,7 +4,7 @@
  * @module
  */
 import type { HistoryRecord } from "./story/record.ts";
-import type { Change, Told, Wanted } from "./story/story.ts";
+import type { Change, Wanted, WhyReport } from "./story/story.ts";
 import type { HistoryQuery, StoreFault, StoreLimits } from "./store.ts";
 
 /** Requests the changes of a group that this server's selected records and `others` show. */
@@ -44,4 +44,4 @@ export interface StoreStart {
 /** The thread's response. `setAside`: the new path of a damaged database, which was replaced by an empty one. */
 export type FromStore =
   & { id: number; setAside?: string }
-  & ({ ok: true; records?: HistoryRecord[]; changes?: Change[]; told?: Told } | { ok: false; fault: StoreFault });
+  & ({ ok: true; records?: HistoryRecord[]; changes?: Change[]; told?: WhyReport } | { ok: false; fault: StoreFault });

@@ -22,7 +22,7 @@ import { shape } from "../../http/shapes.ts";
  *
  * @api Why
  */
-export type WhyAnswer = Omit<FoundOutageReport["told"], "story" | "earlier"> & {
+export type WhyAnswer = Omit<FoundOutageReport["whyReport"], "story" | "earlier"> & {
   /** Null if the history has no matching start, move or outage. */
   story: DescribedOutage | null;
   /** Up to five earlier moves or outages, latest first. */
@@ -47,14 +47,14 @@ export type WhyAnswer = Omit<FoundOutageReport["told"], "story" | "earlier"> & {
 
 /** Builds the API response from an outage report. `status`: the agent's current view; absent if there is no agent. */
 export function whyAnswer(
-  { told, missing, powerActions: actions = [] }: FoundOutageReport,
+  { whyReport, missing, powerActions: actions = [] }: FoundOutageReport,
   group: string | undefined,
   status?: AgentView,
 ): WhyAnswer {
-  const { story: outageReport } = told;
+  const { story: outageReport } = whyReport;
   const open = outageReport === null || outageReport.to === null;
   const present = open && status ? presentOf(status, outageReport?.group ?? group) : null;
-  const earlier = told.earlier.map((change) => ({
+  const earlier = whyReport.earlier.map((change) => ({
     group: change.group,
     ms: change.began?.ms ?? change.servedMs,
     outageMs: change.outageMs,
@@ -63,7 +63,7 @@ export function whyAnswer(
   }));
   const powerActions = actions.map((reason) => ({ ...reason, text: messageOf(reason) }));
   return {
-    ...told,
+    ...whyReport,
     story: outageReport && describeOutage(outageReport, present?.certain),
     earlier,
     powerActions,

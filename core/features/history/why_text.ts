@@ -9,7 +9,7 @@ import { findOutageReport, type OutageSelector } from "./find_story.ts";
 import { defined } from "../../base/defined.ts";
 import { exactly, measured as rounded } from "../../base/durations.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
-import { buildWhyReport, type OutageReport, type Told } from "./story/story.ts";
+import { buildWhyReport, type OutageReport, type WhyReport } from "./story/story.ts";
 import type { Present } from "../../http/present.ts";
 import { type WhyAnswer, whyAnswer } from "./why_route.ts";
 import { messageOf } from "../../sentences/reason.ts";
@@ -36,18 +36,25 @@ export async function printOutageReport(options: Options): Promise<void> {
   const at = options.string("at");
   const atMs = at === undefined || options.boolean("last") ? undefined : wholeTimeOption("at", at);
   const client = await AgentClient.find(options);
-  const told = await outageReportOf(client, defined({ group, atMs }));
+  const answer = await outageReportOf(client, defined({ group, atMs }));
   const verbose = options.boolean("verbose");
-  printResult(options, told, () => {
-    if (told.story === null && atMs !== undefined) {
+  printResult(options, answer, () => {
+    if (answer.story === null && atMs !== undefined) {
       const what = `no start, move or outage of ${group ?? "any group"} before ${localTime(atMs)}`;
       throw new WorkError(`the history has ${what}; without --at, baton why shows the latest one`);
     }
-    const actions = (told.powerActions ?? []).flatMap(({ text }) => wrapped(text, "    ", "  "));
+    const actions = (answer.powerActions ?? []).flatMap(({ text }) => wrapped(text, "    ", "  "));
     const power = actions.length === 0 ? [] : ["", "Latest shutdowns and reboots by Baton:", ...actions];
-    if (told.story === null && !told.present?.problems.length && power.length > 0) return power.slice(1).join("\n");
-    const text = renderTold(told, told.missing, group, styleFor(Deno.stdout.isTerminal()), told.present, verbose);
-    return [text, ...power, ...earlierLines(told.earlier, verbose)].join("\n");
+    if (answer.story === null && !answer.present?.problems.length && power.length > 0) return power.slice(1).join("\n");
+    const text = renderWhyReport(
+      answer,
+      answer.missing,
+      group,
+      styleFor(Deno.stdout.isTerminal()),
+      answer.present,
+      verbose,
+    );
+    return [text, ...power, ...earlierLines(answer.earlier, verbose)].join("\n");
   });
 }
 
@@ -80,8 +87,8 @@ export async function outageReportOf(client: AgentClient, wanted: OutageSelector
  * Formats an outage report. `present`: the current problems of a group that is online nowhere. `verbose` adds
  * definitions and caveats. Throws a {@linkcode WorkError} if there is no outage to report.
  */
-export function renderTold(
-  { story: outageReport, now: online, reference, clocks }: Omit<Told, "earlier">,
+export function renderWhyReport(
+  { story: outageReport, now: online, reference, clocks }: Omit<WhyReport, "earlier">,
   missing: JoinedHistory["missing"],
   group: string | undefined,
   style: Style,
@@ -121,7 +128,7 @@ export function renderTold(
   ].join("\n");
 }
 
-function clockText({ server, aheadMs, measured }: Told["clocks"][number], reference: string): string {
+function clockText({ server, aheadMs, measured }: WhyReport["clocks"][number], reference: string): string {
   if (!measured) {
     return `The clock offset between ${server} and ${reference} was not measured, so their times may not line up.`;
   }

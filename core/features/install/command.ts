@@ -180,7 +180,7 @@ async function start(
     if (FORM === "executable") await setInPath(dirname(program), true);
   }
   if (!await isRunning()) {
-    await tellPreflight(config, options, how === "joins");
+    await printPreflightWarnings(config, options, how === "joins");
     const found = await runningServices(config.groups, me, os);
     const notes = { first: adoptionNotes, again: reinstallationNotes, joins: joiningNotes };
     for (const note of notes[how](found)) printMessage(note);
@@ -197,7 +197,7 @@ async function isRunning(): Promise<boolean> {
  * Prints the preflight's findings as warnings. They don't stop the installation: some can only be fixed once all
  * servers run, and the agent keeps reporting them.
  */
-async function tellPreflight({ path }: ClusterConfig, options: Options, joins: boolean): Promise<void> {
+async function printPreflightWarnings({ path }: ClusterConfig, options: Options, joins: boolean): Promise<void> {
   const waiting = new Waiting(options.boolean("json"));
   const { own } = await waiting.for("the preflight checks of this server", () => preflightAlone(path, options));
   for (const { status, code, subject, message, remedy } of own?.findings ?? []) {

@@ -188,6 +188,6 @@ function foundGoal(group: string, me: string): Goal {
 }
 
 function failure(thrown: unknown, next: string): WorkError {
-  const said = thrown instanceof Error ? thrown.message : String(thrown);
-  return new WorkError(`${said}\n${next}`, FAULT_CODES.refused);
+  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  return new WorkError(`${message}\n${next}`, FAULT_CODES.refused);
 }

@@ -98,15 +98,15 @@ Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
     }
     const work = async (found: Found) => {
       const { context } = found;
-      const said = victim !== undefined
+      const output = victim !== undefined
         ? await giveUp(victim, found, options)
         : task && [await execute(task, context, options)];
       if (options.boolean("follow")) {
         const end = await showProgress(context, options.boolean("json") ? () => {} : printToStderr);
-        said?.push(`current state: ${end}`);
+        output?.push(`current state: ${end}`);
       }
-      if (said === undefined) await showStatus(context, options, found.sides);
-      else printDone(options, { about: context.name, state: "done", text: said.join("\n") });
+      if (output === undefined) await showStatus(context, options, found.sides);
+      else printDone(options, { about: context.name, state: "done", text: output.join("\n") });
     };
     await withMirror(name, options, work).catch((thrown) => {
       if (!(thrown instanceof Announced)) throw thrown;

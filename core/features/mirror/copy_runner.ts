@@ -10,12 +10,12 @@
  */
 import type { Replica } from "../../cluster/copies/copy.ts";
 import type { Event } from "../../cluster/events.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { ResourceConfig } from "../../config/config.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import type { CopyLook, MirroredData } from "../../plugin/mirrored.ts";
-import { saidOf } from "../../agent/fault_text.ts";
+import { failureDetailsOf } from "../../agent/fault_text.ts";
 import type { ResumeRequests } from "./questions.ts";
 import { localTime } from "../../base/local_time.ts";
 
@@ -43,7 +43,7 @@ export interface ReplicaRunnerParts {
   /** Resolves when no removed mirror is left that could use the same partition or device. */
   cleared: Promise<void>;
   /** Reports a failed call of the mirror. */
-  reportFailure(failure: Said): void;
+  reportFailure(failure: ReportedFailure): void;
 }
 
 /** A period in which the mirror holds back writes, because it has lost the other replica. */
@@ -202,10 +202,10 @@ export class ReplicaRunner {
       this.#failures.delete(what);
       return done;
     } catch (thrown) {
-      const said = saidOf(thrown);
-      if (!signal.aborted && this.#failures.get(what) !== said.message) {
-        this.#failures.set(what, said.message);
-        this.parts.reportFailure(said);
+      const failure = failureDetailsOf(thrown);
+      if (!signal.aborted && this.#failures.get(what) !== failure.message) {
+        this.#failures.set(what, failure.message);
+        this.parts.reportFailure(failure);
       }
       return undefined;
     }

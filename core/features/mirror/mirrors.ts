@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import type { Background } from "../../agent/background.ts";
 import type { Contexts } from "../../agent/contexts.ts";
-import { saidOf } from "../../agent/fault_text.ts";
+import { failureDetailsOf } from "../../agent/fault_text.ts";
 import type { ReplicaOrder, Replicas } from "../../agent/groups/groups.ts";
 import type { KeyRing } from "../../agent/keys/key_ring.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
@@ -144,7 +144,7 @@ export async function clearRemoved(parts: RemovedMirrors): Promise<void> {
       } catch (thrown) {
         if (signal.aborted) return;
         left = true;
-        const failure = saidOf(thrown);
+        const failure = failureDetailsOf(thrown);
         if (failures.get(name) === failure.message) continue;
         failures.set(name, failure.message);
         record([warning({ kind: "mirror-not-removed", name, failure })]);

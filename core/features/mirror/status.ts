@@ -29,13 +29,13 @@ const LINE_MS = 5_000;
  * Prints the progress of a synchronization or verification until it ends. Returns a short description of the final
  * state.
  */
-export async function showProgress(context: Context, say: (line: string) => void): Promise<string> {
-  let saidMs = -Infinity;
+export async function showProgress(context: Context, report: (line: string) => void): Promise<string> {
+  let reportedMs = -Infinity;
   await follow(context, (state) => {
-    if (performance.now() - saidMs < LINE_MS) return;
-    saidMs = performance.now();
+    if (performance.now() - reportedMs < LINE_MS) return;
+    reportedMs = performance.now();
     const { samePercent, remainingKiB } = judge(state);
-    say(
+    report(
       isResyncing(state)
         ? `Synchronizing: ${samePercent} % in sync, ${remainingKiB} KiB remaining.`
         : `Verifying: ${remainingKiB} KiB differ so far.`,

@@ -8,7 +8,7 @@ import { withoutLogQuotes } from "../../base/log_quote.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import type { Problem, Severity, Subject } from "../../problems/problem.ts";
 import { keyOf } from "../../problems/problems.ts";
-import { tellProblem } from "../../sentences/problems/tell.ts";
+import { describeProblem } from "../../sentences/problems/tell.ts";
 
 /** A problem that has begun or ended, or an event. */
 export interface Alert {
@@ -49,7 +49,7 @@ export const URGENCY: Readonly<Record<Severity, number>> = { notice: 0, warning:
 
 /** Returns the alert for a problem that began at `sinceMs`, in milliseconds since 1970. */
 export function alertOf(problem: Problem, sinceMs: number): Alert {
-  const { kind, severity, subject, what, why, todo } = tellProblem(problem);
+  const { kind, severity, subject, what, why, todo } = describeProblem(problem);
   const since = new Date(sinceMs).toISOString();
   return {
     key: keyOf(problem).trim().replace(/ +/g, "/"),

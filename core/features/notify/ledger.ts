@@ -117,8 +117,8 @@ export class Ledger {
   /** Returns the problems that are new or worse, and have lasted for `afterMs`. */
   news(afterMs: number): Alert[] {
     return [...this.#seen.values()].filter(({ alert, firstMs, lastMs }) => {
-      const told = this.#entries.get(alert.key)?.alert;
-      const isNews = told?.status !== "firing" || URGENCY[alert.severity] > URGENCY[told.severity];
+      const lastSent = this.#entries.get(alert.key)?.alert;
+      const isNews = lastSent?.status !== "firing" || URGENCY[alert.severity] > URGENCY[lastSent.severity];
       return isNews && lastMs === this.#nowMs && lastMs - firstMs >= afterMs;
     }).map(({ alert }) => alert);
   }

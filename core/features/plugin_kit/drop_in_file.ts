@@ -50,6 +50,6 @@ async function likelyKind(path: string, file: string): Promise<PluginKind | unde
     if (error instanceof Deno.errors.NotFound) throw new UsageError(`${file} does not exist`, FAULT_CODES.fileType);
     throw new UsageError(`${path} can't be read: ${(error as Error).message}`, FAULT_CODES.fileType);
   }
-  const said = /^ {2}kind: "(\w+)"/m.exec(source)?.[1];
-  return KINDS.find((each) => each === said);
+  const declaredKind = /^ {2}kind: "(\w+)"/m.exec(source)?.[1];
+  return KINDS.find((each) => each === declaredKind);
 }

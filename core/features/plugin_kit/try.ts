@@ -38,7 +38,7 @@ export async function tryOut(bench: PluginBench, options: Record<string, unknown
   const judge = async (call: string, ask: (signal: AbortSignal) => Promise<Verdict>): Promise<Tried[]> => {
     const startedMs = performance.now();
     const verdict = await bounded(new AbortController().signal, within, ask)
-      .then((said) => soundVerdict(call, said)).catch(verdictOf);
+      .then((returned) => soundVerdict(call, returned)).catch(verdictOf);
     return [{ call, elapsedMs: performance.now() - startedMs, verdict }];
   };
   switch (plugin.kind) {

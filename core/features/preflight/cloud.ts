@@ -116,8 +116,8 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
     const message =
       `the AWS credentials (key ID ending in ${hint}) are temporary, and may expire without being renewed`;
     const remedy = "attach an IAM role to the instance instead";
-    const tell = leftMs < SOON_MS ? broken : doubtful;
-    return [tell(subject, FAULT_CODES.credentials, message, remedy)];
+    const makeFinding = leftMs < SOON_MS ? broken : doubtful;
+    return [makeFinding(subject, FAULT_CODES.credentials, message, remedy)];
   }
   return [doubtful(
     subject,

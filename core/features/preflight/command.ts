@@ -48,10 +48,15 @@ export async function checkServers(options: Options): Promise<number> {
   const named = { ...options, string: (name: string) => name === "config" ? config.path : options.string(name) };
   const found = all ? await preflightAll(config, named) : await preflightHere(config, named);
   const pace = all ? undefined : await measurePace([config.stateDir, dirname(config.stateDir)]);
-  return tellFound(config, found, pace, options);
+  return printPreflight(config, found, pace, options);
 }
 
-function tellFound(config: ClusterConfig, found: PreflightState, pace: Pace | undefined, options: Options): number {
+function printPreflight(
+  config: ClusterConfig,
+  found: PreflightState,
+  pace: Pace | undefined,
+  options: Options,
+): number {
   const all = options.boolean("all");
   const reports = [...(found.own ? [found.own] : []), ...(all ? Object.values(found.peers) : [])];
   // Nothing is known about a server whose agent did not respond, so the result can't be "all ok".

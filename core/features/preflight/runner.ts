@@ -82,7 +82,7 @@ export class PreflightRunner {
   readonly handler: Handler = handler(preflightRpc, (asked) => this.answer(asked));
   /** The latest report of each peer, and how far its wall clock is ahead of ours. */
   readonly #peers = new Map<string, { report: PreflightReport; offsetMs: number }>();
-  readonly #told = new Map<string, boolean | null>();
+  readonly #reportedReadiness = new Map<string, boolean | null>();
   readonly #stop = new AbortController();
   readonly #bootMs = bootTime(Deno.osUptime() * 1_000, performance.now());
   #own: PreflightReport | null = null;
@@ -304,9 +304,9 @@ export class PreflightRunner {
     const reasons: Reason[] = [];
     for (const { group, server, ready, message } of this.#foreseen()) {
       const key = `${group} ${server}`;
-      const before = this.#told.get(key);
+      const before = this.#reportedReadiness.get(key);
       if (before === ready || ready === null) continue;
-      this.#told.set(key, ready);
+      this.#reportedReadiness.set(key, ready);
       // A first result is only worth reporting if it is bad.
       if (ready && before === undefined) continue;
       reasons.push(

@@ -36,9 +36,9 @@ export function renderReport(report: PreflightReport, style: Style, nowMs = Date
 /** Returns the parts of a finding: status, number for `baton explain`, subject, message, remedy. */
 function renderFinding({ status, code, subject, message, remedy }: ReportedFinding, style: Style): string {
   const shown = shownCode(status, code);
-  const said = `${message}${remedy === "" ? "" : `; ${remedy}`}`;
+  const text = `${message}${remedy === "" ? "" : `; ${remedy}`}`;
   return `  ${colour(status, style)(status.padEnd(8))} ${subject}: ${
-    shown === undefined ? said : numbered(shown, said)
+    shown === undefined ? text : numbered(shown, text)
   }`;
 }
 

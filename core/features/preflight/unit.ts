@@ -82,7 +82,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   if (properties.LoadState !== "loaded") return [];
   const { User: user, KillMode: kill, OOMPolicy: oom, TimeoutStopUSec: stop, RuntimeMaxUSec: most } = properties;
   const wrong: Finding[] = [];
-  const says = (line: string, message: string, right: string) =>
+  const warn = (line: string, message: string, right: string) =>
     wrong.push(
       doubtful(
         unit,
@@ -92,7 +92,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
       ),
     );
   if (kill === "control-group" || kill === "mixed") {
-    says(
+    warn(
       `KillMode=${kill}`,
       kill === "mixed"
         ? "whenever the agent exits, systemd kills the background processes launched by the groups' start scripts"
@@ -101,7 +101,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
     );
   }
   if (oom === "stop" || oom === "kill") {
-    says(
+    warn(
       `OOMPolicy=${oom}`,
       oom === "kill"
         ? "when a process of a group runs out of memory, the kernel kills the agent and everything that it runs"
@@ -111,14 +111,14 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   }
   const stopMs = spanMs(stop);
   if (stopMs !== undefined && stopMs < longestMs) {
-    says(
+    warn(
       `TimeoutStopSec=${stop}`,
       `a group may take ${duration(longestMs)} to stop, but systemd kills the agent before that`,
       `TimeoutStopSec=${Math.ceil(longestMs / 1_000) + 60}`,
     );
   }
   if (most !== undefined && spanMs(most) !== undefined) {
-    says(
+    warn(
       `RuntimeMaxSec=${most}`,
       "systemd stops the agent once it has run for that long, even when nothing is wrong",
       "RuntimeMaxSec=infinity",
@@ -126,7 +126,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
   }
   const { Restart: restart = "", RestartPreventExitStatus: prevents = "" } = properties;
   if (RESTARTS.includes(restart) && !prevents.split(/\s+/).includes(FINAL_ACTION)) {
-    says(
+    warn(
       `Restart=${restart}`,
       `when the agent exits deliberately after a failure (\`finalAction: stop-service\`, exit status ` +
         `${FINAL_ACTION}), systemd restarts it immediately, which causes a restart loop`,
@@ -134,7 +134,7 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
     );
   }
   if (user !== undefined && user !== "" && user !== "root") {
-    says(
+    warn(
       `User=${user}`,
       "the helper process that stops the groups if the agent dies can't leave the agent's cgroup. As a result, " +
         "`systemctl kill` would kill the helper together with the agent. The groups would then keep running here " +

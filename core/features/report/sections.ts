@@ -21,7 +21,7 @@ import { reportOf } from "../../status/report.ts";
 import { ALL_RECORDS, historyOf } from "../history/client.ts";
 import type { JoinedHistory } from "../history/joined_history.ts";
 import { journalText, timeOption } from "../history/journal_lines.ts";
-import { outageReportOf, renderTold } from "../history/why_text.ts";
+import { outageReportOf, renderWhyReport } from "../history/why_text.ts";
 import { preflightAll } from "../preflight/command.ts";
 import { renderReport as renderPreflight } from "../preflight/text.ts";
 
@@ -80,8 +80,8 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
     }],
     ["Latest start, move or outage of a group", async () => {
       const agent = await client();
-      const told = await outageReportOf(agent, {});
-      return renderTold(told, told.missing, undefined, style, told.present, true);
+      const outage = await outageReportOf(agent, {});
+      return renderWhyReport(outage, outage.missing, undefined, style, outage.present, true);
     }],
     ["Journals of all servers", async () => {
       const { missing } = await history();

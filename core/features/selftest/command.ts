@@ -51,7 +51,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
 
   async run(argv) {
     const options = readOptions("selftest", argv, selftest.options);
-    const say = (line: string) => options.boolean("json") || print(line);
+    const printLine = (line: string) => options.boolean("json") || print(line);
     const os = await createOs();
     const dir = options.string("dir");
     const scratch = await Deno.makeTempDir({ prefix: "baton-selftest-", ...dir !== undefined && { dir } });
@@ -62,7 +62,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
     const stop = () => interrupt.abort(new Error("interrupted"));
     Deno.addSignalListener("SIGINT", stop);
     const system = `${versionText()} on ${os.name} ${Deno.osRelease()}`;
-    say(`${system}\n\n| test | result | time | details |\n| --- | --- | --- | --- |`);
+    printLine(`${system}\n\n| test | result | time | details |\n| --- | --- | --- | --- |`);
     const rows: Row[] = [];
     try {
       await makePrivateDirectory(place.directory);
@@ -70,14 +70,14 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
         const row = await attempt(name, trial, place, interrupt.signal);
         rows.push(row);
         const cells = [name.padEnd(9), (row.ok ? "ok" : "FAILED").padEnd(6), measured(row.ms).padStart(6), row.message];
-        say(`| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`);
+        printLine(`| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`);
       }
     } finally {
       Deno.removeSignalListener("SIGINT", stop);
       aws?.close();
       // On Windows, the process of the dead man's switch may not have exited yet.
       await Deno.remove(scratch, { recursive: true }).catch(() =>
-        say(`\n${scratch} could not be deleted; remove it manually.`)
+        printLine(`\n${scratch} could not be deleted; remove it manually.`)
       );
     }
     printWhole(options, { system, trials: rows });
@@ -88,16 +88,16 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
 async function attempt(name: string, trial: Trial, place: Place, signal: AbortSignal): Promise<Row> {
   const begunMs = performance.now();
   const undo: ((signal: AbortSignal) => Promise<unknown>)[] = [];
-  const [said, failed]: [string[], string[]] = [[], []];
+  const [details, failed]: [string[], string[]] = [[], []];
   const fail = (before: string) => (thrown: unknown) => {
     const remedy = thrown instanceof Fault && thrown.remedy ? `; ${thrown.remedy}` : "";
     failed.push(`${before}${thrown instanceof Error ? thrown.message : String(thrown)}${remedy}`);
   };
-  await bounded(signal, TRIAL_MS, async (within) => said.push(await trial({ ...place, signal: within, undo })))
+  await bounded(signal, TRIAL_MS, async (within) => details.push(await trial({ ...place, signal: within, undo })))
     .catch(fail(""));
   const ms = Math.round(performance.now() - begunMs);
   for (const step of undo.reverse()) {
     await bounded(new AbortController().signal, TRIAL_MS, step).catch(fail("cleanup failed: "));
   }
-  return { name, ok: failed.length === 0, ms, message: plainText([...said, ...failed].join(". "), 1_000) };
+  return { name, ok: failed.length === 0, ms, message: plainText([...details, ...failed].join(". "), 1_000) };
 }

@@ -111,7 +111,7 @@ Exit status: 0 success, 1 failure, 2 a value is missing or invalid.`,
     const plan = await asking(options, (prompter, show) => askPlan(prompter, survey, show));
     const text = fileText(plan);
     const written = await writeCluster(path, text, openConfig);
-    tellResult(options, written, text, plan);
+    printNextSteps(options, written, text, plan);
     return 0;
   },
 };
@@ -173,7 +173,7 @@ async function surveyAccount(options: Options): Promise<Survey> {
   }
 }
 
-function tellResult(
+function printNextSteps(
   options: Options,
   { file, key, keptKey, config }: Written,
   text: string,

@@ -43,7 +43,7 @@ export interface SetupParts {
   start: SetupStart;
   /** Every request must present this secret, except those for static files. */
   secret: string;
-  finished(said: string): void;
+  finished(message: string): void;
   wordsOf(thrown: unknown): string;
 }
 
@@ -61,9 +61,9 @@ export function setupRoutes({ draft, start, secret, finished, wordsOf }: SetupPa
   app.post("/setup/preflight", async (asked) => asked.json(await draft.preflight((await asked.req.json()).values)));
   app.post("/setup/finish", async (asked) => {
     const { values, mayRestart } = await asked.req.json();
-    const said = await draft.finish(values, mayRestart === true);
-    finished(said);
-    return asked.json(said);
+    const message = await draft.finish(values, mayRestart === true);
+    finished(message);
+    return asked.json(message);
   });
   app.onError((thrown, asked) => asked.json({ error: wordsOf(thrown) }, 409));
   return app;

@@ -119,8 +119,8 @@ export async function simulated(
   const trace = options.boolean("trace");
   if (options.boolean("json")) {
     const old = argv.some((arg, index) => arg !== written[index]);
-    const told = reports.map((each) => previewScenario(reportData(each, file, trace), old));
-    return { text: JSON.stringify({ file: file.label, seed: scenarios[0]?.seed, questions: told }, null, 2), status };
+    const data = reports.map((each) => previewScenario(reportData(each, file, trace), old));
+    return { text: JSON.stringify({ file: file.label, seed: scenarios[0]?.seed, questions: data }, null, 2), status };
   }
   const releases = releaseLines(config, scenarios).map((line) => `\n${folded(line)}`).join("");
   if (asksFaults(argv)) {

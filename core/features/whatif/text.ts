@@ -7,7 +7,7 @@ import { duration } from "../../base/durations.ts";
 import { defined } from "../../base/defined.ts";
 import { placeOf } from "../../config/places.ts";
 import type { Advice } from "./model/advice.ts";
-import { toldWhy } from "../../sentences/view.ts";
+import { describeWhy } from "../../sentences/view.ts";
 import { clause } from "../../sentences/why.ts";
 import { textOf } from "../../simulation/trace.ts";
 import type { Outcome } from "./model/outcome.ts";
@@ -103,10 +103,12 @@ export function reportData(report: Report, file: SimulatedFile, trace: boolean):
     faults: scenario.faults,
     ...defined({ healMs: scenario.healMs }),
     runMs: outcome.runMs,
-    startedByHand: Object.fromEntries([...outcome.startedByHand].map(([group, why]) => [group, why && toldWhy(why)])),
+    startedByHand: Object.fromEntries(
+      [...outcome.startedByHand].map(([group, why]) => [group, why && describeWhy(why)]),
+    ),
     groups: outcome.groups.map((group) => ({
       ...group,
-      waits: group.waits.map(({ server, why }) => ({ server, why: toldWhy(why) })),
+      waits: group.waits.map(({ server, why }) => ({ server, why: describeWhy(why) })),
     })),
     off: outcome.off,
     broken: outcome.broken,

@@ -7,7 +7,7 @@ import * as z from "zod/mini";
 import type { AgentView } from "../../agent/agent.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import { problemsOf, type Verdict, verdictOf } from "../../problems/problems.ts";
-import { tellProblem, type ToldProblem } from "../../sentences/problems/tell.ts";
+import { type DescribedProblem, describeProblem } from "../../sentences/problems/tell.ts";
 import type { Brief } from "../../status/brief.ts";
 import type { StatusReport } from "../../status/report.ts";
 import { metrics, METRICS_TYPE } from "../metrics.ts";
@@ -109,7 +109,7 @@ const statuses = route({
  */
 interface ProblemsBody extends Pick<StatusReport, "server" | "verdict"> {
   /** The problems, the most urgent first. */
-  problems: ToldProblem[];
+  problems: DescribedProblem[];
 }
 
 const problems = route({
@@ -128,7 +128,7 @@ const problems = route({
   handle({ agent }) {
     const view = agent.view();
     const problems = problemsOf(view);
-    return reply(200, { server: view.server, verdict: verdictOf(problems), problems: problems.map(tellProblem) });
+    return reply(200, { server: view.server, verdict: verdictOf(problems), problems: problems.map(describeProblem) });
   },
 });
 

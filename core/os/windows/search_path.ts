@@ -12,7 +12,7 @@ import { user32 } from "../../win32/user32.ts";
 export const ENVIRONMENT_KEY = "SYSTEM\\CurrentControlSet\\Control\\Session Manager\\Environment";
 const [HWND_BROADCAST, WM_SETTINGCHANGE, SMTO_ABORTIFHUNG] = [0xffffn, 0x1a, 2];
 /** The time that each window gets to handle the change notification. */
-const TELL_MS = 1_000;
+const BROADCAST_TIMEOUT_MS = 1_000;
 
 /** Adds a directory to the end of PATH, or removes it. The other entries stay as they are written. */
 export async function setInPath(directory: string, isWanted: boolean): Promise<void> {
@@ -24,5 +24,13 @@ export async function setInPath(directory: string, isWanted: boolean): Promise<v
   if (error !== 0) throw windowsFault("change PATH", error);
   // Otherwise new windows get the old PATH until the next log-on.
   const { SendMessageTimeoutW } = user32();
-  await SendMessageTimeoutW(HWND_BROADCAST, WM_SETTINGCHANGE, 0n, wide("Environment"), SMTO_ABORTIFHUNG, TELL_MS, null);
+  await SendMessageTimeoutW(
+    HWND_BROADCAST,
+    WM_SETTINGCHANGE,
+    0n,
+    wide("Environment"),
+    SMTO_ABORTIFHUNG,
+    BROADCAST_TIMEOUT_MS,
+    null,
+  );
 }

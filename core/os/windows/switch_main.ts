@@ -37,16 +37,16 @@ export async function main([role]: readonly string[]): Promise<number> {
   // A shutdown sends its event to every process of the services.
   Deno.addSignalListener("SIGTERM", () => {});
   const lines = linesOf(Deno.stdin.readable);
-  await say("ready");
+  await report("ready");
   const { value: first } = await lines.next();
   if (first === undefined) return 0;
   const plan: SwitchPlan = JSON.parse(first);
   // The job keeps its name while a process has it open.
   if (plan.mark !== undefined) jobOfMark(plan.mark);
-  await say("armed");
+  await report("armed");
   const end = await watch(lines, (input) => plan.release && (plan.release.input = input));
   if (end === "disarmed") return 0;
-  void say("fired");
+  void report("fired");
   const deadlineMs = firingDeadlineMs(plan, end, plan.lastResort !== undefined, uptimeMs());
   await new SwitchRun(plan, { ...end, deadlineMs }, machineFor(plan, end.otherWays)).fire();
   return 0;
@@ -75,12 +75,12 @@ async function writeSynced(path: string, text: string): Promise<void> {
   await file.sync();
 }
 
-async function say(word: string): Promise<void> {
+async function report(word: string): Promise<void> {
   await Deno.stdout.write(new TextEncoder().encode(`${word} ${Deno.pid}\n`)).catch(() => {});
 }
 
 /** The state that the agent last reported. */
-interface Told extends SwitchState {
+interface ReportedState extends SwitchState {
   otherWays: boolean;
 }
 
@@ -90,7 +90,7 @@ interface Told extends SwitchState {
 async function watch(
   lines: AsyncGenerator<string, undefined>,
   reseal: (input: string) => void,
-): Promise<"disarmed" | Told> {
+): Promise<"disarmed" | ReportedState> {
   const [running, excused] = [new Set<number>(), new Set<number>()];
   let [deadlineMs, fenced, otherWays] = [0, false, false];
   let [waitMs, hurried, settled, dead] = [Infinity, false, false, false];

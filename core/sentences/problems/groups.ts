@@ -6,7 +6,7 @@ import { asker, clause } from "../why.ts";
 import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import { firstStartWords, outageWords } from "./outage.ts";
-import type { Told, Words } from "./told.ts";
+import type { ProblemText, Words } from "./told.ts";
 
 type Kinds =
   | "dual-active"
@@ -132,7 +132,7 @@ export const GROUP_WORDS: Words<Kinds> = {
 };
 
 /** Describes the freeze of `group`. */
-function describeFreeze(facts: Frozen, group: string): Told {
+function describeFreeze(facts: Frozen, group: string): ProblemText {
   const { server, confirmed, ending, missing, reason, away, leftMs } = facts;
   const by = asker(facts.by);
   const over = leftMs !== null && leftMs <= 0;

@@ -1,6 +1,6 @@
 /** The description and next steps for each problem of a monitor. `core/problems/problem.ts` describes the facts. */
 import { duration } from "../../base/durations.ts";
-import type { Said } from "../../cluster/reasons/kinds.ts";
+import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import { quoted } from "../words.ts";
 import type { Words } from "./told.ts";
 
@@ -13,7 +13,7 @@ type Kinds =
   | "failback-waits"
   | "not-listening";
 
-function said(failure: Said | null): string {
+function failureSuffix(failure: ReportedFailure | null): string {
   return failure === null || failure.message === "" ? "" : ` ${quoted(failure)}`;
 }
 
@@ -28,7 +28,7 @@ export const MONITOR_WORDS: Words<Kinds> = {
         : "The check still fails after recovery and may itself be faulty";
       return {
         what: `the monitor ${name} is in error${there}`,
-        why: `${cause}, so Baton does not stop ${group ?? "its group"}.${said(failure)}`,
+        why: `${cause}, so Baton does not stop ${group ?? "its group"}.${failureSuffix(failure)}`,
         todo: [`fix the check${kept === "refused" ? "" : " or the service"}: baton explain ${name}${there}`],
       };
     }
@@ -39,7 +39,9 @@ export const MONITOR_WORDS: Words<Kinds> = {
       : `failed ${failures} times in a row`;
     return {
       what: `the monitor ${name} is in error${there}`,
-      why: `It ${failed}${group === undefined ? "" : `, so clients of ${group} may not be served`}.${said(failure)}`,
+      why: `It ${failed}${group === undefined ? "" : `, so clients of ${group} may not be served`}.${
+        failureSuffix(failure)
+      }`,
       todo: [`fix the cause: baton explain ${name}${there}`],
     };
   },
@@ -49,7 +51,7 @@ export const MONITOR_WORDS: Words<Kinds> = {
       : `it is unknown whether ${group} is serving on ${server}`,
     why: `No monitor of ${group} has passed for a long time: the monitor ${name} ` +
       `${unserved ? "gets no response" : "can't run its test"}. ` +
-      `This does not trigger a recovery.${said(failure)}`,
+      `This does not trigger a recovery.${failureSuffix(failure)}`,
     todo: unserved
       ? [
         `if the service hangs: baton move ${group} SERVER; or baton stop ${group}, then baton start ${group}`,

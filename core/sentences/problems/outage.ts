@@ -5,13 +5,13 @@
 import { measured } from "../../base/durations.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
-import { activeServersText, asker, clause, told } from "../why.ts";
+import { activeServersText, asker, clause, reasonText } from "../why.ts";
 import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, isDiskless, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
-import type { Told } from "./told.ts";
+import type { ProblemText } from "./told.ts";
 
 /** Describes the outage of `group`. */
-export function outageWords(cause: Outage, group: string): Told {
+export function outageWords(cause: Outage, group: string): ProblemText {
   const what = `${group} is down`;
   const start = `baton start ${group}`;
   switch (cause.kind) {
@@ -122,7 +122,7 @@ export function outageWords(cause: Outage, group: string): Told {
 }
 
 /** Describes a group that waits because a server without saved state must first contact the other servers. */
-export function firstStartWords(votes: MissingVotes, group: string): Told {
+export function firstStartWords(votes: MissingVotes, group: string): ProblemText {
   const { unheard } = votes;
   const missing = list(unheard);
   return {
@@ -155,7 +155,7 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
 function onItsWay(
   { server, status, waiting, away, checks = [] }: Extract<Outage, { kind: "on-its-way" }>,
   group: string,
-): Told {
+): ProblemText {
   const later = `if it is not online within a minute: baton explain ${group}`;
   if (server !== null && status === "offline-failure") {
     return {
@@ -209,6 +209,6 @@ function onItsWay(
 }
 
 function fenceText({ server, said }: Unfenced): string {
-  const text = told(said);
+  const text = reasonText(said);
   return text === "" ? "" : `; fencing did not power off ${server}: ${text}`;
 }

@@ -4,7 +4,7 @@
  */
 import { measured } from "../../base/durations.ts";
 import { obstacleRemedy, obstacleText } from "../obstacle.ts";
-import { predicate, told } from "../why.ts";
+import { predicate, reasonText } from "../why.ts";
 import { list, quoted, withFullStop } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { Words } from "./told.ts";
@@ -71,7 +71,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "fence-failed": ({ said }, { name }) => ({
     what: `fencing could not power off ${name}`,
-    why: withFullStop(`${name} may still be running: ${told(said)}`),
+    why: withFullStop(`${name} may still be running: ${reasonText(said)}`),
     todo: [confirmOff(name), "fix the fencing: baton explain fence"],
   }),
   "fence-unready": ({ fence, status, found }, { name }) => ({

@@ -9,7 +9,7 @@ import { INSTANCE_WORDS, SERVER_WORDS } from "./servers.ts";
 import { MAINTENANCE_WORDS } from "./away.ts";
 import { MONITOR_WORDS } from "./monitors.ts";
 import { OWN_WORDS } from "./own.ts";
-import type { Told, Words } from "./told.ts";
+import type { ProblemText, Words } from "./told.ts";
 
 const WORDS: Words<keyof Problems> = {
   ...GROUP_WORDS,
@@ -25,11 +25,11 @@ const WORDS: Words<keyof Problems> = {
  *
  * @api Problem
  */
-export type ToldProblem = Problem & Told;
+export type DescribedProblem = Problem & ProblemText;
 
 /** Returns the problem with its texts. */
-export function tellProblem(problem: Problem): ToldProblem {
+export function describeProblem(problem: Problem): DescribedProblem {
   const { kind, facts, subject } = problem;
-  const words = WORDS[kind as ProblemKind] as (facts: unknown, subject: Subject) => Told;
+  const words = WORDS[kind as ProblemKind] as (facts: unknown, subject: Subject) => ProblemText;
   return { ...problem, ...words(facts, subject) };
 }

@@ -1,7 +1,7 @@
 import type { Problems, Subject } from "../../problems/problem.ts";
 
 /** The readable texts of a problem. */
-export interface Told {
+export interface ProblemText {
   /** The problem in one short line, without a final period. */
   what: string;
   /** The cause or the consequence of the problem. */
@@ -12,5 +12,5 @@ export interface Told {
 
 /** A function for each of some kinds of problems, which builds the texts from the problem's facts and subject. */
 export type Words<Kind extends keyof Problems> = {
-  readonly [One in Kind]: (facts: Problems[One], subject: Subject) => Told;
+  readonly [One in Kind]: (facts: Problems[One], subject: Subject) => ProblemText;
 };

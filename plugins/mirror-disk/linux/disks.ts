@@ -6,7 +6,7 @@
  */
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
-import { said } from "../commands.ts";
+import { execIfInstalled } from "../commands.ts";
 import { type Metadata, metadataIn } from "../metadata.ts";
 import { isRaw, minorOf } from "../options.ts";
 import { eachVolume, type MirrorContext, type Partition, type VolumeContext } from "../system.ts";
@@ -85,8 +85,8 @@ async function change({ exec }: VolumeContext, command: [string, ...string[]]): 
 }
 
 /** Returns the fault for a partition whose content can't be determined. */
-export function unreadable(path: string, said = ""): Fault {
-  const why = said.trim().slice(0, 300) || "it can't be read";
+export function unreadable(path: string, stderr = ""): Fault {
+  const why = stderr.trim().slice(0, 300) || "it can't be read";
   return new Fault(
     FAULT_CODES.mirror,
     `nothing was changed, because the content of ${path} can't be determined: ${why}`,
@@ -183,7 +183,7 @@ async function mountedAtBoot({ name, files, options }: VolumeContext): Promise<F
 }
 
 async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
-  if ((await said(context, ["systemctl", "is-enabled", "drbd"]))?.stdout.trim() !== "enabled") return [];
+  if ((await execIfInstalled(context, ["systemctl", "is-enabled", "drbd"]))?.stdout.trim() !== "enabled") return [];
   return [doubtful(
     context.name,
     FAULT_CODES.autostart,
@@ -197,13 +197,13 @@ async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
 async function multipathed(context: VolumeContext): Promise<Finding[]> {
   const { name, options: { dataPartition, device } } = context;
   const columns = ["--noheadings", "--inverse", "--list", "--paths", "--output", "NAME,TYPE"];
-  const rows = (await said(context, ["lsblk", ...columns, dataPartition]))?.stdout.split("\n") ?? [];
+  const rows = (await execIfInstalled(context, ["lsblk", ...columns, dataPartition]))?.stdout.split("\n") ?? [];
   const below = rows.map((row) => row.trim().split(/\s+/));
   // If DRBD was configured with a multipath device, that is intended.
   const disks = below.some(([, type]) => type === "mpath") ? [] : below.filter(([, type]) => type === "disk");
   const findings: Finding[] = [];
   for (const path of [...disks.map(([disk]) => disk!), device]) {
-    if ((await said(context, ["multipath", "-c", path]))?.status !== 0) continue;
+    if ((await execIfInstalled(context, ["multipath", "-c", path]))?.status !== 0) continue;
     findings.push(doubtful(
       name,
       FAULT_CODES.mirror,

@@ -8,7 +8,7 @@ import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_FILE } from "../../../core/plugin/mirrored.ts";
-import { said } from "../commands.ts";
+import { execIfInstalled } from "../commands.ts";
 import { homeOf, keepFile } from "../folder.ts";
 import { PARTITION_FILE, REPLICA_MARKERS } from "../metadata.ts";
 import { isInside, isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
@@ -121,7 +121,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
   const { options, files, exec } = context;
   const found: [string, string][] = [];
   for (const [program, from] of Object.entries(PROGRAMS)) {
-    if (await said(context, [program, "--version"]) !== undefined) continue;
+    if (await execIfInstalled(context, [program, "--version"]) !== undefined) continue;
     found.push([`the program ${program} is not installed on this server`, `install the package ${from}`]);
   }
   if (await files.stat("/proc/drbd") === null && (await exec(["modprobe", "--dry-run", "drbd"])).status !== 0) {
@@ -139,7 +139,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     ]);
   }
   // `drbdadm` parses all configuration files for each command, including those that the kernel invokes.
-  const parsed = await said(context, ["drbdadm", "sh-nop"]);
+  const parsed = await execIfInstalled(context, ["drbdadm", "sh-nop"]);
   if (parsed?.status === UNREADABLE_FILES) {
     found.push([
       "drbdadm rejects its configuration files, so this server could not take over the mirror: " +

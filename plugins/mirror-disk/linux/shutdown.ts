@@ -15,7 +15,7 @@
  *
  * @module
  */
-import { said } from "../commands.ts";
+import { execIfInstalled } from "../commands.ts";
 import { homeOf, keepFile } from "../folder.ts";
 import type { MirrorContext } from "../system.ts";
 
@@ -63,7 +63,13 @@ export async function installShutdownUnit(context: MirrorContext): Promise<void>
     `WorkingDirectory=${homeOf(context).folder}`,
     `ExecStop=/bin/sh ./${SCRIPT_FILE} ${name}`,
   ].map((property) => `--property=${property}`);
-  const result = await said(context, ["systemd-run", "--no-block", `--unit=${unit}`, ...properties, "/bin/true"]);
+  const result = await execIfInstalled(context, [
+    "systemd-run",
+    "--no-block",
+    `--unit=${unit}`,
+    ...properties,
+    "/bin/true",
+  ]);
   const warned = memory.get(WARNED) as Set<string> | undefined ?? new Set<string>();
   if (result?.status === 0 || warned.has(name)) return;
   memory.set(WARNED, warned.add(name));

@@ -16,7 +16,7 @@ import type { BlockDevice } from "../../../core/os/volumes.ts";
 import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { mountAt } from "../../lib/mounted.ts";
-import { said } from "../commands.ts";
+import { execIfInstalled } from "../commands.ts";
 import { homeOf, keepFile } from "../folder.ts";
 import { PARTITION_FILE, volumeFile } from "../metadata.ts";
 import { minorOf, volumesIn } from "../options.ts";
@@ -156,7 +156,7 @@ async function rootDirectory(context: MirrorContext): Promise<string> {
 }
 
 async function isInstalled(context: MirrorContext): Promise<boolean> {
-  return /^WINDRBD_VERSION=.*\d/m.test((await said(context, ["drbdadm", "--version"]))?.stdout ?? "");
+  return /^WINDRBD_VERSION=.*\d/m.test((await execIfInstalled(context, ["drbdadm", "--version"]))?.stdout ?? "");
 }
 
 async function lacks(context: MirrorContext): Promise<[string, string][]> {

@@ -148,7 +148,7 @@ Deno.test("the proxy tunnel can be tested without an AWS client", () =>
 
 Deno.test("a proxy failure is reported as such, without the proxy's password", () =>
   withCompany(({ ca }) => ({ AWS_CA_BUNDLE: ca }), async (network, bench) => {
-    const told = async (proxy: string, message: RegExp) => {
+    const assertProxyFault = async (proxy: string, message: RegExp) => {
       await withEnv({ HTTPS_PROXY: proxy.replace("//", "//user:geheim@") }, async () => {
         const fault = await faultOf(askAll(bench));
         assert.equal(classify(fault.cause).kind, "proxy", fault.message);
@@ -158,11 +158,14 @@ Deno.test("a proxy failure is reported as such, without the proxy's password", (
         assert.doesNotMatch(fault.message + fault.remedy, /geheim/);
       });
     };
-    await told("http://127.0.0.1:1", /http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\) can't be reached: .*ECONNREFUSED/);
+    await assertProxyFault(
+      "http://127.0.0.1:1",
+      /http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\) can't be reached: .*ECONNREFUSED/,
+    );
     network.mood = "HTTP/1.1 407 Proxy Authentication Required";
-    await told(network.proxy, /ec2\.aws\.test:443: HTTP\/1\.1 407/);
+    await assertProxyFault(network.proxy, /ec2\.aws\.test:443: HTTP\/1\.1 407/);
     network.mood = "is silent";
-    await told(network.proxy, /did not respond within 3 s/);
+    await assertProxyFault(network.proxy, /did not respond within 3 s/);
   }));
 
 Deno.test("the fault for an empty or missing CA file names the file and the setting that refers to it", (t) =>

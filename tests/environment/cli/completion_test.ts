@@ -84,13 +84,13 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
 }
 
 Deno.test("completion: an unknown shell is rejected with the list of supported ones", async () => {
-  const said: string[] = [];
+  const printed: string[] = [];
   const { error } = console;
-  console.error = (text: string) => void said.push(text);
+  console.error = (text: string) => void printed.push(text);
   try {
     assert.equal(await main(["completion", "powershel"]), 2);
   } finally {
     console.error = error;
   }
-  assert.match(said.join("\n"), /bash, zsh, fish, powershell; did you mean powershell/);
+  assert.match(printed.join("\n"), /bash, zsh, fish, powershell; did you mean powershell/);
 });

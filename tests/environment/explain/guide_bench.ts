@@ -166,10 +166,10 @@ function benchOf(agent: Agent, sandbox: Sandbox, machine: Machine): GuideBench {
     for (const startedMs = performance.now(); !met();) {
       if (performance.now() - startedMs > PATIENCE_MS) {
         const names = ["failover1", "awsvip1", "awsvipw1", "awseip1", "awseipw1", "awsazw1"];
-        const said = names.flatMap((name) => explainName(agent.view(), name, Date.now())).map((each) =>
+        const explanations = names.flatMap((name) => explainName(agent.view(), name, Date.now())).map((each) =>
           renderExplanation(each, style)
         );
-        assert.fail(`not within ${PATIENCE_MS} ms: ${what}\n${said.join("\n\n")}`);
+        assert.fail(`not within ${PATIENCE_MS} ms: ${what}\n${explanations.join("\n\n")}`);
       }
       await new Promise((resolve) => setTimeout(resolve, 20));
     }

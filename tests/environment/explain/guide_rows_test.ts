@@ -210,8 +210,8 @@ for (const [id, cases] of Object.entries(CASES)) {
         assert.match(text, /EXPRESSCLUSTER.* chapter 7 .*docs\/guide\.md/);
         const lines = () =>
           bench.status().reasons.filter((reason) => failuresIn(reason).some((failure) => failure.code === code));
-        const told = () => lines().some((line) => message.test(line.text));
-        await bench.until("the journal has the same words and the number as data", told);
+        const isJournaled = () => lines().some((line) => message.test(line.text));
+        await bench.until("the journal has the same words and the number as data", isJournaled);
       }));
   }
 }

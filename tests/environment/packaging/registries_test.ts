@@ -27,12 +27,12 @@ const FILE = { name: "tool", sha256: createHash("sha256").update("the tool").dig
 
 Deno.test("a file is extracted only from the expected package, and again if the cache is corrupt", () =>
   withNpm("cp READY tool-1.2.3.tgz", async (_, sha256) => {
-    const said: string[] = [];
+    const logged: string[] = [];
     const get = (from = {}, file = {}) =>
-      cached({ ...FILE, from: { ...FROM, sha256, ...from }, ...file }, (line) => said.push(line));
+      cached({ ...FILE, from: { ...FROM, sha256, ...from }, ...file }, (line) => logged.push(line));
     await Deno.writeTextFile(await get(), "damaged");
     for (const path of [await get(), await get()]) assert.equal(await Deno.readTextFile(path), "the tool");
-    assert.equal(said.length, 2);
+    assert.equal(logged.length, 2);
     await Deno.remove(await get());
     await assert.rejects(get({ sha256: "other" }), /: tool@1\.2\.3 has the SHA-256 \w+, not other/);
     await assert.rejects(get({}, { sha256: "other" }), /tool from tool@1\.2\.3 has the SHA-256/);

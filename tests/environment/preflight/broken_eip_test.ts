@@ -107,13 +107,13 @@ Deno.test("preflight prints no secret", () =>
 
 Deno.test("preflight shows how AWS is reached, and finds a missing proxy and missing certificates", async (t) => {
   const way = async (env: Record<string, string>, file: [string, string][] = []) => {
-    let said = "";
+    let summary = "";
     await onBench("eip", { env: { ...NO_WAY, ...env }, file }, async ({ run }) => {
       const { findings } = await run({ thorough: false });
       const found = findings.find(({ subject }) => subject === "route to AWS")!;
-      said = `${found.status} ${found.code ?? ""} ${found.message}; ${found.remedy}`;
+      summary = `${found.status} ${found.code ?? ""} ${found.message}; ${found.remedy}`;
     });
-    return said;
+    return summary;
   };
   await wording(t, await way({}));
   const proxied = { HTTPS_PROXY: "http://user:geheim@127.0.0.1:1", NO_PROXY: "internal.test" };

@@ -83,10 +83,10 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
 
 for (const call of Deno.args) {
   const [verb, ...rest] = call.split(" ");
-  const said = await VERBS[verb!]!(rest.join(" "), AbortSignal.timeout(90_000)).catch((error) =>
+  const output = await VERBS[verb!]!(rest.join(" "), AbortSignal.timeout(90_000)).catch((error) =>
     `threw ${error.message}`
   );
-  console.log(String(said ?? "done").trim().replaceAll("\n", " "));
+  console.log(String(output ?? "done").trim().replaceAll("\n", " "));
 }
 // Paused services stay paused, as after the death of an agent.
 Deno.exit();

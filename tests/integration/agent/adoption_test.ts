@@ -25,7 +25,7 @@ const inspected = (...verdicts: Verdict[]) => inspectedUntil(Infinity, verdicts)
 
 /** Like `inspected`, but the group is thawed at check number `thaw`. */
 async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
-  const told: string[] = [];
+  const reported: string[] = [];
   let checks = 0;
   const monitor = {
     name: "vipw1",
@@ -36,7 +36,7 @@ async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
     plugin: { check: () => Promise.resolve(verdicts[Math.min(checks++, verdicts.length - 1)]) },
   } as unknown as MonitorConfig;
   const contexts = new Contexts("server1", {} as Os, { callTimeoutMs: 1 }, () => quiet, () => 0);
-  const reportUnseen = (name: string) => told.push(name);
+  const reportUnseen = (name: string) => reported.push(name);
   const parts = {
     config: { monitors: [monitor] },
     contexts,
@@ -46,7 +46,7 @@ async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
   };
   const failure = await inspect(groupOf(), parts);
   contexts.close();
-  return { failure, looks: checks, told };
+  return { failure, looks: checks, told: reported };
 }
 
 Deno.test("adoption: a resource that passes its check is running; an inconclusive check is repeated", async () => {
@@ -61,8 +61,8 @@ Deno.test("adoption: a resource counts as missing after several consecutive fail
 
 Deno.test("adoption: once the group is thawed, a resource counts as missing after some inconclusive checks", async (t) => {
   for (const [thaw, expected] of [[2, 10], [12, 12]] as const) {
-    const { failure, looks: checks, told } = await inspectedUntil(thaw, [silent]);
-    assert.deepEqual([failure?.code, checks, told], [6, expected, ["vip1"]]);
+    const { failure, looks: checks, told: reported } = await inspectedUntil(thaw, [silent]);
+    assert.deepEqual([failure?.code, checks, reported], [6, expected, ["vip1"]]);
     await wording(t, failure!.message);
   }
 });

@@ -10,7 +10,7 @@ const TIMING = { pauseMs: 90, stopMs: 1_000 };
 const signal = new AbortController().signal;
 
 /** A group's dead man's switch on a fake machine. `lease.leftMs` is the remaining lease. */
-function guarded(os = new FakeOs(), told: JournalEvent[] = [], timing = TIMING) {
+function guarded(os = new FakeOs(), reported: JournalEvent[] = [], timing = TIMING) {
   const lease = { leftMs: 500 };
   const contexts = new Contexts(
     "server1",
@@ -21,7 +21,7 @@ function guarded(os = new FakeOs(), told: JournalEvent[] = [], timing = TIMING) 
   );
   const app = resource("app", { guard: () => Promise.resolve([["true"]]) });
   const guard = new GroupSwitch(group(app), contexts, () => timing, {
-    report: (journalEvent) => told.push(journalEvent),
+    report: (journalEvent) => reported.push(journalEvent),
   });
   return { os, lease, guard, contexts };
 }
@@ -69,10 +69,10 @@ timerTest("self-fencing postpones the switch by one tolerated stall at a time, a
   await eventually("it is told again and again", () => os.alive.length >= 3);
   letGo();
   assert.equal(os.hurried, 1, "should it fire now, the stop time runs already");
-  const told = os.alive.length;
+  const reported = os.alive.length;
   assert.deepEqual([...new Set(os.alive)], [90]);
   await sleep(100);
-  assert.equal(os.alive.length, told);
+  assert.equal(os.alive.length, reported);
   await guard.disarm();
   contexts.close();
 });
@@ -122,10 +122,10 @@ timerTest("a switch that has fired while the agent runs is not re-armed, althoug
 });
 
 timerTest("a pause keeps the switch armed and informs it, and can't be resumed once the switch is due", async () => {
-  const said: string[] = [];
+  const calls: string[] = [];
   const os = new class extends Deadly {
     override async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
-      const words = ["hurry", "fenced", "calm"].map((word) => [word, () => said.push(word)]);
+      const words = ["hurry", "fenced", "calm"].map((word) => [word, () => calls.push(word)]);
       return { ...await super.deadMansSwitch(plan), ...Object.fromEntries(words) };
     }
   }();
@@ -139,7 +139,7 @@ timerTest("a pause keeps the switch armed and informs it, and can't be resumed o
   letGo();
   lease.leftMs = 500;
   assert.equal(guard.resume(), true);
-  assert.deepEqual([said, os.alive.at(-1)], [["hurry", "fenced", "hurry", "fenced", "calm"], 590]);
+  assert.deepEqual([calls, os.alive.at(-1)], [["hurry", "fenced", "hurry", "fenced", "calm"], 590]);
   await sleep(600);
   assert.equal(guard.resume(), false);
   await guard.disarm();
@@ -161,13 +161,13 @@ timerTest(
   "a killed switch that can't be restarted is reported once, and retried until it starts",
   async () => {
     const os = new Poor();
-    const told: JournalEvent[] = [];
-    const { guard, contexts } = guarded(os, told);
+    const reported: JournalEvent[] = [];
+    const { guard, contexts } = guarded(os, reported);
     await guard.arm(signal);
     os.poor = true;
     os.ends[0]!();
     await eventually("two more attempts", () => os.asked === 3);
-    assert.deepEqual(told, [{ kind: "switch-lost", group: "g", message: "no memory" }]);
+    assert.deepEqual(reported, [{ kind: "switch-lost", group: "g", message: "no memory" }]);
     os.poor = false;
     await eventually("a new one", () => os.ends.length === 2);
     await eventually("it is reported", () => os.alive.length === 2);
@@ -237,7 +237,7 @@ timerTest("a switch that is disarmed while it is being armed stays off", async (
   const { guard, contexts } = guarded(os);
   await Promise.all([guard.arm(signal), guard.disarm()]);
   await sleep(100);
-  assert.deepEqual(os.said, ["arm", "disarm"]);
+  assert.deepEqual(os.calls, ["arm", "disarm"]);
   await guard.disarm();
   contexts.close();
 });
@@ -250,13 +250,13 @@ class Closed extends FakeOs {
 }
 
 timerTest("a switch that would die with the agent's cgroup is reported once", async () => {
-  const told: JournalEvent[] = [];
-  const { guard, contexts } = guarded(new Closed(), told);
+  const reported: JournalEvent[] = [];
+  const { guard, contexts } = guarded(new Closed(), reported);
   for (let time = 0; time < 2; time++) {
     await guard.arm(signal);
     await guard.disarm();
   }
-  assert.deepEqual(told, [{ kind: "switch-tied", group: "g", message: "it may not" }]);
+  assert.deepEqual(reported, [{ kind: "switch-tied", group: "g", message: "it may not" }]);
   contexts.close();
 });
 

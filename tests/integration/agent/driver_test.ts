@@ -23,26 +23,26 @@ function scripted(...outputs: Partial<Output>[]) {
 
 /** Driver ports that record their calls. The test completes disk writes by hand. */
 function ports(more: Partial<DriverPorts> = {}) {
-  const said: string[] = [];
+  const calls: string[] = [];
   const writes: { resolve(): void; reject(error: Error): void }[] = [];
   const own: DriverPorts = {
     clock: { nowMs: () => performance.now(), suspendedMs: () => 0 },
     save: (state) =>
       new Promise((resolve, reject) => {
-        said.push(`save ${state.voteRecords.g?.epoch}`);
+        calls.push(`save ${state.voteRecords.g?.epoch}`);
         writes.push({ resolve, reject });
       }),
-    send: (heartbeat) => said.push(`heartbeat ${heartbeat.sequence}`),
+    send: (heartbeat) => calls.push(`heartbeat ${heartbeat.sequence}`),
     accept: (command) => {
-      said.push(`accept ${command.do}`);
-      return () => said.push(command.do);
+      calls.push(`accept ${command.do}`);
+      return () => calls.push(command.do);
     },
-    record: (reasons) => reasons.forEach((reason) => said.push(`note ${reason.kind}`)),
+    record: (reasons) => reasons.forEach((reason) => calls.push(`note ${reason.kind}`)),
     stepped: () => {},
-    onDiskFailure: (error) => said.push(`disk: ${(error as Error).message}`),
+    onDiskFailure: (error) => calls.push(`disk: ${(error as Error).message}`),
     ...more,
   };
-  return { said, writes, own };
+  return { said: calls, writes, own };
 }
 
 const state = (epoch: number): DurableState => ({
@@ -69,11 +69,11 @@ timerTest("nothing waits for the disk: the engine is notified when a write compl
     { heartbeat: heartbeatOf("s", 2) },
     { persist: write(2), commands: [exit] },
   );
-  const { said, writes, own } = ports();
+  const { said: calls, writes, own } = ports();
   const driver = new Driver(engine, own);
   driver.handle(tick);
   driver.handle(tick);
-  assert.deepEqual(said.splice(0), [
+  assert.deepEqual(calls.splice(0), [
     "note released",
     "save 1",
     "accept activate",
@@ -85,7 +85,7 @@ timerTest("nothing waits for the disk: the engine is notified when a write compl
   writes[0]!.resolve();
   await settle();
   assert.deepEqual(events.splice(0), [{ type: "written", number: 1 }]);
-  assert.deepEqual(said.splice(0), ["save 2", "accept exit", "exit"]);
+  assert.deepEqual(calls.splice(0), ["save 2", "accept exit", "exit"]);
   writes[1]!.resolve();
   await driver.stop();
 });
@@ -119,10 +119,10 @@ timerTest(
   "all commands of a step are accepted, and its heartbeat is out, before one of them takes effect",
   async () => {
     const { engine } = scripted({ heartbeat: heartbeatOf("s", 1), commands: [activate, selfFencing] });
-    const { said, own } = ports();
+    const { said: calls, own } = ports();
     const driver = new Driver(engine, own);
     driver.handle(tick);
-    assert.deepEqual(said, ["accept activate", "accept emergency-stop", "heartbeat 1", "activate", "emergency-stop"]);
+    assert.deepEqual(calls, ["accept activate", "accept emergency-stop", "heartbeat 1", "activate", "emergency-stop"]);
     await driver.stop();
   },
 );
@@ -132,13 +132,13 @@ timerTest(
   async () => {
     for (const end of ["resolve", "reject"] as const) {
       const { engine, events } = scripted({ persist: write(1), heartbeat: heartbeatOf("s", 1) });
-      const { said, writes, own } = ports();
+      const { said: calls, writes, own } = ports();
       const driver = new Driver(engine, own);
       driver.handle(tick);
       const stopped = driver.stop();
       writes[0]![end](new Error("let go"));
       await stopped;
-      assert.deepEqual(said, ["save 1", "heartbeat 1"]);
+      assert.deepEqual(calls, ["save 1", "heartbeat 1"]);
       assert.deepEqual(events, [tick]);
     }
   },
@@ -150,32 +150,32 @@ timerTest("a disk failure is reported once, and from then on only commands that 
     { persist: write(2), heartbeat: heartbeatOf("s", 3), commands: [activate, power] },
     { heartbeat: heartbeatOf("s", 4), commands: [selfFencing] },
   );
-  const { said, writes, own } = ports({ accept: ({ do: name }) => () => said.push(name) });
+  const { said: calls, writes, own } = ports({ accept: ({ do: name }) => () => calls.push(name) });
   const driver = new Driver(engine, own);
   driver.handle(tick);
   writes[0]!.reject(new Error("no space left"));
   await settle();
-  assert.deepEqual(said.splice(0), ["save 1", "heartbeat 1", "disk: no space left"]);
+  assert.deepEqual(calls.splice(0), ["save 1", "heartbeat 1", "disk: no space left"]);
   driver.handle(tick);
   driver.handle(tick);
-  assert.deepEqual(said, ["power", "emergency-stop"]);
+  assert.deepEqual(calls, ["power", "emergency-stop"]);
   await driver.stop();
 });
 
 timerTest("the engine learns that the machine slept before it gets any later event", async () => {
   const { engine, events } = scripted({ heartbeat: heartbeatOf("s", 1) }, { heartbeat: heartbeatOf("s", 2) });
   const clock: Clock = { nowMs: () => 0, suspendedMs: () => 5_000 };
-  const { said, own } = ports({ clock });
+  const { said: calls, own } = ports({ clock });
   const driver = new Driver(engine, own);
   driver.handle(tick);
   assert.deepEqual(events, [{ type: "suspended", forMs: 5_000 }, tick]);
-  assert.deepEqual(said, ["heartbeat 1", "heartbeat 2"]);
+  assert.deepEqual(calls, ["heartbeat 1", "heartbeat 2"]);
   await driver.stop();
 });
 
 timerTest("the reply to an operator is passed on, and a stopped driver accepts no more events", async () => {
   const { engine, events } = scripted({ refused: { kind: "no-group", group: "g", groups: [] } }, {});
-  const { said, own } = ports();
+  const { said: calls, own } = ports();
   const driver = new Driver(engine, own);
   const request: Event = { type: "operator", request: { op: "start", group: "g", by: "x" } };
   assert.equal(driver.handle(request)?.kind, "no-group");
@@ -183,7 +183,7 @@ timerTest("the reply to an operator is passed on, and a stopped driver accepts n
   await driver.stop();
   assert.equal(driver.handle(request)?.kind, "agent-stopping");
   assert.equal(events.length, 2);
-  assert.deepEqual(said, []);
+  assert.deepEqual(calls, []);
 });
 
 timerTest("the driver wakes the engine at the time that the engine requested", async () => {
@@ -365,7 +365,7 @@ timerTest("an error in the history is reported, and blocks no event and no comma
   const fail = () => {
     throw new Error("no such record");
   };
-  const { said, own } = ports({ recorder: { stepping: fail, ordered: fail, stepped: fail } });
+  const { said: calls, own } = ports({ recorder: { stepping: fail, ordered: fail, stepped: fail } });
   const reported: string[] = [];
   const listener = (raised: ErrorEvent) => {
     raised.preventDefault();
@@ -375,7 +375,7 @@ timerTest("an error in the history is reported, and blocks no event and no comma
   const driver = new Driver(engine, own);
   try {
     driver.handle(tick);
-    assert.deepEqual([events, said], [[tick], ["accept activate", "activate"]]);
+    assert.deepEqual([events, calls], [[tick], ["accept activate", "activate"]]);
     await eventually("it is reported", () => reported.length > 0);
     driver.handle(tick);
     await settle();

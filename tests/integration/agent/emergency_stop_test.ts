@@ -160,11 +160,11 @@ Deno.test("self-fencing: a stop script that waits for a hung process succeeds on
 
 Deno.test("self-fencing: a hanging stop leaves the others their time, and an address without a network causes only a short delay", () =>
   withBench(async ({ script, activate, emergencyStop: selfFencing, log, budgetMs }) => {
-    const said = (name: string, more = "") => `echo "${name}" >>"$1/log"; ${more}`;
+    const logging = (name: string, more = "") => `echo "${name}" >>"$1/log"; ${more}`;
     await activate(
-      script("disk", "true", said("disk", "sleep 0.1")),
+      script("disk", "true", logging("disk", "sleep 0.1")),
       eip,
-      script("app", "true", said("app", 'trap "" TERM; sleep 30')),
+      script("app", "true", logging("app", 'trap "" TERM; sleep 30')),
     );
     const { failure, ms } = await selfFencing();
     assert.deepEqual(await log(), ["app", "disk", "app"]);
@@ -182,17 +182,17 @@ Deno.test("self-fencing: processes that a well-behaved stop script leaves behind
   }));
 
 Deno.test("self-fencing: a service whose stop hangs is killed and stopped again", async () => {
-  const said: string[] = [];
+  const calls: string[] = [];
   class Stubborn extends SimulatedOs {
     override async stopService(name: string, signal: AbortSignal): Promise<void> {
-      said.push("stop");
-      if (said.length === 1) {
+      calls.push("stop");
+      if (calls.length === 1) {
         await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason), { once: true }));
       }
       await super.stopService(name, signal);
     }
     override killServiceCommand(name: string): [string, ...string[]] {
-      said.push("kill");
+      calls.push("kill");
       return ["test", name];
     }
   }
@@ -212,7 +212,7 @@ Deno.test("self-fencing: a service whose stop hangs is killed and stopped again"
     const budgetMs = Math.floor(TIMING.stopMs * SELF_FENCING_SHARE);
     await orders.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());
     assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
-    assert.deepEqual(said, ["stop", "kill", "stop"]);
+    assert.deepEqual(calls, ["stop", "kill", "stop"]);
     assert.equal(await Deno.readTextFile(join(dir, "services", "db")), "stopped");
   } finally {
     await orders.close();

@@ -23,7 +23,7 @@ Deno.test("a thaw finds the switch disarmed, even if the freeze has not reached 
       assert.deepEqual(answers.at(-1), GUARDED);
       disk.resolve();
       await freeze;
-      assert.deepEqual([os.said, os.armed], [["arm", "disarm", "arm"], 1]);
+      assert.deepEqual([os.calls, os.armed], [["arm", "disarm", "arm"], 1]);
     },
     os,
     { frozen },
@@ -59,16 +59,16 @@ Deno.test("a stop that interrupts the arming of a switch proceeds under that swi
   const os = new FakeOs();
   const { watchdog, is } = moody();
   await withOrders(
-    recording(os.said, ["app"]),
+    recording(os.calls, ["app"]),
     async ({ order, orders, answers }) => {
       await order(up("app"));
       await orders.guard(false);
-      os.said.length = 0;
+      os.calls.length = 0;
       is(() => new Promise(() => {}));
       const thaw = orders.guard(true);
       await eventually("the switch is armed", () => os.armed === 1);
       await Promise.all([thaw, order(down("app"))]);
-      assert.deepEqual(os.said, ["arm", "down app stop", "disarm"]);
+      assert.deepEqual(os.calls, ["arm", "down app stop", "disarm"]);
       assert.equal(answers.some(({ type }) => type === "guarded"), false);
     },
     os,
@@ -98,17 +98,17 @@ Deno.test("the group's definition is stored for as long as the group is frozen",
 
 Deno.test("a failure to store the definition is reported, and the group is frozen anyway", () =>
   inFolder(async (dir) => {
-    const told: JournalEvent[] = [];
+    const reported: JournalEvent[] = [];
     const extras = {
       frozen: new FrozenDefinitions(join(dir, "gone"), "server1"),
-      report: (journalEvent: JournalEvent) => told.push(journalEvent),
+      report: (journalEvent: JournalEvent) => reported.push(journalEvent),
     };
     await withOrders(
       recording([], ["app"]),
       async ({ os, order, orders }) => {
         await order(up("app"));
         await orders.guard(false);
-        assert.deepEqual([os.armed, told.map(({ kind }) => kind)], [0, ["freeze-not-noted"]]);
+        assert.deepEqual([os.armed, reported.map(({ kind }) => kind)], [0, ["freeze-not-noted"]]);
       },
       new FakeOs(),
       extras,

@@ -5,13 +5,13 @@ import { eventually, FakeOs, resource, sleep } from "../../unit/agent/helpers.ts
 import { timerTest } from "../../unit/fake_clock.ts";
 
 timerTest("a command that was superseded while it waited for the disk is not executed", async () => {
-  const said: string[] = [];
-  await withOrders(recording(said, ["app"]), async ({ orders, answers }) => {
+  const calls: string[] = [];
+  await withOrders(recording(calls, ["app"]), async ({ orders, answers }) => {
     const early = orders.ticket();
     const late = orders.ticket();
     await orders.execute(selfFencing(500), late);
     await orders.execute(up("app"), early);
-    assert.deepEqual(said, ["down app emergency-stop"]);
+    assert.deepEqual(calls, ["down app emergency-stop"]);
     assert.deepEqual(answers.map(({ type }) => type), ["self-fenced", "emergency-stopped"]);
   });
 });
@@ -19,17 +19,17 @@ timerTest("a command that was superseded while it waited for the disk is not exe
 timerTest(
   "self-fencing aborts what is in flight, removes all addresses first, and stops the rest in reverse order",
   async () => {
-    const said: string[] = [];
-    const resources = recording(said, ["ip1", "disk", "ip2", "app"]);
+    const calls: string[] = [];
+    const resources = recording(calls, ["ip1", "disk", "ip2", "app"]);
     resources[3]!.plugin.activate = ({ signal }) =>
       new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     await withOrders(resources, async ({ order, answers, os }) => {
       for (const name of ["ip1", "disk", "ip2"]) await order(up(name));
-      said.length = 0;
+      calls.length = 0;
       const hanging = order(up("app"));
       await sleep(5);
       await Promise.all([order(selfFencing(1_000)), hanging]);
-      assert.deepEqual(said, [
+      assert.deepEqual(calls, [
         "down ip2 emergency-stop",
         "down ip1 emergency-stop",
         "down app emergency-stop",
@@ -60,11 +60,11 @@ timerTest("self-fencing reports within its budget even if everything ignores its
 });
 
 timerTest("an address that hangs does not keep the rest of a group alive", async () => {
-  const said: string[] = [];
-  const resources = [resource("ip", { address: true, deactivate: stubborn(500) }), ...recording(said, ["app"])];
+  const calls: string[] = [];
+  const resources = [resource("ip", { address: true, deactivate: stubborn(500) }), ...recording(calls, ["app"])];
   await withOrders(resources, async ({ order, answers }) => {
     await order(selfFencing(400));
-    assert.deepEqual(said, ["down app emergency-stop"]);
+    assert.deepEqual(calls, ["down app emergency-stop"]);
     assert.match((answers[0] as { failure: { message: string } }).failure.message, /^ip: no response/);
   });
 });
@@ -98,7 +98,7 @@ timerTest(
       assert.equal(performance.now(), startedMs);
       assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
       await order(up("app", 2));
-      assert.deepEqual(os.said, ["arm", "disarm", "arm"]);
+      assert.deepEqual(os.calls, ["arm", "disarm", "arm"]);
       assert.equal(os.armed, 1);
     }, os);
   },
@@ -107,13 +107,13 @@ timerTest(
 timerTest("an activation that is aborted while the switch is being armed never begins", async () => {
   const os = new FakeOs();
   os.armMs = 150;
-  const said: string[] = [];
-  await withOrders(recording(said, ["app"]), async ({ order }) => {
+  const calls: string[] = [];
+  await withOrders(recording(calls, ["app"]), async ({ order }) => {
     const first = order(up("app"));
     await sleep(10);
     await Promise.all([order(selfFencing(1_000)), first]);
     await sleep(200);
-    assert.deepEqual(said, ["down app emergency-stop"]);
+    assert.deepEqual(calls, ["down app emergency-stop"]);
   }, os);
 });
 

@@ -7,13 +7,13 @@ import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
 timerTest("commands are executed in sequence and answered with their epoch", async () => {
-  const said: string[] = [];
-  await withOrders(recording(said, ["disk", "app"]), async ({ order, answers }) => {
+  const log: string[] = [];
+  await withOrders(recording(log, ["disk", "app"]), async ({ order, answers }) => {
     await order(up("disk", 3, "failover"));
     await order(up("app", 3, "failover"));
     await order(down("app", 3));
     await order(down("disk", 3));
-    assert.deepEqual(said, ["up disk failover 3", "up app failover 3", "down app stop", "down disk stop"]);
+    assert.deepEqual(log, ["up disk failover 3", "up app failover 3", "down app stop", "down disk stop"]);
     assert.deepEqual(answers, [
       { type: "activated", group: "g", resource: "disk", epoch: 3 },
       { type: "activated", group: "g", resource: "app", epoch: 3 },
@@ -25,10 +25,10 @@ timerTest("commands are executed in sequence and answered with their epoch", asy
 
 timerTest("the switch is armed before the first activation and disarmed after the last deactivation", async () => {
   const os = new FakeOs();
-  await withOrders(recording(os.said, ["disk", "ip", "app"]), async ({ order }) => {
+  await withOrders(recording(os.calls, ["disk", "ip", "app"]), async ({ order }) => {
     for (const name of ["disk", "ip", "app"]) await order(up(name));
     for (const name of ["app", "ip", "disk"]) await order(down(name));
-    assert.deepEqual(os.said, [
+    assert.deepEqual(os.calls, [
       "arm",
       "up disk start 1",
       "up ip start 1",
@@ -49,17 +49,17 @@ timerTest("a group with nothing for a switch to stop has no switch", async () =>
   await withOrders([resource("app", { guard: () => Promise.resolve([]) }), resource("b", {})], async ({ order }) => {
     await order(up("app"));
     await order(down("app"));
-    assert.deepEqual(os.said, []);
+    assert.deepEqual(os.calls, []);
   }, os);
 });
 
 timerTest("nothing is activated when the switch can't be armed", async () => {
   const os = new FakeOs();
   os.deadMansSwitch = () => Promise.reject(new Fault(99, "no process can be started", { remedy: "end some" }));
-  const said: string[] = [];
-  await withOrders(recording(said, ["app"]), async ({ order, answers }) => {
+  const log: string[] = [];
+  await withOrders(recording(log, ["app"]), async ({ order, answers }) => {
     await order(up("app"));
-    assert.deepEqual(said, []);
+    assert.deepEqual(log, []);
     assert.deepEqual((answers[0] as { failure?: unknown }).failure, {
       code: 99,
       message: "no process can be started; end some",
@@ -132,25 +132,25 @@ timerTest("an activation that takes too long is a timeout with code 6", async ()
 });
 
 timerTest("a new command aborts the previous one and waits for it, and only the latest is answered", async () => {
-  const said: string[] = [];
+  const log: string[] = [];
   const app = resource("app", {
     activate: ({ signal }) =>
       new Promise((_, reject) =>
         signal.addEventListener("abort", () => {
-          said.push("told to end");
+          log.push("told to end");
           setTimeout(() => {
-            said.push("ended");
+            log.push("ended");
             reject(signal.reason);
           }, 30);
         })
       ),
-    deactivate: () => Promise.resolve(void said.push("down")),
+    deactivate: () => Promise.resolve(void log.push("down")),
   });
   await withOrders([app], async ({ order, answers }) => {
     const first = order(up("app"));
     await sleep(10);
     await Promise.all([first, order(down("app"))]);
-    assert.deepEqual(said, ["told to end", "ended", "down"]);
+    assert.deepEqual(log, ["told to end", "ended", "down"]);
     assert.deepEqual(answers, [{ type: "deactivated", group: "g", resource: "app", epoch: 1 }]);
   });
 });
@@ -163,7 +163,7 @@ timerTest("two activations in a row never start two switches, however long one t
     await sleep(10);
     const second = order(up("app", 2));
     await Promise.all([first, second]);
-    assert.deepEqual(os.said, ["arm"]);
+    assert.deepEqual(os.calls, ["arm"]);
   }, os);
 });
 

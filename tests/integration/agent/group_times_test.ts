@@ -15,16 +15,16 @@ const POOLED = { ...FORCED, stopMs: 20_680, stopTimeMs: 20_000 };
 const signal = new AbortController().signal;
 
 /** Resources whose stops take the given times, in start order. */
-function slow(said: string[], times: Record<string, number>) {
+function slow(calls: string[], times: Record<string, number>) {
   return Object.entries(times).map(([name, ms]) =>
     resource(name, {
       address: name === "ip",
       guard: () => Promise.resolve([["off", name]]),
-      kill: () => Promise.resolve((said.push(`kill ${name}`), [])),
+      kill: () => Promise.resolve((calls.push(`kill ${name}`), [])),
       async deactivate({ signal }) {
-        said.push(`stop ${name}`);
+        calls.push(`stop ${name}`);
         await delay(ms, signal);
-        said.push(`${name} is down`);
+        calls.push(`${name} is down`);
       },
     }, { deactivateTimeoutMs: 60_000 })
   );
@@ -32,12 +32,12 @@ function slow(said: string[], times: Record<string, number>) {
 
 timerTest("one stop may use all of the stop time, and leaves the others their shares", async () => {
   for (const [timing, budgetMs] of [[POOLED, 20_510], [{ ...POOLED, stopMs: 23_970, killsFirst: false }, 22_977]]) {
-    const said: string[] = [];
+    const calls: string[] = [];
     await withOrders(
-      slow(said, { disk: 10, db: 19_900 }),
+      slow(calls, { disk: 10, db: 19_900 }),
       async ({ order, answers }) => {
         await order(selfFencing(budgetMs));
-        assert.deepEqual([said, answers[0].failure], [
+        assert.deepEqual([calls, answers[0].failure], [
           ["stop db", "db is down", "stop disk", "disk is down"],
           undefined,
         ]);
@@ -50,14 +50,14 @@ timerTest("one stop may use all of the stop time, and leaves the others their sh
 });
 
 timerTest("a stop that outlasts the stop time is killed and retried within the budget", async () => {
-  const said: string[] = [];
+  const calls: string[] = [];
   await withOrders(
-    slow(said, { db: 30_000 }),
+    slow(calls, { db: 30_000 }),
     async ({ order, answers }) => {
       const startedMs = performance.now();
       await order(selfFencing(20_510));
       assert.ok(performance.now() - startedMs <= 20_510);
-      assert.deepEqual(said, ["stop db", "kill db", "stop db"]);
+      assert.deepEqual(calls, ["stop db", "kill db", "stop db"]);
       assert.match(answers[0].failure.message, /^db: no response/);
     },
     new FakeOs(),
@@ -69,12 +69,12 @@ timerTest("a stop that outlasts the stop time is killed and retried within the b
 timerTest(
   "without time for a graceful stop, the kill comes at once, and the stop gets the remaining time to confirm it",
   async () => {
-    const said: string[] = [];
+    const calls: string[] = [];
     await withOrders(
-      slow(said, { web: 10, db: 400, ip: 300 }),
+      slow(calls, { web: 10, db: 400, ip: 300 }),
       async ({ order, answers }) => {
         await order(selfFencing(510));
-        assert.deepEqual(said.slice(0, 4), ["stop ip", "kill db", "kill web", "stop db"]);
+        assert.deepEqual(calls.slice(0, 4), ["stop ip", "kill db", "kill web", "stop db"]);
         assert.equal(answers[0].failure, undefined);
       },
       new FakeOs(),
@@ -85,17 +85,17 @@ timerTest(
 );
 
 timerTest("after a confirmation no stop is cut off, and none runs twice", async () => {
-  const said: string[] = [];
+  const calls: string[] = [];
   await withOrders(
-    slow(said, { disk: 10, db: 10_000, web: 10 }),
+    slow(calls, { disk: 10, db: 10_000, web: 10 }),
     async ({ order, answers, os }) => {
       await order(up("disk"));
-      said.length = 0;
+      calls.length = 0;
       const stopping = order(selfFencing(3_000));
       await sleep(100);
       for (const name of ["web", "db", "disk"]) await order({ ...down(name), confirmed: true });
       await stopping;
-      assert.deepEqual(said, ["web", "db", "disk"].flatMap((name) => [`stop ${name}`, `${name} is down`]));
+      assert.deepEqual(calls, ["web", "db", "disk"].flatMap((name) => [`stop ${name}`, `${name} is down`]));
       assert.deepEqual([answers.length, answers.filter(({ failure }) => failure), os.killed], [4, [], []]);
     },
     new FakeOs(),
@@ -104,24 +104,24 @@ timerTest("after a confirmation no stop is cut off, and none runs twice", async 
 });
 
 timerTest("a stop that was left to finish is aborted by the next self-fencing", async () => {
-  const said: string[] = [];
-  await withOrders(slow(said, { db: 10_000, ip: 5_000 }), async ({ order }) => {
+  const calls: string[] = [];
+  await withOrders(slow(calls, { db: 10_000, ip: 5_000 }), async ({ order }) => {
     const orders = [order(selfFencing(3_000))];
     await sleep(500);
     orders.push(order({ ...down("ip"), confirmed: true }));
     await sleep(100);
     await Promise.all([...orders, order(selfFencing(3_000))]);
     await sleep(20_000);
-    assert.deepEqual(said.filter((line) => line.endsWith("is down")), []);
+    assert.deepEqual(calls.filter((line) => line.endsWith("is down")), []);
   });
 });
 
 /** Returns the armed switch of a group on two servers, and the deadline updates that it receives. */
 async function armed(extras, servers = ["server1", "server2"]) {
-  const [told, lease, os] = [[] as string[], { leftMs: 8_000 }, new FakeOs()];
+  const [updates, lease, os] = [[] as string[], { leftMs: 8_000 }, new FakeOs()];
   const machine = {
     powerCommands: (action) => [["end", action]],
-    deadMansSwitch: async (plan) => ({ ...await os.deadMansSwitch(plan), deadline: (ms) => told.push(`by ${ms}`) }),
+    deadMansSwitch: async (plan) => ({ ...await os.deadMansSwitch(plan), deadline: (ms) => updates.push(`by ${ms}`) }),
   };
   const contexts = new Contexts("server1", machine as never, { callTimeoutMs: 1 }, () => quiet, () => lease.leftMs);
   const none = () => Promise.resolve();
@@ -130,12 +130,12 @@ async function armed(extras, servers = ["server1", "server2"]) {
     forget: none,
     filesOf: () => ({}),
     reasonFileOf: () => undefined,
-    postpone: (_g, _pid, ms) => told.push(`later ${ms}`),
+    postpone: (_g, _pid, ms) => updates.push(`later ${ms}`),
   };
   const config = { ...group(...slow([], { db: 1 })), servers };
   const guard = new GroupSwitch(config, contexts, () => POOLED, { switches, mayEndMachine: true, ...extras });
   await guard.arm(signal);
-  return { guard, told, lease, os, [Symbol.asyncDispose]: () => guard.disarm().then(() => contexts.close()) };
+  return { guard, told: updates, lease, os, [Symbol.asyncDispose]: () => guard.disarm().then(() => contexts.close()) };
 }
 
 timerTest("a switch has the last resort only where the agent has it, and another server may take over", async () => {
@@ -156,7 +156,7 @@ timerTest("a switch has the last resort only where the agent has it, and another
 
 timerTest("only a lease moves the deadline, and a confirmation replaces a switch that has fired", async () => {
   await using bench = await armed({});
-  const { guard, told, lease, os } = bench;
+  const { guard, told: updates, lease, os } = bench;
   lease.leftMs = -1;
   const letGo = guard.hold();
   await sleep(10_000);
@@ -164,25 +164,25 @@ timerTest("only a lease moves the deadline, and a confirmation replaces a switch
   os.fire();
   await sleep(1);
   letGo();
-  assert.deepEqual(told, ["by 29510"]);
+  assert.deepEqual(updates, ["by 29510"]);
   lease.leftMs = 7_000;
   await guard.confirm(signal);
-  assert.deepEqual([told.slice(1), os.said], [["later 28510", "by 28510"], ["arm", "arm", "disarm"]]);
+  assert.deepEqual([updates.slice(1), os.calls], [["later 28510", "by 28510"], ["arm", "arm", "disarm"]]);
 });
 
 timerTest("an inherited switch keeps the time for the last resort of a short lease", async () => {
   await using bench = await armed({ usualStopMs: () => 1_490 });
-  const told = [];
+  const updates = [];
   const inherited = Object.create(InheritedSwitch.prototype, {
     fired: { value: new Promise(() => {}) },
     alive: { value() {} },
     disarm: { value() {} },
-    deadline: { value: (ms) => told.push(ms) },
+    deadline: { value: (ms) => updates.push(ms) },
   });
   await bench.guard.disarm();
   bench.lease.leftMs += 1_000;
   bench.guard.inherit(inherited);
-  assert.deepEqual(told, [9_000 + POOLED.pauseMs + POOLED.stopMs - powerMs(1_490)]);
+  assert.deepEqual(updates, [9_000 + POOLED.pauseMs + POOLED.stopMs - powerMs(1_490)]);
 });
 
 timerTest(

@@ -21,9 +21,9 @@ const nameOf = (event: Event) =>
   event.type === "heartbeat"
     ? `${event.heartbeat.from} ${event.heartbeat.incarnation} ${event.heartbeat.sequence}`
     : event.type;
-const heard = (...said: Parameters<typeof heartbeatOf>): Event => ({
+const heard = (...args: Parameters<typeof heartbeatOf>): Event => ({
   type: "heartbeat",
-  heartbeat: heartbeatOf(...said),
+  heartbeat: heartbeatOf(...args),
 });
 
 function inbox(): { box: Inbox; taken: string[] } {

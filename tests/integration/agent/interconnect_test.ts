@@ -88,9 +88,10 @@ Deno.test("every heartbeat goes over every path, both ways, and each path shows 
     one.wire.send(heartbeatOf("server1", 1));
     two.wire.send(heartbeatOf("server2", 9));
     await eventually("both copies", () => one.heard.length === 2 && two.heard.length === 2);
-    const said = (from: string, sequence: number) => heartbeatOf(from, sequence, { keys: new KeyRing([KEY]).ids });
-    assert.deepEqual(one.heard, [said("server2", 9), said("server2", 9)]);
-    assert.deepEqual(two.heard, [said("server1", 1), said("server1", 1)]);
+    const heartbeatWithKeys = (from: string, sequence: number) =>
+      heartbeatOf(from, sequence, { keys: new KeyRing([KEY]).ids });
+    assert.deepEqual(one.heard, [heartbeatWithKeys("server2", 9), heartbeatWithKeys("server2", 9)]);
+    assert.deepEqual(two.heard, [heartbeatWithKeys("server1", 1), heartbeatWithKeys("server1", 1)]);
     for (const { wire } of [one, two]) {
       assert.deepEqual(wire.paths().map(({ path }) => path), [0, 1]);
       for (const { heardMs } of wire.paths()) assert.ok(performance.now() - heardMs! < 2_000);

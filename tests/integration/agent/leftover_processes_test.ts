@@ -13,7 +13,7 @@ import { contextsOn, eventually, FakeOs, group, inFolder, resource, sleep } from
 const RELEASED = { group: "g", server: "server1", mark: ":m:" };
 
 /** Returns the processes that are reported if consecutive scans find these lists. */
-async function told(...scans: string[][]): Promise<string | null> {
+async function reportedAfter(...scans: string[][]): Promise<string | null> {
   const os = new FakeOs();
   os.leftovers = scans;
   const found = await leftoversOf(RELEASED, os, new AbortController().signal, 5);
@@ -24,13 +24,13 @@ async function told(...scans: string[][]): Promise<string | null> {
 }
 
 Deno.test("leftover processes: only those found by both scans are reported, by name", async () => {
-  assert.equal(await told([]), null);
-  assert.equal(await told(["db (process 7)"], []), null);
-  assert.equal(await told(["db (process 7)"], ["db (process 8)"]), null);
-  assert.equal(await told(["db (process 7)", "sh (process 8)"], ["db (process 7)"]), "db (process 7)");
+  assert.equal(await reportedAfter([]), null);
+  assert.equal(await reportedAfter(["db (process 7)"], []), null);
+  assert.equal(await reportedAfter(["db (process 7)"], ["db (process 8)"]), null);
+  assert.equal(await reportedAfter(["db (process 7)", "sh (process 8)"], ["db (process 7)"]), "db (process 7)");
   const many = (length: number) => Array.from({ length }, (_, index) => `w (process ${index})`);
-  assert.match((await told(many(9)))!, /w \(process 4\) and 4 more$/);
-  assert.match((await told(many(5)))!, /w \(process 4\)$/);
+  assert.match((await reportedAfter(many(9)))!, /w \(process 4\) and 4 more$/);
+  assert.match((await reportedAfter(many(5)))!, /w \(process 4\)$/);
 });
 
 Deno.test("leftover processes: nothing is reported once the group is restarting, or if the machine can't list processes", async () => {
@@ -50,7 +50,7 @@ Deno.test("leftover processes: nothing is reported once the group is restarting,
  */
 async function halfStarted(
   stop: string,
-  work: (orders: GroupOrders, told: JournalEvent[], pids: ReadonlyMap<string, number>) => Promise<void>,
+  work: (orders: GroupOrders, reported: JournalEvent[], pids: ReadonlyMap<string, number>) => Promise<void>,
 ): Promise<void> {
   await inFolder(async (dir) => {
     const contexts = contextsOn(new SimulatedOs(dir, () => {}) as unknown as FakeOs);
@@ -60,14 +60,14 @@ async function halfStarted(
     const app = resource("app", { ...script, stopTraits: undefined } as ResourcePlugin, {
       options: new Map([["server1", options]]),
     });
-    const told: JournalEvent[] = [];
+    const reported: JournalEvent[] = [];
     const answers: unknown[] = [];
     const orders = new GroupOrders(
       group(app),
       contexts,
       () => ({ stopMs: 1_500, pauseMs: 300 }),
       (event) => answers.push(event),
-      { mark: markOf(dir, "server1", "g"), report: (journalEvent) => told.push(journalEvent) },
+      { mark: markOf(dir, "server1", "g"), report: (journalEvent) => reported.push(journalEvent) },
     );
     const pids = new Map<string, number>();
     try {
@@ -76,7 +76,7 @@ async function halfStarted(
       assert.match(JSON.stringify(answers[0]), /exited with status 7/);
       await orders.execute(down("app"), orders.ticket());
       assert.deepEqual(answers[1], { type: "deactivated", group: "g", resource: "app", epoch: 1 });
-      await work(orders, told, pids);
+      await work(orders, reported, pids);
     } finally {
       await orders.close();
       await orders.disarm();
@@ -87,21 +87,21 @@ async function halfStarted(
 }
 
 Deno.test("leftover processes: a process that survives a failed start and a successful stop is reported and not killed", () =>
-  halfStarted("true", async (_orders, told, pids) => {
-    await eventually("it is reported", () => told.length > 0);
+  halfStarted("true", async (_orders, reported, pids) => {
+    await eventually("it is reported", () => reported.length > 0);
     const processes = `sleep (process ${pids.get("stray")})`;
-    assert.deepEqual(told, [{ kind: "leftovers", group: "g", me: "server1", processes }]);
+    assert.deepEqual(reported, [{ kind: "leftovers", group: "g", me: "server1", processes }]);
     assert.deepEqual(await running(pids), ["stray"]);
   }));
 
 Deno.test("leftover processes: startup cleanup reports what a previous agent left, and nothing after a complete stop", async () => {
-  await halfStarted("true", async (orders, told) => {
-    await eventually("it is reported", () => told.length === 1);
+  await halfStarted("true", async (orders, reported) => {
+    await eventually("it is reported", () => reported.length === 1);
     assert.equal(await orders.startupCleanup(AbortSignal.timeout(5_000)), undefined);
-    await eventually("it is reported again", () => told.length === 2);
+    await eventually("it is reported again", () => reported.length === 2);
   });
-  await halfStarted('kill "$(cat "$1/pid")"', async (_orders, told) => {
+  await halfStarted('kill "$(cat "$1/pid")"', async (_orders, reported) => {
     await sleep(1_500);
-    assert.deepEqual(told, []);
+    assert.deepEqual(reported, []);
   });
 });

@@ -1,7 +1,7 @@
 /** The largest supported cluster: 32 servers, 8 groups, long names, real engines and real packets. */
 import assert from "node:assert/strict";
 import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
-import { toldView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/sentences/view.ts";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import { NewsReader, writeNews } from "../../../core/agent/interconnect/news.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
@@ -161,7 +161,7 @@ Deno.test("32 servers: each group on its first server, and every heartbeat passe
     server: view.me,
     configDigest: "",
     startedAt: "",
-    view: toldView(view),
+    view: describeView(view),
     tieBreakers: [
       { name: "nat", type: "ping", reached: true, message: "it answered", failure: null },
       { name: "endpoint", type: "tcp", reached: false, message: "no answer", failure: { message: "no answer" } },

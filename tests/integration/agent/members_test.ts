@@ -26,7 +26,7 @@ const daemon = (body = "") =>
 
 function withScripts(scripts, work) {
   return inFolder(async (dir) => {
-    const [mark, told, os] = [markOf(dir, "server1", "g"), [] as JournalEvent[], machine()];
+    const [mark, reported, os] = [markOf(dir, "server1", "g"), [] as JournalEvent[], machine()];
     const resources = scripts.map(({ name, start, stop = "true", ...more }) => {
       const options = { start: ["sh", "-c", start, name, dir], stop: ["sh", "-c", stop, name, dir] };
       const times = { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000 };
@@ -40,9 +40,9 @@ function withScripts(scripts, work) {
     const packet = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
     const releases = { seal: () => [packet], fingerprint: () => "" };
     const left = (name = "") => marked(resourceMark(mark, name), signal);
-    const extras = { mark, releases, report: (journalEvent) => told.push(journalEvent) };
+    const extras = { mark, releases, report: (journalEvent) => reported.push(journalEvent) };
     try {
-      await withOrders(resources, (bench) => work({ ...bench, dir, mark, told, left }), os, extras);
+      await withOrders(resources, (bench) => work({ ...bench, dir, mark, told: reported, left }), os, extras);
     } finally {
       await killMarked(mark, signal);
       await removeEmptyCgroups(mark);
@@ -52,17 +52,17 @@ function withScripts(scripts, work) {
 
 const test = (name, scripts, work) =>
   Deno.test({ name: `members: ${name}`, ignore, fn: () => withScripts(scripts, work) });
-const processEvents = (told) => told.filter(({ kind }) => kind.startsWith("members-"));
+const processEvents = (reported) => reported.filter(({ kind }) => kind.startsWith("members-"));
 
 test("a resource is down only when its daemon has ended, and the others are left alone", [
   { name: "base", start: daemon('trap "exit" USR1;') + '; mv "$1/up" "$1/base"', stop: 'kill -USR1 $(cat "$1/base")' },
   { name: "db", start: daemon('(until [ -e "$0/go" ]; do sleep 0.05; done; kill $$) &') },
-], async ({ order, answers, dir, mark, told, left }) => {
+], async ({ order, answers, dir, mark, told: reported, left }) => {
   await order(up("base"));
   await order(up("db"));
   const stopping = order(down("db"));
-  await eventually("the wait is reported", () => processEvents(told).length > 0);
-  assert.deepEqual([answers.length, processEvents(told)[0].kind, processEvents(told)[0].resource], [
+  await eventually("the wait is reported", () => processEvents(reported).length > 0);
+  assert.deepEqual([answers.length, processEvents(reported)[0].kind, processEvents(reported)[0].resource], [
     2,
     "members-awaited",
     "db",
@@ -78,37 +78,37 @@ test("a resource is down only when its daemon has ended, and the others are left
 
 test("a daemon that ignores SIGTERM is killed", [
   { name: "db", start: daemon('trap "" TERM;'), deactivateTimeoutMs: 4_000 },
-], async ({ order, told, left }) => {
+], async ({ order, told: reported, left }) => {
   await order(up("db"));
   await order(down("db"));
   await eventually("it is gone", async () => (await left()).length === 0 || void await order(down("db")) || false);
-  assert.deepEqual(processEvents(told).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
+  assert.deepEqual(processEvents(reported).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
 });
 
 test("a daemon that got SIGSTOP still reacts to its stop command", [
   { name: "db", start: daemon('trap "exit" USR1;') + '; kill -STOP $(cat "$1/up")', stop: 'kill -USR1 $(cat "$1/up")' },
-], async ({ order, told, left }) => {
+], async ({ order, told: reported, left }) => {
   for (const one of [up("db"), down("db")]) await order(one);
-  assert.deepEqual([await left(), told.filter(({ kind }) => kind === "members-ended")], [[], []]);
+  assert.deepEqual([await left(), reported.filter(({ kind }) => kind === "members-ended")], [[], []]);
 });
 
 test("with `leftovers: keep`, daemons survive a stop and the startup cleanup", [
   { name: "base", start: "true" },
   { name: "cache", start: daemon(), keepsLeftovers: true },
-], async ({ order, orders, answers, told, left }) => {
+], async ({ order, orders, answers, told: reported, left }) => {
   for (const one of [up("base"), up("cache"), down("cache"), down("base")]) await order(one);
   assert.equal(await orders.sweep(signal), undefined);
-  assert.deepEqual([answers.filter(({ failure }) => failure), processEvents(told)], [[], []]);
+  assert.deepEqual([answers.filter(({ failure }) => failure), processEvents(reported)], [[], []]);
   assert.notDeepEqual(await left("cache"), []);
 });
 
 test("a switch may release a group whose processes are in its cgroup, which is reported once", [
   { name: "db", start: daemon(), stop: 'kill $(cat "$1/up")' },
-], async ({ order, orders, os, told }) => {
+], async ({ order, orders, os, told: reported }) => {
   for (const one of [up("db"), down("db"), up("db")]) await order(one);
   orders.live();
   assert.equal(os.said.at(-1), "settled");
-  assert.deepEqual(told.filter(({ kind }) => kind.startsWith("switch-")), [{ kind: "switch-sees", group: "g" }]);
+  assert.deepEqual(reported.filter(({ kind }) => kind.startsWith("switch-")), [{ kind: "switch-sees", group: "g" }]);
 });
 
 test("a kill without a scan ends one resource, or the group", [
@@ -144,10 +144,10 @@ for (const [kind, start] of [["no-member", "true"], ["escaped", `sleep 600 >/dev
   test(
     `a switch releases nothing after a start with ${kind}`,
     [{ name: "db", start }],
-    async ({ order, orders, os, told }) => {
+    async ({ order, orders, os, told: reported }) => {
       await order(up("db"));
       orders.live();
-      assert.deepEqual([os.said, told.map(({ blindness: trackingGap }) => trackingGap.kind)], [["arm"], [kind]]);
+      assert.deepEqual([os.said, reported.map(({ blindness: trackingGap }) => trackingGap.kind)], [["arm"], [kind]]);
     },
   );
 }

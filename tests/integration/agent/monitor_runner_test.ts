@@ -182,7 +182,7 @@ timerTest("the engine learns how long a check took, and whether it ended in time
 });
 
 timerTest("the local probe runs between the checks, even while a check waits for a cloud API", async () => {
-  const said: Verdict[] = [];
+  const reported: Verdict[] = [];
   const contexts = contextsOn(new FakeOs());
   let [here, checks] = [true, 0];
   const look = (): Promise<Verdict> =>
@@ -195,24 +195,24 @@ timerTest("the local probe runs between the checks, even while a check waits for
   };
   const config = monitor(check, { intervalMs: 600, timeoutMs: 60_000 });
   const watched = { ...config, plugin: { ...config.plugin, look } };
-  const runner = new MonitorRunner(watched, contexts, (_, verdict) => said.push(verdict), { localProbeMs: 20 });
+  const runner = new MonitorRunner(watched, contexts, (_, verdict) => reported.push(verdict), { localProbeMs: 20 });
   runner.run(true);
-  await eventually("the first check", () => said.length === 1);
+  await eventually("the first check", () => reported.length === 1);
   await sleep(100);
-  assert.equal(said.length, 1, "what is well on this machine is no verdict");
+  assert.equal(reported.length, 1, "what is well on this machine is no verdict");
   here = false;
-  await eventually("looks that count", () => said.filter(({ message }) => message === "it is gone").length >= 2);
+  await eventually("looks that count", () => reported.filter(({ message }) => message === "it is gone").length >= 2);
   assert.equal(runner.latest?.verdict.message, "it is gone");
   await eventually("the check that waits", () => checks === 2);
-  const before = said.length;
-  await eventually("checks continue", () => said.length > before + 1);
+  const before = reported.length;
+  await eventually("checks continue", () => reported.length > before + 1);
   await runner.close();
   contexts.close();
-  assert.ok(said.slice(1).every(({ message }) => message === "it is gone" || message === "check 2"));
+  assert.ok(reported.slice(1).every(({ message }) => message === "it is gone" || message === "check 2"));
 });
 
 timerTest("when the local probe passes after a failure, a full check follows", async () => {
-  const said: string[] = [];
+  const reported: string[] = [];
   const contexts = contextsOn(new FakeOs());
   let here = false;
   const config = monitor(() => Promise.resolve(normal("all of it is well")), { intervalMs: 3_600_000 });
@@ -221,14 +221,14 @@ timerTest("when the local probe passes after a failure, a full check follows", a
   const runner = new MonitorRunner(
     { ...config, plugin: { ...config.plugin, look } },
     contexts,
-    (_, { message }) => said.push(message),
+    (_, { message }) => reported.push(message),
     { localProbeMs: 10 },
   );
   runner.run(true);
-  await eventually("a failed probe", () => said.at(-1) === "it is gone");
+  await eventually("a failed probe", () => reported.at(-1) === "it is gone");
   here = true;
-  await eventually("the check", () => said.at(-1) === "all of it is well");
-  assert.equal(said.filter((message) => message === "all of it is well").length, 2);
+  await eventually("the check", () => reported.at(-1) === "all of it is well");
+  assert.equal(reported.filter((message) => message === "all of it is well").length, 2);
   await runner.close();
   contexts.close();
 });

@@ -29,15 +29,15 @@ function slowChecks() {
 
 async function withMonitors(
   config: MonitorConfig,
-  work: (monitors: Monitors, told: string[]) => Promise<void>,
+  work: (monitors: Monitors, reported: string[]) => Promise<void>,
 ): Promise<void> {
   const contexts = contextsOn(new FakeOs());
-  const told: string[] = [];
+  const reported: string[] = [];
   const monitors = new Monitors([config], contexts, (event) => {
-    if (event.type === "verdict") told.push(event.verdict.message);
+    if (event.type === "verdict") reported.push(event.verdict.message);
   });
   try {
-    await work(monitors, told);
+    await work(monitors, reported);
   } finally {
     await monitors.close();
     contexts.close();
@@ -60,9 +60,9 @@ timerTest(
   "a changed monitor uses its new settings once the previous check is over, and keeps its last verdict",
   async () => {
     const { seen, config } = slowChecks();
-    await withMonitors(monitor(() => Promise.resolve(normal("as before"))), async (monitors, told) => {
+    await withMonitors(monitor(() => Promise.resolve(normal("as before"))), async (monitors, reported) => {
       monitors.run("m", true);
-      await eventually("it has said something", () => told.length > 0);
+      await eventually("it has said something", () => reported.length > 0);
       await monitors.change(config);
       assert.equal(monitors.checks["m"]?.verdict.message, "as before");
       await eventually("it is checked in the new way", () => seen.running === 1);
@@ -71,7 +71,7 @@ timerTest(
         running ??= seen.running;
         return Promise.resolve(normal("in a third way"));
       }));
-      await eventually("it is checked in the third way", () => told.at(-1) === "in a third way");
+      await eventually("it is checked in the third way", () => reported.at(-1) === "in a third way");
       assert.equal(running, 0, "two ways at once");
     });
   },
@@ -81,20 +81,20 @@ timerTest(
   "a changed or added monitor is checked only if it is active",
   async () => {
     const { seen, config } = slowChecks();
-    await withMonitors(monitor(() => Promise.resolve(normal("well"))), async (monitors, told) => {
+    await withMonitors(monitor(() => Promise.resolve(normal("well"))), async (monitors, reported) => {
       await monitors.change(config);
       await sleep(20);
-      assert.deepEqual([seen.begun, told], [0, []]);
+      assert.deepEqual([seen.begun, reported], [0, []]);
       await monitors.change({ ...config, name: "another" });
       monitors.add({ ...monitor(() => Promise.resolve(normal("another"))), name: "another" });
       assert.deepEqual(monitors.checks, { m: null, another: null });
       monitors.run("another", true);
-      await eventually("it is checked", () => told.includes("another"));
+      await eventually("it is checked", () => reported.includes("another"));
       await monitors.remove("another");
       assert.deepEqual(Object.keys(monitors.checks), ["m"]);
-      const count = told.length;
+      const count = reported.length;
       await sleep(80);
-      assert.equal(told.length, count, "checked after it was removed");
+      assert.equal(reported.length, count, "checked after it was removed");
     });
   },
 );
@@ -103,14 +103,14 @@ timerTest(
   "of two overlapping changes the later one counts, and a monitor that is removed meanwhile is not checked again",
   async () => {
     const { seen, config } = slowChecks();
-    await withMonitors(config, async (monitors, told) => {
+    await withMonitors(config, async (monitors, reported) => {
       monitors.run("m", true);
       await eventually("a check is in flight", () => seen.running === 1);
       const named = (message: string) => monitor(() => Promise.resolve(normal(message)));
       const changes = [monitors.change(named("first")), monitors.change(named("second"))];
       await Promise.all(changes);
-      await eventually("it is checked", () => told.length >= 2);
-      assert.deepEqual([...new Set(told)], ["second"]);
+      await eventually("it is checked", () => reported.length >= 2);
+      assert.deepEqual([...new Set(reported)], ["second"]);
       const { seen: slow, config: last } = slowChecks();
       await monitors.change(last);
       await eventually("a check is in flight", () => slow.running === 1);
@@ -118,27 +118,27 @@ timerTest(
       await monitors.remove("m");
       await change;
       await sleep(20);
-      assert.ok(!told.includes("third"));
+      assert.ok(!reported.includes("third"));
     });
   },
 );
 
 timerTest("a monitor whose change is in flight at shutdown is not checked afterwards", async () => {
   const { seen, config } = slowChecks();
-  await withMonitors(config, async (monitors, told) => {
+  await withMonitors(config, async (monitors, reported) => {
     monitors.run("m", true);
     await eventually("a check is in flight", () => seen.running === 1);
     const change = monitors.change(monitor(() => Promise.resolve(normal("after the end"))));
     await monitors.close();
     await change;
     await sleep(20);
-    assert.deepEqual(told, []);
+    assert.deepEqual(reported, []);
   });
 });
 
 timerTest("the programs of a check concern only the dead man's switch of the monitor's group", async () => {
-  const told = [];
-  const ends = [":web:", ":db:"].map((mark) => watchPrograms({ mark, begun: () => told.push(mark), ended() {} }));
+  const reported = [];
+  const ends = [":web:", ":db:"].map((mark) => watchPrograms({ mark, begun: () => reported.push(mark), ended() {} }));
   const config = monitor(() => {
     programBegun(1).end();
     return Promise.resolve(normal("fine"));
@@ -147,9 +147,9 @@ timerTest("the programs of a check concern only the dead man's switch of the mon
   const contexts = contextsOn(new FakeOs());
   const monitors = new Monitors([config], contexts, () => {}, { markOf: (group) => `:${group}:` });
   monitors.run("m", true);
-  await eventually("a check", () => told.length > 0);
+  await eventually("a check", () => reported.length > 0);
   await monitors.close();
   contexts.close();
   for (const end of ends) end();
-  assert.deepEqual(new Set(told), new Set([":web:"]));
+  assert.deepEqual(new Set(reported), new Set([":web:"]));
 });

@@ -71,14 +71,14 @@ Deno.test("recovery scripts: a failure names the program and its last output, or
   await order("script")();
   await order("failover", 2)();
   await order("reactivation", 3)();
-  const said = answers.map((event) => event.type === "script-done" ? event.failure : undefined);
-  assert.deepEqual(said[0], {
+  const failures = answers.map((event) => event.type === "script-done" ? event.failure : undefined);
+  assert.deepEqual(failures[0], {
     code: 1,
     symptom: "program-failed",
     message: "sh exited with status 3: no licence",
   });
-  assert.match(said[1]?.message ?? "", /\/nowhere\/script does not exist/);
-  await wording(t, said[2]?.message ?? "");
+  assert.match(failures[1]?.message ?? "", /\/nowhere\/script does not exist/);
+  await wording(t, failures[2]?.message ?? "");
 });
 
 Deno.test("recovery scripts: one that takes too long is killed with its children", async () => {

@@ -120,25 +120,25 @@ timerTest(
 timerTest("all: one silent tie-breaker loses the vote and is named; the vote returns when all respond", async () => {
   let answers = true;
   const flaky = tieBreaker("endpoint", () => answers ? reached() : silent());
-  await ask([tieBreaker("nat", reached), flaky], async ({ answers: told, states }) => {
-    await eventually("all answer", () => told.at(-1)?.reached === true);
-    assert.equal(told.at(-1)?.message, "nat: answers; endpoint: answers");
+  await ask([tieBreaker("nat", reached), flaky], async ({ answers: reported, states }) => {
+    await eventually("all answer", () => reported.at(-1)?.reached === true);
+    assert.equal(reported.at(-1)?.message, "nat: answers; endpoint: answers");
     answers = false;
-    await eventually("one is lost", () => told.at(-1)?.reached === false);
-    assert.equal(told.at(-1)?.message, "endpoint: is silent");
+    await eventually("one is lost", () => reported.at(-1)?.reached === false);
+    assert.equal(reported.at(-1)?.message, "endpoint: is silent");
     assert.deepEqual(states.map((state) => state.reached), [true, false]);
-    const count = told.length;
-    await eventually("more questions", () => told.length >= count + 5);
-    assert.ok(told.slice(count).every((answer) => !answer.reached));
+    const count = reported.length;
+    await eventually("more questions", () => reported.length >= count + 5);
+    assert.ok(reported.slice(count).every((answer) => !answer.reached));
     answers = true;
-    await eventually("it is found", () => told.at(-1)?.reached === true);
+    await eventually("it is found", () => reported.at(-1)?.reached === true);
   }, "all");
 });
 
 timerTest("several tie-breakers: each one's change is journaled, even before it matters", async () => {
   let answers = true;
   const flaky = tieBreaker("nat", () => answers ? reached() : silent());
-  await ask([flaky, tieBreaker("endpoint", reached)], async ({ answers: told, notes }) => {
+  await ask([flaky, tieBreaker("endpoint", reached)], async ({ answers: reported, notes }) => {
     await eventually("both are reached", () => notes.length === 2);
     answers = false;
     await eventually("one is lost", () => notes.length === 3);
@@ -146,7 +146,7 @@ timerTest("several tie-breakers: each one's change is journaled, even before it 
     const failure = { message: "is silent" };
     assert.deepEqual(notes[2], warning({ kind: "tie-breaker-lost", name: "nat", failure }));
     assert.equal(notes.length, 3, "once for a change, not for each question");
-    assert.ok(told.every((answer) => answer.reached), "together they are reached all the time");
+    assert.ok(reported.every((answer) => answer.reached), "together they are reached all the time");
     answers = true;
     await eventually("it is found", () => notes.length === 4);
     assert.deepEqual(notes[3], info({ kind: "tie-breaker-reached", name: "nat", again: true, message: "answers" }));
@@ -164,12 +164,12 @@ timerTest(
 
 timerTest("a tie-breaker that is lost and found is reported as it changes", async () => {
   let answers = true;
-  await ask([tieBreaker("nat", () => answers ? reached() : silent())], async ({ answers: told }) => {
-    await eventually("reached", () => told.at(-1)?.reached === true);
+  await ask([tieBreaker("nat", () => answers ? reached() : silent())], async ({ answers: reported }) => {
+    await eventually("reached", () => reported.at(-1)?.reached === true);
     answers = false;
-    await eventually("lost", () => told.at(-1)?.reached === false);
+    await eventually("lost", () => reported.at(-1)?.reached === false);
     answers = true;
-    await eventually("found", () => told.at(-1)?.reached === true);
+    await eventually("found", () => reported.at(-1)?.reached === true);
   });
 });
 
@@ -211,24 +211,24 @@ timerTest(
 
 timerTest("new tie-breakers are probed alongside the current ones until they respond, then replace them", async () => {
   const contexts = contextsOn(new FakeOs());
-  const said: string[] = [];
+  const seen: string[] = [];
   const named = (message: string) => () => Promise.resolve(normal(message));
   const asked = new TieBreakers({ quorum: [tieBreaker("old", named("old"))], tieBreaker: "any" }, contexts, {
-    answer: (_startedMs, _reached, message) => void said.push(message),
+    answer: (_startedMs, _reached, message) => void seen.push(message),
     record: () => {},
   });
   asked.start();
   try {
-    await eventually("the first answers", () => said.length >= 2);
+    await eventually("the first answers", () => seen.length >= 2);
     const next = { quorum: [tieBreaker("new", named("new"))], tieBreaker: "any" as const };
     const others = await asked.others(next, new AbortController().signal);
-    assert.ok(said.every((message) => /old/.test(message)), said.join());
+    assert.ok(seen.every((message) => /old/.test(message)), seen.join());
     others.take();
-    assert.match(said.at(-1)!, /new/);
+    assert.match(seen.at(-1)!, /new/);
     assert.deepEqual(asked.states.map(({ name }) => name), ["new"]);
-    const count = said.length;
-    await eventually("more answers", () => said.length >= count + 3);
-    assert.ok(said.slice(count).every((message) => /new/.test(message)), said.join());
+    const count = seen.length;
+    await eventually("more answers", () => seen.length >= count + 3);
+    assert.ok(seen.slice(count).every((message) => /new/.test(message)), seen.join());
   } finally {
     await asked.close();
     contexts.close();
@@ -237,9 +237,9 @@ timerTest("new tie-breakers are probed alongside the current ones until they res
 
 timerTest("new tie-breakers that don't respond replace nothing, and the reason is reported", async () => {
   const contexts = contextsOn(new FakeOs());
-  const said: boolean[] = [];
+  const seen: boolean[] = [];
   const asked = new TieBreakers({ quorum: [tieBreaker("old", reached)], tieBreaker: "any" }, contexts, {
-    answer: (_startedMs, reached) => void said.push(reached),
+    answer: (_startedMs, reached) => void seen.push(reached),
     record: () => {},
   });
   asked.start();
@@ -249,9 +249,9 @@ timerTest("new tie-breakers that don't respond replace nothing, and the reason i
       asked.others(next, new AbortController().signal, 100),
       /server1 .*new tie-breakers \(.*is silent.*\)/,
     );
-    const count = said.length;
-    await eventually("the old one is still asked", () => said.length >= count + 2);
-    assert.ok(said.every((one) => one));
+    const count = seen.length;
+    await eventually("the old one is still asked", () => seen.length >= count + 2);
+    assert.ok(seen.every((one) => one));
     assert.deepEqual(asked.states.map(({ name }) => name), ["old"]);
   } finally {
     await asked.close();

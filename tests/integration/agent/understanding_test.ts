@@ -2,7 +2,7 @@
  * Two servers with a tie-breaker that can't read each other's packets run no group. A key rotation does not cause that.
  */
 import { problemsOf } from "../../../core/problems/problems.ts";
-import { tellProblem } from "../../../core/sentences/problems/tell.ts";
+import { describeProblem } from "../../../core/sentences/problems/tell.ts";
 import assert from "node:assert/strict";
 import { newKey } from "../../../core/agent/keys/key.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
@@ -46,10 +46,11 @@ Deno.test("the key is rotated in a running cluster, server by server and in two 
 });
 
 /** Returns what the status of a server says about its problems. */
-function toldBy({ agent }: Server): string {
-  return problemsOf(agent.view()).map(tellProblem).map(({ what, why, todo }) => [what, why, ...todo].join("\n")).join(
-    "\n",
-  );
+function problemsText({ agent }: Server): string {
+  return problemsOf(agent.view()).map(describeProblem).map(({ what, why, todo }) => [what, why, ...todo].join("\n"))
+    .join(
+      "\n",
+    );
 }
 
 Deno.test("two servers with different keys and a tie-breaker: neither runs the group and both report why, until the keys match", async () => {
@@ -62,7 +63,7 @@ Deno.test("two servers with different keys and a tie-breaker: neither runs the g
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
     assert.match(JSON.stringify(groupOf(one).waiting), /"kind":"vote-forgotten","unheard":\["server2"\]/);
-    assert.match(toldBy(one), /baton explain server2/);
+    assert.match(problemsText(one), /baton explain server2/);
     assert.ok(one.agent.view().reasons.some(({ code, text }) => code === "peer-unclear" && /\(151 : /.test(text)));
     assert.match(one.agent.view().view.servers[1]!.unclear!.message, /127\.0\.0\.1/);
     // A preflight of all servers gives the same cause, and does not just say that a server is not responding.
@@ -87,7 +88,7 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
     assert.match(JSON.stringify(groupOf(one).waiting), /"kind":"vote-forgotten","unheard":\["server2"\]/);
-    assert.match(toldBy(one), /baton explain server2/);
+    assert.match(problemsText(one), /baton explain server2/);
     most = Infinity;
     await eventually("server1 is active", () => groupOf(one).status === "online");
     // Now that they have communicated, the active server keeps the group, and the standby does not start it.

@@ -22,7 +22,7 @@ async function withWatchdog(
   work: (bench: {
     fake: FakeWatchdog;
     watchdog: Watchdog;
-    told: JournalEvent[];
+    reported: JournalEvent[];
     clock: { nowMs: number };
     leases: Map<string, number>;
     /** Steps every `everyMs` up to `untilMs`. */
@@ -32,20 +32,20 @@ async function withWatchdog(
 ) {
   await inFolder(async (dir) => {
     const fake = await FakeWatchdog.make(dir, facts);
-    const told: JournalEvent[] = [];
+    const reported: JournalEvent[] = [];
     const clock = { nowMs: 0 };
     const leases = new Map<string, number>();
     const watchdog = new Watchdog(config, TIMING, fake.device(), {
       nowMs: () => clock.nowMs,
       leaseUntilMs: (group) => leases.get(group) ?? -Infinity,
-      report: (journalEvent) => told.push(journalEvent),
+      report: (journalEvent) => reported.push(journalEvent),
     });
     const run = (untilMs: number, everyMs = 500) => {
       for (clock.nowMs += everyMs; clock.nowMs <= untilMs; clock.nowMs += everyMs) watchdog.step();
       clock.nowMs = untilMs;
     };
     try {
-      await work({ fake, watchdog, told, clock, leases, run });
+      await work({ fake, watchdog, reported, clock, leases, run });
     } finally {
       watchdog.close();
     }
@@ -53,14 +53,14 @@ async function withWatchdog(
 }
 
 Deno.test("watchdog: its timeout is set and read back before any group runs, without starting the device", () =>
-  withWatchdog({}, async ({ fake, watchdog, told }) => {
+  withWatchdog({}, async ({ fake, watchdog, reported }) => {
     await watchdog.prepare();
     const asked = await fake.asked();
     assert.equal(asked.length, 1);
     assert.match(asked[0]!, /^-s 4 \/.*\/dev\/watchdog$/);
     assert.equal(await fake.written(), "");
     assert.equal(watchdog.dueMs(), Infinity);
-    assert.deepEqual(told, []);
+    assert.deepEqual(reported, []);
   }));
 
 Deno.test("watchdog: opened and fed with the first group, stopped after the last, and again", () =>
@@ -103,7 +103,7 @@ Deno.test("watchdog: many steps in a row feed no more often than it is due", () 
   }));
 
 Deno.test("watchdog: with one lease of two ended, it is fed only as long as the reset still comes in time", () =>
-  withWatchdog({}, async ({ fake, watchdog, told, leases, run }) => {
+  withWatchdog({}, async ({ fake, watchdog, reported, leases, run }) => {
     await watchdog.prepare();
     leases.set("g", 10_000).set("h", 3_000);
     await Promise.all([watchdog.hold("g", signal), watchdog.hold("h", signal)]);
@@ -114,7 +114,7 @@ Deno.test("watchdog: with one lease of two ended, it is fed only as long as the 
     watchdog.selfFence("h");
     run(9_000);
     assert.equal((await fake.written()).length - before, 1, "at 3,000");
-    assert.deepEqual(told, [{ kind: "watchdog-starves", device: "/dev/watchdog", resetMs: 4_000 }]);
+    assert.deepEqual(reported, [{ kind: "watchdog-starves", device: "/dev/watchdog", resetMs: 4_000 }]);
     // Self-fencing has finished after all.
     watchdog.release("h");
     run(9_600);
@@ -122,7 +122,7 @@ Deno.test("watchdog: with one lease of two ended, it is fed only as long as the 
   }));
 
 Deno.test("watchdog: self-fencing that is retried under a renewed lease causes no reset while that lease lasts", () =>
-  withWatchdog({}, async ({ fake, watchdog, told, leases, run }) => {
+  withWatchdog({}, async ({ fake, watchdog, reported, leases, run }) => {
     await watchdog.prepare();
     leases.set("g", 3_000);
     await watchdog.hold("g", signal);
@@ -137,7 +137,7 @@ Deno.test("watchdog: self-fencing that is retried under a renewed lease causes n
     assert.ok((await fake.written()).length >= before + 6, "it is fed again");
     // The new lease expires like any other.
     run(14_000);
-    assert.equal(told.at(-1)?.kind, "watchdog-starves");
+    assert.equal(reported.at(-1)?.kind, "watchdog-starves");
   }));
 
 Deno.test("watchdog: a server that wakes up counts from when self-fencing began, whatever the stale lease says", () =>
@@ -153,10 +153,10 @@ Deno.test("watchdog: a server that wakes up counts from when self-fencing began,
   }));
 
 Deno.test("watchdog: a nowayout device is fed for as long as the agent runs, and its timeout is not touched", () =>
-  withWatchdog({ nowayout: "1", timeout: "3" }, async ({ fake, watchdog, told, leases, run }) => {
+  withWatchdog({ nowayout: "1", timeout: "3" }, async ({ fake, watchdog, reported, leases, run }) => {
     await watchdog.prepare();
     assert.deepEqual(await fake.asked(), []);
-    assert.deepEqual(told, [{ kind: "watchdog-unstoppable", device: "/dev/watchdog" }]);
+    assert.deepEqual(reported, [{ kind: "watchdog-unstoppable", device: "/dev/watchdog" }]);
     leases.set("g", 60_000);
     await watchdog.hold("g", signal);
     watchdog.release("g");
@@ -186,13 +186,13 @@ Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is
     const ports = {
       nowMs: () => 0,
       leaseUntilMs: () => 0,
-      report: (journalEvent: JournalEvent) => void told.push(journalEvent),
+      report: (journalEvent: JournalEvent) => void reported.push(journalEvent),
     };
-    const told: JournalEvent[] = [];
+    const reported: JournalEvent[] = [];
     const slow = await FakeWatchdog.make(dir, { timeout: "60" }, false);
     await wording(t, masked(await rejectionOf(new Watchdog(CONFIG, TIMING, slow.device(), ports).prepare())));
-    assert.equal(told[0]!.kind, "watchdog-not-set");
-    assert.match(JSON.stringify(told[0]), /no ioctl/);
+    assert.equal(reported[0]!.kind, "watchdog-not-set");
+    assert.match(JSON.stringify(reported[0]), /no ioctl/);
     // A timeout that is shorter than requested, but still safe, is used as it is.
     const quick = await FakeWatchdog.make(dir, { timeout: "2" }, false);
     await new Watchdog(CONFIG, TIMING, quick.device(), ports).prepare();
@@ -200,11 +200,11 @@ Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is
 
 Deno.test("watchdog: without the device the agent refuses to start or only warns, as configured", (t) =>
   inFolder(async (dir) => {
-    const told: JournalEvent[] = [];
+    const reported: JournalEvent[] = [];
     const ports = {
       nowMs: () => 0,
       leaseUntilMs: () => 0,
-      report: (journalEvent: JournalEvent) => void told.push(journalEvent),
+      report: (journalEvent: JournalEvent) => void reported.push(journalEvent),
     };
     const places = { dev: dir, sys: dir, wdctl: "false" };
     const os = { name: "linux", watchdog: (device: string) => new WatchdogDevice(device, places) } as unknown as Os;
@@ -212,33 +212,33 @@ Deno.test("watchdog: without the device the agent refuses to start or only warns
       openWatchdog({ config: { timing: TIMING, watchdog: { ...CONFIG, required } }, os: on }, ports);
     await wording(t, masked(await rejectionOf(open(true))));
     assert.equal(await open(false), undefined);
-    assert.deepEqual(told.map(({ kind }) => kind), ["watchdog-unused"]);
-    assert.match(JSON.stringify(told[0]), /"without":"agent","message":".*no watchdog device/);
+    assert.deepEqual(reported.map(({ kind }) => kind), ["watchdog-unused"]);
+    assert.match(JSON.stringify(reported[0]), /"without":"agent","message":".*no watchdog device/);
     const windows = { name: "windows", watchdog: () => null } as unknown as Os;
     await wording(t, await rejectionOf(open(true, windows)));
     assert.equal(await openWatchdog({ config: { timing: TIMING }, os }, ports), undefined);
   }));
 
 Deno.test("watchdog: with --no-power the device is not even inspected, and that is reported", async () => {
-  const told: JournalEvent[] = [];
+  const reported: JournalEvent[] = [];
   const ports = {
     nowMs: () => 0,
     leaseUntilMs: () => 0,
-    report: (journalEvent: JournalEvent) => void told.push(journalEvent),
+    report: (journalEvent: JournalEvent) => void reported.push(journalEvent),
   };
   const os = { name: "linux", watchdog: () => assert.fail("it was touched") } as unknown as Os;
   const config = { timing: TIMING, watchdog: { ...CONFIG, required: true } };
   assert.equal(await openWatchdog({ config, os, noPower: true }, ports), undefined);
-  assert.deepEqual(told, [{ kind: "watchdog-withheld", device: "/dev/watchdog" }]);
+  assert.deepEqual(reported, [{ kind: "watchdog-withheld", device: "/dev/watchdog" }]);
 });
 
 Deno.test("watchdog: a device that was taken meanwhile keeps a group from going up, unless it is not required", () =>
   inFolder(async (dir) => {
-    const told: JournalEvent[] = [];
+    const reported: JournalEvent[] = [];
     const ports = {
       nowMs: () => 0,
       leaseUntilMs: () => 9_000,
-      report: (journalEvent: JournalEvent) => void told.push(journalEvent),
+      report: (journalEvent: JournalEvent) => void reported.push(journalEvent),
     };
     const fake = await FakeWatchdog.make(dir, { timeout: "4" });
     await Deno.remove(`${dir}/dev/watchdog`);
@@ -246,8 +246,8 @@ Deno.test("watchdog: a device that was taken meanwhile keeps a group from going 
     await assert.rejects(new Watchdog(CONFIG, TIMING, fake.device(), ports).hold("g", signal), /can't be opened/);
     const optional = new Watchdog({ ...CONFIG, required: false }, TIMING, fake.device(), ports);
     await optional.hold("g", signal);
-    assert.deepEqual(told.map(({ kind }) => kind), ["watchdog-unused"]);
-    assert.match(JSON.stringify(told[0]), /"without":"group","message":".*can't be opened/);
+    assert.deepEqual(reported.map(({ kind }) => kind), ["watchdog-unused"]);
+    assert.match(JSON.stringify(reported[0]), /"without":"group","message":".*can't be opened/);
     assert.equal(optional.dueMs(), Infinity);
     optional.step();
     optional.release("g");

@@ -13,7 +13,7 @@ const wording = wordingOf(import.meta);
  * Opens a tunnel through a proxy that sends `answer`. Returns the result, the request, and whether the client closed
  * the connection.
  */
-async function asks(answer: string): Promise<{ told: string; asked: string; closed: boolean }> {
+async function asks(answer: string): Promise<{ outcome: string; asked: string; closed: boolean }> {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const served = (async () => {
     using connection = await listener.accept();
@@ -35,32 +35,32 @@ async function asks(answer: string): Promise<{ told: string; asked: string; clos
     }
   })();
   const { proxy, ...way } = proxySettings({ proxy: `http://127.0.0.1:${listener.addr.port}` }, () => undefined);
-  const told = await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443)
+  const outcome = await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443)
     .then(() => "connected", (error: Error) => error.message.replace(/:\d+ /, ":PORT "));
-  return { told, ...await served };
+  return { outcome, ...await served };
 }
 
 const OK = "HTTP/1.1 200 Connection established\r\n";
 const headOf = (length: number) => `${OK}X: ${"x".repeat(length - OK.length - 3)}`;
 
 Deno.test("a proxy gets a CONNECT request, and the tunnel opens", async () => {
-  const { told, asked, closed } = await asks(`${OK}Via: 1.1 proxy\r\n\r\n`);
-  assert.equal(told, "connected");
+  const { outcome, asked, closed } = await asks(`${OK}Via: 1.1 proxy\r\n\r\n`);
+  assert.equal(outcome, "connected");
   assert.match(asked, /^CONNECT ec2\.aws\.test:443 HTTP\/1\.1\r\nHost: ec2\.aws\.test:443\r\n/);
   assert.ok(closed);
 });
 
 Deno.test("a proxy's response headers may be long but not endless, and a rejected connection is closed", async (t) => {
-  assert.equal((await asks(`${headOf(16_000)}\r\n\r\n`)).told, "connected");
+  assert.equal((await asks(`${headOf(16_000)}\r\n\r\n`)).outcome, "connected");
   const endless = await asks(headOf(16_385));
   assert.ok(endless.closed);
-  await wording(t, endless.told);
+  await wording(t, endless.outcome);
 });
 
 Deno.test("a tunnel is rejected if the proxy sends data after its response headers", async (t) => {
-  const { told, closed } = await asks(`${OK}\r\nSSH-2.0`);
+  const { outcome, closed } = await asks(`${OK}\r\nSSH-2.0`);
   assert.ok(closed);
-  await wording(t, told);
+  await wording(t, outcome);
 });
 
 Deno.test("an HTTPS proxy is verified with the private CA", () =>

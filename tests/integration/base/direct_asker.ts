@@ -27,6 +27,6 @@ const ways: Record<string, () => Promise<unknown>> = {
   securely: () => requestHttp(secure, {}, signal),
 };
 for (const [name, ask] of Object.entries(ways)) {
-  const said = await ask().catch((error: Error) => `failed: ${error.message}`);
-  console.log(`${name} ${String(said)}`);
+  const result = await ask().catch((error: Error) => `failed: ${error.message}`);
+  console.log(`${name} ${String(result)}`);
 }

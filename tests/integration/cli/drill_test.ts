@@ -45,10 +45,10 @@ function agent() {
 
 Deno.test("drill: a group that stays down for too long is moved back, once", async () => {
   const { client, asked } = agent();
-  const { movedBack, carrier: activeServer, told, probe } = await rehearse(client, WISH, undefined, NEVER);
+  const { movedBack, carrier: activeServer, whyReport, probe } = await rehearse(client, WISH, undefined, NEVER);
   assert.deepEqual([movedBack, activeServer, probe], [true, "server1", null]);
   assert.deepEqual(asked, ["move web server1"]);
-  assert.equal(told!.story!.drill!.by, "ann");
+  assert.equal(whyReport!.story!.drill!.by, "ann");
 });
 
 Deno.test("drill: does not begin while clients are not served, whether the probe is a program or a port", async () => {
@@ -127,10 +127,10 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
           stdout: "null",
           stderr: "piped",
         }).spawn();
-        let said = "";
+        let output = "";
         let pids: number[] = [];
         for await (const part of child.stderr.pipeThrough(new TextDecoderStream())) {
-          said += part;
+          output += part;
           if (!part.includes("has started")) continue;
           while (pids.length === 0) {
             await new Promise((resolve) => setTimeout(resolve, 10));
@@ -143,9 +143,9 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
         pids = (await Deno.readTextFile(join(directory, "pids"))).trim().split("\n").map(Number);
         const left = pids.filter(runs);
         for (const pid of left) Deno.kill(-pid, "SIGKILL");
-        assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${said}`);
+        assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${output}`);
         assert.match(
-          said,
+          output,
           /failover1 .*server2; .*30 s .*--max-outage.* cancelled/,
         );
       }

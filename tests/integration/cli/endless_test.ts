@@ -99,7 +99,7 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
 `,
     );
     const child = start("journal", "--follow", "--json", "-c", config);
-    const told = new Response(child.stderr).text();
+    const errorOutput = new Response(child.stderr).text();
     const seen: string[] = [];
     for await (const part of child.stdout.pipeThrough(new TextDecoderStream())) {
       const records = part.trim().split("\n").map((line) => JSON.parse(line) as HistoryRecord);
@@ -108,7 +108,7 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
     }
     await child.status;
     assert.deepEqual(seen, ["server1 1", "server1 2"]);
-    assert.equal((await told).match(/not responding/g)?.length, 1, await told);
+    assert.equal((await errorOutput).match(/not responding/g)?.length, 1, await errorOutput);
   } finally {
     await server.shutdown();
     await Deno.remove(dir, { recursive: true });

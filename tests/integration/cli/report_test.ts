@@ -9,16 +9,16 @@ Deno.test("report: a warning about reaching the agent is printed once", async ()
   const dir = await Deno.makeTempDir({ prefix: "baton-report-" });
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => Response.json(statusOf()));
   const { error } = console;
-  const told: string[] = [];
-  console.error = (text: string) => void told.push(text);
+  const warnings: string[] = [];
+  console.error = (text: string) => void warnings.push(text);
   try {
     const config = `${dir}/cluster.yaml`;
     await Deno.writeTextFile(config, `servers: [\nstatus: 127.0.0.1:${server.addr.port}\nstate: ${dir}\n`);
     await collect(readOptions("report", ["-c", config], { string: ["config"] }));
     assert.equal(
-      told.filter((text) => text.includes("previous configuration")).length,
+      warnings.filter((text) => text.includes("previous configuration")).length,
       1,
-      told.join("\n"),
+      warnings.join("\n"),
     );
   } finally {
     console.error = error;

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 const SCRIPT = fileURLToPath(new URL("signal_listener.ts", import.meta.url));
 
 /** Starts the listener in a shell after `before`, and sends it the signals. Resolves with its output. */
-async function said(before: string, signals: readonly Deno.Signal[]): Promise<string> {
+async function outputAfter(before: string, signals: readonly Deno.Signal[]): Promise<string> {
   const child = new Deno.Command("sh", {
     args: ["-c", `${before} exec "$0" run -A --no-check "$1"`, Deno.execPath(), SCRIPT],
     stdout: "piped",
@@ -32,8 +32,8 @@ Deno.test({
   name: "signals: SIGHUP stops a process, unless it was started to outlive its terminal",
   ignore: Deno.build.os === "windows",
   async fn() {
-    assert.equal(await said("", ["SIGHUP"]), "ready\nasked by SIGHUP\n");
+    assert.equal(await outputAfter("", ["SIGHUP"]), "ready\nasked by SIGHUP\n");
     if (Deno.build.os !== "linux") return;
-    assert.equal(await said("trap '' HUP;", ["SIGHUP", "SIGTERM"]), "ready\nasked by SIGTERM\n");
+    assert.equal(await outputAfter("trap '' HUP;", ["SIGHUP", "SIGTERM"]), "ready\nasked by SIGTERM\n");
   },
 });

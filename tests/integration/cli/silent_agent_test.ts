@@ -19,22 +19,22 @@ Deno.test("silent agent: one that listens but does not respond is distinguished 
   // Like an agent that got SIGSTOP: the kernel still accepts its connections.
   using frozen = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const url = `http://127.0.0.1:${frozen.addr.port}`;
-  const said = await asked(url, 200);
-  await wording(t, masked(said));
-  assert.match(said, /kill -CONT/);
-  assert.doesNotMatch(said, /baton run|not known/);
+  const errorText = await asked(url, 200);
+  await wording(t, masked(errorText));
+  assert.match(errorText, /kill -CONT/);
+  assert.doesNotMatch(errorText, /baton run|not known/);
   await wording(t, masked(await asked(url, 200, "POST")));
 });
 
 Deno.test("silent agent: if nothing listens, the advice is to check that the agent runs", async () => {
   const port = freePort();
-  const said = await asked(`http://127.0.0.1:${port}`, 5_000);
-  assert.match(said, /^no agent responds at .*`baton run`/);
+  const errorText = await asked(`http://127.0.0.1:${port}`, 5_000);
+  assert.match(errorText, /^no agent responds at .*`baton run`/);
 });
 
 Deno.test("silent agent: a timeout without a connection does not claim that something is listening", async () => {
   const port = freePort();
   const thrown = new DOMException("Signal timed out.", "TimeoutError");
-  const said = await silence(`http://127.0.0.1:${port}`, thrown, { waitedMs: 5_000, changes: true });
-  assert.match(said, /^no agent responds at .*`baton run`/);
+  const errorText = await silence(`http://127.0.0.1:${port}`, thrown, { waitedMs: 5_000, changes: true });
+  assert.match(errorText, /^no agent responds at .*`baton run`/);
 });

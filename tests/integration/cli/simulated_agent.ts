@@ -15,7 +15,7 @@ import { FEATURES } from "../../../core/features/registry.ts";
 import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
-import { toldView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/sentences/view.ts";
 import { CALM } from "../../../core/simulation/conditions.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { tcpProbe } from "../../../plugins/tcp/probe.ts";
@@ -109,7 +109,7 @@ export class SimulatedAgent {
 
   #view(): AgentView {
     const { config, server } = this;
-    const view = toldView(this.world.machine(server).engine!.view());
+    const view = describeView(this.world.machine(server).engine!.view());
     const reached = view.witness?.reached ?? null;
     const time = new Date().toISOString();
     return {

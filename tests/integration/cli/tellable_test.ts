@@ -73,11 +73,11 @@ Deno.test("errors: each class either ends a command with a code, or is known to 
 
 for (const [name, [error, code, status]] of Object.entries(ENDS)) {
   Deno.test(`errors: ${name} ends with ${code}, which explain knows`, () => {
-    const told = describeFailure(error);
-    assert.match(told.text, new RegExp(`\\(explain ${code}\\)$`));
-    assert.equal(told.status, status);
+    const described = describeFailure(error);
+    assert.match(described.text, new RegExp(`\\(explain ${code}\\)$`));
+    assert.equal(described.status, status);
     assert.ok(meaningOf(code));
-    assert.equal(told.text.includes("    at "), false, "a sentence, not a stack");
+    assert.equal(described.text.includes("    at "), false, "a sentence, not a stack");
   });
 }
 
@@ -132,8 +132,8 @@ async function complaint(...args: string[]): Promise<{ status: number; err: stri
   const { log, error } = console;
   const err: string[] = [];
   // An agent would replace these console methods. Keep the test's in place.
-  const hold = (name: "log" | "error", said: (text: string) => void) =>
-    Object.defineProperty(console, name, { configurable: true, get: () => said, set: () => {} });
+  const hold = (name: "log" | "error", print: (text: string) => void) =>
+    Object.defineProperty(console, name, { configurable: true, get: () => print, set: () => {} });
   // `health` prints its failure on standard output, because that is its result for monitoring systems.
   hold("log", (text) => void err.push(text));
   hold("error", (text) => void err.push(text));

@@ -62,19 +62,19 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   fn: () =>
     onAgent(async ({ file, token, asked }) => {
-      const said: string[] = [];
+      const printed: string[] = [];
       const { log, error } = console;
-      console.log = console.error = (text: string) => void said.push(text);
+      console.log = console.error = (text: string) => void printed.push(text);
       try {
         await Deno.chmod(file, 0o666);
-        assert.equal(await main(["fail", "httpw1", "-c", file]), 2, said.join("\n"));
+        assert.equal(await main(["fail", "httpw1", "-c", file]), 2, printed.join("\n"));
         assert.match(
-          said.join("\n"),
+          printed.join("\n"),
           /cluster\.yaml is owned by .* 0666: it is world-writable, .*chmod go-w .*explain 300/,
         );
         assert.ok(!asked.includes(`Bearer ${token}`));
         await Deno.chmod(file, 0o644);
-        assert.equal(await main(["fail", "httpw1", "-c", file]), 0, said.join("\n"));
+        assert.equal(await main(["fail", "httpw1", "-c", file]), 0, printed.join("\n"));
         assert.deepEqual(asked.at(-1), `Bearer ${token}`);
       } finally {
         Object.assign(console, { log, error });

@@ -7,7 +7,7 @@ import { writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
-import { toldOf } from "../../unit/http/told.ts";
+import { sampleOutage } from "../../unit/http/told.ts";
 
 /** The output of a command, and its exit status. */
 export interface Printed {
@@ -70,7 +70,7 @@ export async function withAgent(work: (file: string, dir: string) => Promise<voi
     engineState: () => ({ me: "server1" }),
     history: {
       read: () => slowly({ server: "server1", nowMs: Date.now(), records: [RECORD], missing: [] }),
-      why: () => slowly({ told: toldOf(), missing: [] }),
+      why: () => slowly({ whyReport: sampleOutage(), missing: [] }),
     },
     apply: () =>
       slowly({

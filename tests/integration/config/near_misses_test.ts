@@ -65,7 +65,7 @@ Deno.test("an accepted value that would fail later gets a warning that shows wha
   const warningsOf = async (from, to) => (await read(FILE.replace(from, to))).warnings;
   const START = "[/etc/init.d/x, start]";
   for (
-    const [from, to, said] of [
+    const [from, to, expected] of [
       [START, "[/etc/init.d/x start]", /app\.start: .*\[\/etc\/init\.d\/x, start\]/],
       [START, "[x, '>', /tmp/log, '&']", /app\.start: .*without a shell/],
       [START, '["C:\\tools\\run.bat"]', /app\.start: .*backslash/],
@@ -74,7 +74,7 @@ Deno.test("an accepted value that would fail later gets a warning that shows wha
       ["host: db", "host: 'db:5432'", /one\.host: .*port: 5432/],
       ["us-east-1", "us-east-1a", /is an Availability Zone/],
     ]
-  ) assert.match((await warningsOf(from, to)).join("\n"), said);
+  ) assert.match((await warningsOf(from, to)).join("\n"), expected);
   for (
     const right of [
       "['C:\\Program Files\\app\\start.bat']",
@@ -89,7 +89,7 @@ Deno.test("an accepted value that would fail later gets a warning that shows wha
 
 Deno.test("the message for a rejected value gives the cause", async () => {
   for (
-    const [from, to, said] of [
+    const [from, to, expected] of [
       ["[/etc/init.d/x, start]", '["C:\\Program Files\\start.bat"]', /single quotes/],
       ["[/etc/init.d/x, start]", "x start >log", /contains shell syntax/],
       ["timing: standard", "timing:\u00a0standard", /U\+00A0/],
@@ -100,7 +100,7 @@ Deno.test("the message for a rejected value gives the cause", async () => {
       ["10.1.0.20", "10.1.0.20/24", /without a prefix length/],
       ["&tcp {", "&tcp { <<: [*tcp, *tcp],", /merge key/],
     ]
-  ) await assert.rejects(read(FILE.replace(from, to)), said);
+  ) await assert.rejects(read(FILE.replace(from, to)), expected);
 });
 
 Deno.test("the limits of groups agree with the size of real heartbeats", async (t) => {

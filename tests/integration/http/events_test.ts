@@ -65,16 +65,16 @@ async function until(what: string, holds: () => boolean | Promise<boolean>): Pro
   }
 }
 
-const tell = (journal: Journal, message: string) => journal.record([info({ kind: "access-unusable", message })]);
+const writeLine = (journal: Journal, message: string) => journal.record([info({ kind: "access-unusable", message })]);
 
 Deno.test("events: lines arrive as they are written, beyond the response timeout, and can be resumed", () =>
   onServer(async ({ journal, subscribe }) => {
     const client = await subscribe();
     assert.match(client.text, /^HTTP\/1\.1 200 OK\r\n(.+\r\n)*content-type: text\/event-stream\r\n/);
-    tell(journal, "first");
+    writeLine(journal, "first");
     await until("the first line comes", () => client.text.includes("first"));
     await new Promise((resolve) => setTimeout(resolve, 1_500));
-    tell(journal, "second");
+    writeLine(journal, "second");
     await until("the second line comes", () => client.text.includes("second"));
     const [, id] = /^id: (.*)$/m.exec(client.text)!;
     const again = await subscribe(`Last-Event-ID: ${id}\r\n`);
@@ -94,12 +94,12 @@ Deno.test("events: a revoked token gets no more events; a client that is still a
     await until("the token works", async () => await statusOf() === 200);
     const removed = await subscribe(`Authorization: ${Authorization}\r\n`);
     const other = await subscribe();
-    tell(journal, "first");
+    writeLine(journal, "first");
     await until("both have the first line", () => [removed, other].every(({ text }) => text.includes("first")));
     await Deno.writeTextFile(hashesPath(dir), "{}");
     await until("both streams end", () => removed.over && other.over);
     assert.equal(await statusOf(), 401);
-    tell(journal, "second");
+    writeLine(journal, "second");
     const [, id] = /^id: (.*)$/m.exec(other.text)!;
     const again = await subscribe(`Last-Event-ID: ${id}\r\n`);
     await until("what was missed comes", () => again.text.includes("second"));
@@ -129,7 +129,7 @@ Deno.test("events: a thousand clients get fifty lines at once without starving o
       turn = new Stopwatch();
     }, 5);
     const startedMs = performance.now();
-    for (let count = 1; count <= 50; count++) tell(journal, `line ${count}.`);
+    for (let count = 1; count <= 50; count++) writeLine(journal, `line ${count}.`);
     await until("all have them", () => clients.every(({ text }) => text.includes("line 50.")));
     clearInterval(turns);
     const tookMs = Math.round(performance.now() - startedMs);

@@ -28,7 +28,7 @@ async function onHttps(
   await prepare(dir);
   const { ca } = await certificates(dir);
   const reasons: Reason[] = [];
-  const agent = agentOf({ view: () => viewOf(), journal: journalOf((told) => void reasons.push(...told)) });
+  const agent = agentOf({ view: () => viewOf(), journal: journalOf((recorded) => void reasons.push(...recorded)) });
   const https = { at: { host: "localhost", port: 0 }, certificate: `${dir}/server.pem`, key: `${dir}/server.key` };
   const server = await serveStatus({
     features: FEATURES,
@@ -131,12 +131,12 @@ Deno.test("https: without a usable certificate there is no endpoint, and the mes
       });
     };
     for (
-      const [file, said] of [["none.pem", /none\.pem.*`https`/], [
+      const [file, expected] of [["none.pem", /none\.pem.*`https`/], [
         "ca.pem",
         /certificate/,
       ]] as const
     ) {
-      await assert.rejects(open(file), (error: Error) => error instanceof StatusError && said.test(error.message));
+      await assert.rejects(open(file), (error: Error) => error instanceof StatusError && expected.test(error.message));
     }
   } finally {
     await Deno.remove(dir, { recursive: true });

@@ -9,7 +9,7 @@ import { allRoutes } from "../../../core/http/routes.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { hashesPath, hashOf, newToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
-import { toldOf } from "../../unit/http/told.ts";
+import { sampleOutage } from "../../unit/http/told.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { certificates } from "../plugins/certificates.ts";
 
@@ -95,7 +95,7 @@ Deno.test("the security table: every request of the API with every kind of crede
     engineState: did({}),
     history: {
       read: did(Promise.resolve({ server: "server1", nowMs: 0, records: [], missing: [] })),
-      why: () => Promise.resolve({ told: toldOf(), missing: [] }),
+      why: () => Promise.resolve({ whyReport: sampleOutage(), missing: [] }),
     },
     recoverMirror: did(Promise.resolve("done")),
     apply: did(Promise.resolve(outcome)),

@@ -55,7 +55,7 @@ class Servers implements AsyncDisposable {
     this.#stops.get(server)!.abort();
   }
 
-  told(): string[] {
+  delivered(): string[] {
     return this.arrived.flatMap(({ alerts }) => brief(alerts));
   }
 
@@ -73,10 +73,10 @@ timerTest("receiver: five servers see twenty problems at the same moments, and e
     await sleep(2);
     servers.all.forEach((one) => one.observe([alert(`g${step}`)]));
     expected.push(`firing g${step}`, ...(step === 0 ? [] : [`resolved g${step - 1}`]));
-    await eventually("it is reported", () => servers.told().length >= expected.length);
+    await eventually("it is reported", () => servers.delivered().length >= expected.length);
   }
   await sleep(100);
-  assert.deepEqual(servers.told(), expected);
+  assert.deepEqual(servers.delivered(), expected);
 });
 
 timerTest("receiver: another server sends what one can't, whether that one fails or hangs", async () => {
@@ -86,7 +86,7 @@ timerTest("receiver: another server sends what one can't, whether that one fails
   for (const one of [fails, hangs]) one.observe([alert("g")]);
   await eventually("both have tried", () => servers.troubles.length === 2);
   servers.add("c").observe([alert("g")]);
-  await eventually("it is reported", () => servers.told().length > 0);
+  await eventually("it is reported", () => servers.delivered().length > 0);
   assert.deepEqual(servers.troubles.toSorted(), ["a: refused", "b: no response within 50 ms"]);
   assert.equal(servers.arrived[0]!.server, "c");
 });
@@ -104,8 +104,8 @@ timerTest(
     one.observe([alert("h")]);
     await eventually("it has other news", () => servers.attempts.at(-1)!.id !== servers.attempts[0]!.id);
     works = true;
-    await eventually("it is reported", () => servers.told().length > 0);
-    assert.deepEqual([servers.told(), servers.troubles], [["firing h", "event e"], ["a: refused"]]);
+    await eventually("it is reported", () => servers.delivered().length > 0);
+    assert.deepEqual([servers.delivered(), servers.troubles], [["firing h", "event e"], ["a: refused"]]);
   },
 );
 
@@ -117,17 +117,17 @@ timerTest(
     one.observe([alert("g")]);
     await eventually("the other one knows", () => servers.all.get("b")!.state.entries.length === 1);
     await sleep(4 * times.askMs);
-    assert.deepEqual(servers.told(), ["firing g"]);
+    assert.deepEqual(servers.delivered(), ["firing g"]);
     servers.remove("a");
-    await eventually("its end is reported", () => servers.told().length === 2);
-    assert.deepEqual([servers.told()[1], servers.arrived[1]!.server], ["resolved g", "b"]);
+    await eventually("its end is reported", () => servers.delivered().length === 2);
+    assert.deepEqual([servers.delivered()[1], servers.arrived[1]!.server], ["resolved g", "b"]);
   },
 );
 
 timerTest("receiver: 120 problems at once are three notifications", async () => {
   await using servers = new Servers();
   servers.add("a").observe(Array.from({ length: 120 }, (_, number) => alert(`g${number}`)));
-  await eventually("all are notified", () => servers.told().length === 120);
+  await eventually("all are notified", () => servers.delivered().length === 120);
   assert.deepEqual(servers.arrived.map(({ alerts }) => alerts.length), [50, 50, 20]);
 });
 
@@ -139,11 +139,11 @@ timerTest(
     let refusals = 2;
     const receiver = servers.add("a", () => refusals-- <= 0);
     receiver.observe([alert("g")]);
-    await eventually("it is repeated", () => servers.told().length >= 3);
+    await eventually("it is repeated", () => servers.delivered().length >= 3);
     assert.equal(new Set(servers.attempts.map(({ time }) => time)).size, servers.attempts.length);
     receiver.observe([]);
-    await eventually("it ends", () => servers.told().includes("resolved g"));
+    await eventually("it ends", () => servers.delivered().includes("resolved g"));
     await sleep(1_000);
-    assert.equal(servers.told().at(-1), "resolved g");
+    assert.equal(servers.delivered().at(-1), "resolved g");
   },
 );

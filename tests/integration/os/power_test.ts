@@ -72,10 +72,10 @@ Deno.test("power: a method that claims success, hangs or fails is followed by th
     const lines = [program("true"), program("sleep 30"), program("false")];
     // On a busy machine a program can take a few hundred milliseconds to start.
     const ms = await upToTheDoor(linuxPower("shutdown", lines, door), 3_000, async () => await triggered() === "o");
-    const said = await log();
-    assert.deepEqual(said.map(({ what }) => what), ["true", "sleep 30", "false"]);
+    const logged = await log();
+    assert.deepEqual(logged.map(({ what }) => what), ["true", "sleep 30", "false"]);
     // Each method gets a third of the time, but one that fails is not waited for.
-    const gaps = [said[1]!.ms - said[0]!.ms, said[2]!.ms - said[1]!.ms];
+    const gaps = [logged[1]!.ms - logged[0]!.ms, logged[2]!.ms - logged[1]!.ms];
     for (const gap of gaps) assert.ok(gap > 500 && gap < 2_000, `${gap} ms`);
     assert.ok(ms < 2_900, `${ms} ms`);
   }));
@@ -104,11 +104,11 @@ Deno.test("power: a kernel without the SysRq trigger is listed among the failure
   }));
 
 Deno.test("power: a method that ignores its abort is not waited for", async () => {
-  let told = false;
+  let wasAborted = false;
   const deaf: PowerStep = {
     name: "deaf",
     take: (signal) => {
-      signal.addEventListener("abort", () => told = true);
+      signal.addEventListener("abort", () => wasAborted = true);
       return new Promise(() => {});
     },
   };
@@ -118,5 +118,5 @@ Deno.test("power: a method that ignores its abort is not waited for", async () =
     /\(1\) deaf: .* 80 ms; \(2\) last: no/,
   );
   assert.ok(watch.ownMs < 400);
-  assert.ok(told);
+  assert.ok(wasAborted);
 });

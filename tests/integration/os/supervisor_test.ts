@@ -53,8 +53,8 @@ Deno.test("a switch has its supervisor even if the agent does nothing more after
   withSupervisor(async ({ arm, log }) => {
     const armed = await arm("echo $PPID $(cat /proc/self/oom_score_adj) >>log");
     // This blocks the event loop, like an agent that hangs.
-    const told = `until readlink /proc/${armed.pid}/fd/6 | grep -q pipe; do sleep 0.02; done`;
-    assert.equal(new Deno.Command("timeout", { args: ["30", "sh", "-c", told] }).outputSync().code, 0);
+    const waitForSupervisor = `until readlink /proc/${armed.pid}/fd/6 | grep -q pipe; do sleep 0.02; done`;
+    assert.equal(new Deno.Command("timeout", { args: ["30", "sh", "-c", waitForSupervisor] }).outputSync().code, 0);
     const pid = await supervisorOf(armed.pid);
     armed.alive(1);
     await endOf(armed);

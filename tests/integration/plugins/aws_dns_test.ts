@@ -25,7 +25,7 @@ function zone(value?: string): HostedZone {
 
 const bench = (value?: string) => createSandboxBench(vipTopology(), { zones: [zone(value)], zoneSyncMs: 100 });
 const recordOf = ({ sandbox }: SandboxBench) => sandbox.zones[0]!.records.find(({ name }) => name === NAME);
-const say = (one: SandboxBench, value: string) =>
+const setRecord = (one: SandboxBench, value: string) =>
   void sandboxZone(one).records.splice(0, 9, { name: NAME, type: "A", ttl: 60, values: [value] });
 const sandboxZone = ({ sandbox }: SandboxBench) => sandbox.zones[0]!;
 
@@ -47,7 +47,7 @@ resourceSuite("aws-dns on the sandbox", resource, async () => {
     options: { ...OPTIONS, delete: true },
     context: one.context,
     isActive: () => Promise.resolve(recordOf(one)?.values[0] === OURS),
-    crashHalfway: () => Promise.resolve(say(one, OURS)),
+    crashHalfway: () => Promise.resolve(setRecord(one, OURS)),
     hang: () => one.hang("ChangeResourceRecordSets"),
     cutNetwork: () => one.cutOff(),
     localDeactivation: false,
@@ -60,7 +60,7 @@ monitorSuite("aws-dns on the sandbox", monitor, async () => {
   return {
     options: OPTIONS,
     context: one.context,
-    breakIt: () => say(one, THEIRS),
+    breakIt: () => setRecord(one, THEIRS),
     hideIt: () => one.cutOff(),
     hang: () => one.hang("ListResourceRecordSets"),
     errorCode: FAULT_CODES.recordChanged,
@@ -100,7 +100,7 @@ Deno.test("aws-dns: internal Route 53 errors only delay an activation, and a cha
   assert.equal(one.sandbox.calls.list({ action }).length, 4);
   assert.match(one.warnings.join(), /retrying the update of the DNS record db\.example\.com \(type A\)/);
 
-  say(one, THEIRS);
+  setRecord(one, THEIRS);
   one.sandbox.calls.clear();
   one.sandbox.faults.add({ kind: "lost", action, count: 1 });
   await activate(one);
@@ -122,10 +122,10 @@ Deno.test("aws-dns deletes only its own record, and only when the group is stopp
     await deactivate(one, reason, { ...OPTIONS, delete: true });
     assert.equal(recordOf(one)?.values[0], OURS, reason);
   }
-  say(one, THEIRS);
+  setRecord(one, THEIRS);
   await deactivate(one, "stop", { ...OPTIONS, delete: true });
   assert.equal(recordOf(one)?.values[0], THEIRS);
-  say(one, OURS);
+  setRecord(one, OURS);
   await deactivate(one, "stop", { ...OPTIONS, delete: true });
   assert.equal(recordOf(one), undefined);
 });
@@ -148,10 +148,10 @@ Deno.test("aws-dns: preflight accepts a missing record or one that points to a c
   };
   assert.deepEqual(await preflightFindings(), [["ok", null, `${LABEL} does not exist yet`]]);
   for (const value of [OURS, THEIRS]) {
-    say(one, value);
+    setRecord(one, value);
     assert.deepEqual(await preflightFindings(), [["ok", null, `${LABEL} is ${value}`]]);
   }
-  say(one, "192.0.2.1");
+  setRecord(one, "192.0.2.1");
   const findings = await preflightFindings();
   assert.deepEqual(findings.map(([status, code]) => [status, code]), [["warning", FAULT_CODES.foreign]]);
   assert.ok(String(findings[0]![2]).startsWith(`${LABEL} is 192.0.2.1`));

@@ -87,12 +87,12 @@ Deno.test("aws-eip associates with the configured private address, and its monit
 Deno.test("aws-eip logs that the address was disassociated, or that it was not associated", async () => {
   await using bench = await createBench();
   await activate(bench);
-  const said: string[] = [];
-  const log = { debug() {}, info: (text: string) => void said.push(text), warn() {} };
+  const logged: string[] = [];
+  const log = { debug() {}, info: (text: string) => void logged.push(text), warn() {} };
   const stop = () => awsEip.deactivate(deactivateContext({ ...bench.context(OPTIONS), log }, "stop"));
   await stop();
   await stop();
-  assert.deepEqual(said, [`${EIP} was disassociated from ${ENI}`, `${EIP} is not associated with ${ENI}`]);
+  assert.deepEqual(logged, [`${EIP} was disassociated from ${ENI}`, `${EIP} is not associated with ${ENI}`]);
 });
 
 Deno.test("aws-eip: an operator's stop does not fail if EC2 falls silent, or denies the call", async () => {

@@ -143,13 +143,13 @@ monitorSuite("tcp (names)", tcp, nameless(), ["hang"]);
 monitorSuite("script", script, () =>
   onBench((bench) => {
     const answer = join(bench.folder, "answer.sh");
-    const say = (text: string) => Deno.writeTextFileSync(answer, text);
-    say("echo fine");
+    const setAnswer = (text: string) => Deno.writeTextFileSync(answer, text);
+    setAnswer("echo fine");
     return {
       options: { command: ["sh", answer] },
-      breakIt: () => say("echo the queue is full >&2; exit 2"),
-      hideIt: () => say("exec /nowhere/program"),
-      hang: () => say("sleep 30"),
+      breakIt: () => setAnswer("echo the queue is full >&2; exit 2"),
+      hideIt: () => setAnswer("exec /nowhere/program"),
+      hang: () => setAnswer("sleep 30"),
       errorCode: 2,
     };
   }));

@@ -33,7 +33,7 @@ unix("the templates work, and a first line names the interpreter", async (direct
 unix("one that can't be run says nothing about the service", async (directory) => {
   const config = await load(directory, { "mine.sh": "exit 1\r\n", "win.bat": "exit 1" }, "{ type: mine }");
   const path = join(directory, "plugins", "mine.sh");
-  const unknown = async (config, said) => assert.match((await check(config)).join(" "), said);
+  const unknown = async (config, expected) => assert.match((await check(config)).join(" "), expected);
   await unknown(config, /^unknown .*Windows \(CRLF\) line endings/);
   await Deno.writeTextFile(path, `touch ${directory}/ran\n`);
   await Deno.chmod(path, 0o666);

@@ -44,8 +44,8 @@ function withPrograms(bench: TestBench, answer: (command: readonly string[]) => 
     ...bench.context(options, { signal }),
     exec: async (command) => {
       signal.throwIfAborted();
-      const said = answer(command);
-      return said === "hang" ? await hanging(signal) : said;
+      const output = answer(command);
+      return output === "hang" ? await hanging(signal) : output;
     },
   });
 }
@@ -231,12 +231,16 @@ Deno.test("example mount: a failed query does not count as unmounted, in the age
     Deno.writeTextFile(join(bin, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   await put("umount", 'echo "umount $1"');
   const [[, ...args]] = await mount.guard(killed as never) as [string, ...string[]][] as [[string, ...string[]]];
-  const says = async (status: number) => {
+  const withStatus = async (status: number) => {
     await put("findmnt", `exit ${status}`);
     const { stdout } = await new Deno.Command("/bin/sh", { args, env: { PATH: bin } }).output();
     return new TextDecoder().decode(stdout).trim();
   };
-  assert.deepEqual([await says(0), await says(1), await says(137)], ["umount /data", "", "umount /data"]);
+  assert.deepEqual([await withStatus(0), await withStatus(1), await withStatus(137)], [
+    "umount /data",
+    "",
+    "umount /data",
+  ]);
   await Deno.remove(join(bin, "findmnt"));
   const { stdout } = await new Deno.Command("/bin/sh", { args, env: { PATH: bin }, stderr: "null" }).output();
   assert.equal(new TextDecoder().decode(stdout), "umount /data\n");
@@ -301,9 +305,9 @@ Deno.test("example power-off: confirms the power-off promptly, with no password 
   await Deno.writeTextFile(`${power}.forbidden`, "");
   await assert.rejects(fence.ready(contextOf()), /Unable to establish/);
   await assert.rejects(fence.stop(contextOf(AbortSignal.abort())), { name: "AbortError" });
-  const said = await Deno.readTextFile(calls);
+  const output = await Deno.readTextFile(calls);
   assert.ok(
-    said.split("\n").filter((line) => line !== "").every((line) =>
+    output.split("\n").filter((line) => line !== "").every((line) =>
       line.includes("-H 10.0.9.2 -U baton -f /etc/baton/ipmi")
     ),
   );

@@ -51,7 +51,7 @@ async function givenUp(bench: TestBench, reason: DeactivationReason, options: Pa
 const mounted = async (bench: TestBench) => (await bench.os.volumes.mounts(signal)).map(({ path }) => path);
 
 /** Writes a marker file that sets the state of a path on the simulated machine. */
-async function say(bench: TestBench, directory: string, name: string, text = ""): Promise<void> {
+async function setMarker(bench: TestBench, directory: string, name: string, text = ""): Promise<void> {
   await Deno.mkdir(join(bench.folder, directory), { recursive: true });
   await Deno.writeTextFile(join(bench.folder, directory, encodeURIComponent(name)), text);
 }
@@ -81,7 +81,7 @@ monitorSuite("filesystem", monitor, async () => {
     context: (options, both) => bench.context(options, both === undefined ? {} : { signal: both }),
     breakIt: () => volumes.unmount("/srv/data", signal),
     hideIt: () => void (volumes.mounts = () => Promise.reject(new Error("the table can't be read"))),
-    hang: () => say(bench, "silent", "/srv/data"),
+    hang: () => setMarker(bench, "silent", "/srv/data"),
     errorCode: FAULT_CODES.fileSystem,
     [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
   };
@@ -90,7 +90,7 @@ monitorSuite("filesystem", monitor, async () => {
 Deno.test("filesystem: a disk that does not answer in time is broken, not unknown", async () => {
   await using bench = await createBench();
   await activate(bench);
-  await say(bench, "silent", "/srv/data");
+  await setMarker(bench, "silent", "/srv/data");
   const context = bench.context({ ...OPTIONS, answer: 100 });
   const verdict = await monitor.check(context);
   assert.deepEqual([verdict.status, verdict.code, verdict.symptom], ["error", FAULT_CODES.fileSystem, "disk-failed"]);
@@ -112,7 +112,7 @@ Deno.test("filesystem: one that became read-only is broken, and one that was mou
 Deno.test("filesystem: a stop names the processes that use it, waits for `patience`, then terminates them", async () => {
   await using bench = await createBench();
   await activate(bench);
-  await say(bench, "users", "/srv/data", "bash (process 4711)\n");
+  await setMarker(bench, "users", "/srv/data", "bash (process 4711)\n");
   await assert.rejects(givenUp(bench, "stop", { patience: 60_000 }), (error) => {
     assert.ok(error instanceof Fault && error.code === FAULT_CODES.fileSystem && error.symptom === "still-used");
     assert.match(error.message, /used by bash \(process 4711\)/);
@@ -127,7 +127,7 @@ Deno.test("filesystem: a stop names the processes that use it, waits for `patien
 Deno.test("filesystem: a stop signals its users only once, because some treat a second signal as a forced exit", async () => {
   await using bench = await createBench();
   await activate(bench);
-  await say(bench, "users", "/srv/data", "dockerd (process 4711)\n");
+  await setMarker(bench, "users", "/srv/data", "dockerd (process 4711)\n");
   const sent: string[] = [];
   const volumes: Volumes = bench.os.volumes;
   volumes.endUsersCommand = (_, how) => {
@@ -147,7 +147,7 @@ Deno.test("filesystem: a stop signals its users only once, because some treat a 
 Deno.test("filesystem: self-fencing leaves the killing to the agent, whose command frees the file system", async () => {
   await using bench = await createBench();
   await activate(bench);
-  await say(bench, "users", "/srv/data", "bash (process 4711)\n");
+  await setMarker(bench, "users", "/srv/data", "bash (process 4711)\n");
   await assert.rejects(givenUp(bench, "emergency-stop"), /bash/);
   const context = bench.context(OPTIONS);
   for (const command of (await resource.stopPlan!(context)).kill!) await context.exec(command);
@@ -158,7 +158,7 @@ Deno.test("filesystem: self-fencing leaves the killing to the agent, whose comma
 Deno.test("filesystem: it is not down while a container still has the disk mounted", async () => {
   await using bench = await createBench();
   await activate(bench);
-  await say(bench, "copies", "/dev/nvme1n1", "postgres (process 4712)\n");
+  await setMarker(bench, "copies", "/dev/nvme1n1", "postgres (process 4712)\n");
   await assert.rejects(
     givenUp(bench, "stop", { patience: 60_000 }),
     /no longer mounted at \/srv\/data, but/,
@@ -190,7 +190,7 @@ Deno.test("filesystem: an image file is unmounted, although the kernel shows it 
 
 Deno.test("filesystem: a server without the volume keeps a foreign mount at the path", async () => {
   await using bench = await createBench();
-  await say(bench, "missing", "vol-0a1b2c3d");
+  await setMarker(bench, "missing", "vol-0a1b2c3d");
   for (const device of ["/dev/sdz", "tmpfs"]) {
     await bench.os.volumes.mount({ ...PLAN, device }, signal);
     await deactivate(bench, "sweep", { device: "vol-0a1b2c3d" });
@@ -201,7 +201,7 @@ Deno.test("filesystem: a server without the volume keeps a foreign mount at the 
 Deno.test("filesystem: a file system whose disk came back under another name is unmounted", async () => {
   await using bench = await createBench();
   await bench.os.volumes.mount({ ...PLAN, device: "/dev/nvme1n1" }, signal);
-  await say(bench, "missing", "/dev/nvme1n1");
+  await setMarker(bench, "missing", "/dev/nvme1n1");
   await deactivate(bench, "stop", { device: "/dev/nvme1n2" });
   assert.deepEqual(await mounted(bench), []);
 });
@@ -225,7 +225,7 @@ Deno.test("filesystem: a foreign mount at the path is neither used nor unmounted
 Deno.test("filesystem: a file system whose disk was taken away is still unmounted", async () => {
   await using bench = await createBench();
   await activate(bench);
-  await say(bench, "missing", "/dev/nvme1n1");
+  await setMarker(bench, "missing", "/dev/nvme1n1");
   await deactivate(bench);
   assert.deepEqual(await mounted(bench), []);
   await assert.rejects(activate(bench), (error) => error instanceof Fault && error.symptom === "not-on-server");
@@ -249,7 +249,7 @@ Deno.test("filesystem: fsck runs before the mount only if configured", async () 
 
 Deno.test("filesystem: preflight finds a missing disk, unless the group attaches it", async () => {
   await using bench = await createBench();
-  await say(bench, "missing", "vol-0a1b2c3d");
+  await setMarker(bench, "missing", "vol-0a1b2c3d");
   const options = { ...OPTIONS, device: "vol-0a1b2c3d" };
   const statuses = async (below: PreflightContext["below"] & unknown[]) => {
     const context = { ...bench.context(options), everywhere: new Map(), thorough: false, below };

@@ -12,7 +12,7 @@ import { REMOVAL, REMOVAL_FILE, RESOURCE_DIRECTORY, writeRemoval } from "../../.
 
 /** A server with mirrors in its state directory, which records the commands to its fake DRBD. */
 class Server implements AsyncDisposable {
-  readonly told: Reason[] = [];
+  readonly reported: Reason[] = [];
   readonly #stop = new AbortController();
 
   private constructor(readonly directory: string) {}
@@ -51,7 +51,7 @@ class Server implements AsyncDisposable {
       isNamed: (name) => named.includes(name),
       exec: async (command, signal) => await (await createOs()).exec(command, { signal }),
       record: (reasons) => {
-        this.told.push(...reasons);
+        this.reported.push(...reasons);
         if (reasons.some(({ kind }) => kind === "mirror-not-removed")) this.#stop.abort();
       },
       signal: this.#stop.signal,
@@ -90,10 +90,10 @@ Deno.test("a mirror that is no longer configured is taken down, and others are n
   assert.equal(await server.did(), "down old");
   assert.equal(await exists(server.file("old")), false);
   assert.equal(await exists(server.file("md")), true);
-  assert.deepEqual(server.told.map(({ kind }) => kind), ["mirror-removed"]);
+  assert.deepEqual(server.reported.map(({ kind }) => kind), ["mirror-removed"]);
   assert.equal(await exists(join(server.directory, "mirrors/old/created")), true, "what is known of its copy is kept");
   await server.remove("md");
-  assert.equal(server.told.length, 1);
+  assert.equal(server.reported.length, 1);
 });
 
 Deno.test("a mirror whose data is in use stays, and the journal says so", async () => {
@@ -102,8 +102,8 @@ Deno.test("a mirror whose data is in use stays, and the journal says so", async 
   await server.remove();
   assert.equal(await server.did(), "");
   assert.equal(await exists(server.file("old")), true);
-  assert.deepEqual(server.told.map(({ kind }) => kind), ["mirror-not-removed"]);
-  assert.match(JSON.stringify(server.told), /still using/);
+  assert.deepEqual(server.reported.map(({ kind }) => kind), ["mirror-not-removed"]);
+  assert.match(JSON.stringify(server.reported), /still using/);
 });
 
 Deno.test("files of DRBD that this agent has not written are left alone", async () => {

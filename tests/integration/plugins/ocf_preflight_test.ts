@@ -33,19 +33,19 @@ Deno.test("preflight of an OCF agent: not running is fine, a rejection is not, a
   await Deno.writeTextFile(join(root, "resource.d", "own", "Door"), AGENT, { mode: 0o755 });
   const families = { ocf: ocfFamily(await createOs(), root) };
   const plugin = await loadPlugin("ocf:own:Door", "resource", { builtIns, dropInDirs: [], families });
-  const said = async (answer: number) => {
+  const findingFor = async (answer: number) => {
     const [program, validated] = await plugin.preflight!(bench.context({ answer: String(answer) }) as never);
     assert.equal(program!.status, "ok");
     return `${validated!.status}: ${validated!.message}`;
   };
-  for (const well of [0, 7]) assert.match(await said(well), /^ok: the OCF agent \S*Door accepts its parameters$/);
+  for (const well of [0, 7]) assert.match(await findingFor(well), /^ok: the OCF agent \S*Door accepts its parameters$/);
   // 137 means that the OOM killer has killed it.
   for (const unclear of [3, 127, 137]) {
     assert.match(
-      await said(unclear),
+      await findingFor(unclear),
       /^(?:warning|unknown): .*not checked.*Door .*validate/,
       `${unclear}`,
     );
   }
-  for (const refused of [2, 5, 6]) assert.match(await said(refused), /^error: /);
+  for (const refused of [2, 5, 6]) assert.match(await findingFor(refused), /^error: /);
 });

@@ -146,7 +146,7 @@ Deno.test("ocf: an agent gets the environment that the standard requires, withou
 Deno.test("ocf: an agent gets its call's timeout, and for a stop the configured one", async () => {
   await using bench = await createBench();
   const file = join(bench.folder, "flag");
-  const told = async (ms: number, call: (context: ReturnType<typeof bench.context>) => Promise<unknown>) => {
+  const timeoutGiven = async (ms: number, call: (context: ReturnType<typeof bench.context>) => Promise<unknown>) => {
     await bounded(new AbortController().signal, ms, (signal) => call(bench.context({ file }, { signal })));
     return Number(/^OCF_RESKEY_CRM_meta_timeout=(\d+)$/m.exec(await Deno.readTextFile(`${file}.env`))![1]);
   };
@@ -154,13 +154,13 @@ Deno.test("ocf: an agent gets its call's timeout, and for a stop the configured 
     start: (context) => flagResource.activate({ ...context, reason: "start", epoch: 1 }),
     monitor: (context) => flagMonitor.check(context),
     stop: (context) => flagResource.deactivate({ ...context, reason: "stop" }),
-  } satisfies Record<string, Parameters<typeof told>[1]>;
+  } satisfies Record<string, Parameters<typeof timeoutGiven>[1]>;
   for (const [action, call] of Object.entries(calls)) {
-    const ms = await told(300_000, call);
+    const ms = await timeoutGiven(300_000, call);
     assert.ok(ms > 200_000 && ms <= 300_000, `${action}: ${ms}`);
   }
   const deactivation = { timeoutMs: 600_000, keepsLeftovers: false };
-  assert.equal(await told(100_000, (context) => calls.stop({ ...context, deactivation })), 600_000);
+  assert.equal(await timeoutGiven(100_000, (context) => calls.stop({ ...context, deactivation })), 600_000);
   const [guard] = (await flagResource.stopPlan!({ ...bench.context({ file }), deactivation })).stop!;
   assert.ok(guard!.includes("OCF_RESKEY_CRM_meta_timeout=600000"));
 });

@@ -31,7 +31,7 @@ const routed = ({ routeTables }: Region) =>
   routeTables.filter(({ routes }) => routes.some(({ destination }) => destination === VIP)).map(({ id }) => id).sort();
 
 Deno.test("createRoute: what preflight says that activation adds is what it adds; a gateway's table is left alone by both", async () => {
-  let said: string[] = [];
+  let announced: string[] = [];
   let before: string[] = [];
   await onBench("vip", {
     file: [["ip: 10.1.0.20,", "ip: 10.1.0.20, createRoute: true,"]],
@@ -40,19 +40,19 @@ Deno.test("createRoute: what preflight says that activation adds is what it adds
     before = routed(region(bench));
     const report = await bench.run();
     assert.deepEqual(notWell(report), []);
-    said = report.findings.flatMap(({ message }) =>
+    announced = report.findings.flatMap(({ message }) =>
       /^(rtb-\w+) has no route /.exec(message)?.[1] ??
         []
     );
     const tried = bench.sandbox.calls.list({ action: "CreateRoute" }).map(({ params }) => params.RouteTableId);
-    assert.deepEqual(tried.sort(), said.toSorted());
+    assert.deepEqual(tried.sort(), announced.toSorted());
   });
-  assert.ok(said.includes(UNUSED) && !said.includes(GATEWAY), said.join());
+  assert.ok(announced.includes(UNUSED) && !announced.includes(GATEWAY), announced.join());
   await using bench = await createSandboxBench(vipTopology());
   addTables(bench.sandbox.region);
   const options = { ip: "10.1.0.20", vpc: "vpc-1234abcd", eni: bench.eni, createRoute: true };
   await vip.activate(activateContext(bench.context(options) as never, "failover", 2));
-  assert.deepEqual(routed(bench.sandbox.region), [...before, ...said].sort());
+  assert.deepEqual(routed(bench.sandbox.region), [...before, ...announced].sort());
 });
 
 Deno.test("createRoute: preflight finds a listed gateway table before the activation fails on it", (t) =>

@@ -74,7 +74,7 @@ Deno.test("preflight of the machine lists what is present, and leaves the watchd
     },
   }, async ({ directory, run }) => {
     const { findings } = await run();
-    const said = findings.filter(({ status }) => status === "ok").map(({ subject, message }) =>
+    const passed = findings.filter(({ status }) => status === "ok").map(({ subject, message }) =>
       `${subject}: ${message}`
     );
     for (
@@ -83,7 +83,7 @@ Deno.test("preflight of the machine lists what is present, and leaves the watchd
         /^awsazw1: recovery\.script: sh exists$/,
         /^watchdog \/dev\/watchdog: the device exists \(soft, 4 s\)$/,
       ]
-    ) assert.ok(said.some((line) => wanted.test(line)), said.join("\n"));
+    ) assert.ok(passed.some((line) => wanted.test(line)), passed.join("\n"));
     assert.equal(await Deno.readTextFile(join(directory, "machine/dev/watchdog")), "");
   }));
 

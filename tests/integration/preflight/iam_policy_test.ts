@@ -54,9 +54,9 @@ for (const kind of ["vip", "eip"] as const) {
     await onBench(kind, {}, (bench) => Promise.resolve(void (policy = actionsOf(bench))));
     for (const action of policy) {
       await onBench(kind, { allow: policy.filter((one) => one !== action) }, async (bench) => {
-        const told = notWell(await bench.run()).filter(({ status }) => status === "error");
+        const errors = notWell(await bench.run()).filter(({ status }) => status === "error");
         assert.ok(
-          told.some(({ remedy, message }) => `${message} ${remedy}`.includes(action)),
+          errors.some(({ remedy, message }) => `${message} ${remedy}`.includes(action)),
           `${action} is not missed`,
         );
       });

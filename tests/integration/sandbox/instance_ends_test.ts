@@ -87,25 +87,25 @@ Deno.test("the metadata service of a server that is off does not answer", () =>
   }, { topology }));
 
 Deno.test("an instance is stopped only once its backing machine is off, and running once that is on", async () => {
-  const told: string[] = [];
+  const powerCalls: string[] = [];
   let release = () => {};
   const off = new Promise<void>((resolve) => release = resolve);
   await withSandbox(async (sandbox, client) => {
     await client.send(new StopInstancesCommand({ InstanceIds }));
-    await eventually("the machine is told", () => told.length > 0);
+    await eventually("the machine is told", () => powerCalls.length > 0);
     await new Promise((resolve) => setTimeout(resolve, 40));
-    assert.deepEqual([told, instanceOf(sandbox).state], [["server1 off"], "stopping"]);
+    assert.deepEqual([powerCalls, instanceOf(sandbox).state], [["server1 off"], "stopping"]);
     release();
     await reach(sandbox, "stopped");
     await client.send(new StartInstancesCommand({ InstanceIds }));
     await reach(sandbox, "running");
-    assert.deepEqual(told, ["server1 off", "server1 on"]);
+    assert.deepEqual(powerCalls, ["server1 off", "server1 on"]);
   }, {
     topology,
     options: {
       instanceDelayMs: 20,
       power: (server, power) => {
-        told.push(`${server} ${power}`);
+        powerCalls.push(`${server} ${power}`);
         return power === "off" ? off : undefined;
       },
     },

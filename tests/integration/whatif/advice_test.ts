@@ -127,7 +127,7 @@ const MONITOR: MonitorSpec = {
   },
 };
 
-function says(server: string): Fault {
+function monitorError(server: string): Fault {
   return { kind: "monitor", monitor: "azw", server, status: "error" };
 }
 
@@ -136,12 +136,12 @@ Deno.test("monitors: advice when no server is healthy, and when a final action s
   const healthy = { monitors: ["azw"], otherwise: "none" as const };
   const spec = withGroup({ ...specOf("three"), monitors: [MONITOR] }, { healthy });
   const ill: Scenario = {
-    ...whatIf(spec, [says("server2"), says("server3")], { monitorIntervals }),
+    ...whatIf(spec, [monitorError("server2"), monitorError("server3")], { monitorIntervals }),
   };
   const crashed = { ...ill, faults: [...ill.faults, { atMs: 5_000, fault: CRASH }] };
   await wording(t, adviceLines(crashed));
   const deadly: MonitorSpec = { ...MONITOR, recovery: { ...MONITOR.recovery, finalAction: "shutdown" } };
-  const all = whatIf({ ...specOf("three"), monitors: [deadly] }, ["server1", "server2", "server3"].map(says), {
+  const all = whatIf({ ...specOf("three"), monitors: [deadly] }, ["server1", "server2", "server3"].map(monitorError), {
     monitorIntervals,
   });
   assert.deepEqual(adviceOn(all)["monitors.azw.recovery.finalAction"], ["with `finalAction: none`"]);

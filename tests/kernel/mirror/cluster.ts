@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import type { GroupView } from "../../../core/cluster/view.ts";
-import type { Told } from "../../../core/features/history/story/story.ts";
+import type { WhyReport } from "../../../core/features/history/story/story.ts";
 import { Etcd } from "../../independent/etcd.ts";
 import { sleep } from "../../lab/commands.ts";
 import { install } from "../../guests/baton.ts";
@@ -175,7 +175,7 @@ export class MirrorCluster implements AsyncDisposable {
 
   /** Returns how long the start of the mirror disk took in the latest failover, in milliseconds. */
   async mirrorStartMs(guest: Guest): Promise<number> {
-    const { story }: Told = JSON.parse(await this.baton(guest, "why --last --json"));
+    const { story }: WhyReport = JSON.parse(await this.baton(guest, "why --last --json"));
     const phases = story!.phases.filter(({ kind, resource }) => kind === "start" && resource === "md");
     assert.notEqual(phases.length, 0, "the story has no start of the mirror disk");
     return Math.round(phases.at(-1)!.toMs - phases[0]!.fromMs);

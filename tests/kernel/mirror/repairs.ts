@@ -20,8 +20,8 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.network.heal();
     await cluster.drbd(activeServer, /StandAlone/);
     await cluster.waits(standby, /^copy/);
-    const said = await cluster.baton(activeServer, "mirror status");
-    assert.match(said, /each replica with writes/);
+    const output = await cluster.baton(activeServer, "mirror status");
+    assert.match(output, /each replica with writes/);
     await assert.rejects(cluster.baton(standby, `mirror recover --discard ${activeServer.name} --yes`));
     for (const guest of [standby, activeServer]) {
       await cluster.baton(guest, `mirror recover --discard ${standby.name} --yes`);
@@ -29,7 +29,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.recover();
     await cluster.baton(activeServer, `move orders ${standby.name}`);
     await standby.run("test -d /data/db -a ! -e /data/by-hand");
-    return said;
+    return output;
   },
   async "file-system-is-full"({ cluster, activeServer }) {
     const { err } = await activeServer.try("dd if=/dev/zero of=/data/full bs=1M conv=fsync; rm /data/full");

@@ -41,8 +41,8 @@ export async function writeSpeed({ cluster, activeServer }: Scene): Promise<stri
 
 async function measure(guest: Guest, times: Times): Promise<void> {
   const seconds = async (size: string) => {
-    const said = await guest.run(`dd if=/dev/zero of=/data/speed ${size} conv=notrunc oflag=direct,dsync 2>&1`);
-    return Number(/copied, (\S+) s/.exec(said)![1]);
+    const output = await guest.run(`dd if=/dev/zero of=/data/speed ${size} conv=notrunc oflag=direct,dsync 2>&1`);
+    return Number(/copied, (\S+) s/.exec(output)![1]);
   };
   for (let run = 0; run < RUNS; run++) {
     times.small.push(await seconds(`bs=4k count=${SMALL_WRITES}`));

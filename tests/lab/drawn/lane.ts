@@ -19,7 +19,7 @@ export async function drawnFaults(
   cluster: LabCluster,
   directory: string,
   { seed, numbers }: { seed: number; numbers: readonly number[] },
-  tell: (news: { episode: Episode }) => void,
+  report: (news: { episode: Episode }) => void,
 ): Promise<void> {
   const scene = {
     cluster,
@@ -34,7 +34,7 @@ export async function drawnFaults(
   cluster.observer.forget();
   for (const number of numbers) {
     const { seen, endMs } = await episode(scene, draw(seed, number), sinceMs);
-    tell({ episode: seen });
+    report({ episode: seen });
     sinceMs = endMs;
   }
 }

@@ -30,7 +30,7 @@ export interface Kept {
   promise: Promise;
   planLines: string[];
   plan: Plan;
-  told: string[];
+  traceLines: string[];
 }
 
 const SEPARATOR = "----";
@@ -43,13 +43,13 @@ export function parseKept(text: string): Kept {
   const promise = PROMISES.find((one) => lines[at] === `holds ${one}`);
   if (promise === undefined) throw new Error(`a line "holds ..." is missing; it is one of: ${PROMISES.join("; ")}`);
   const planLines = lines.slice(at + 1, end === -1 ? undefined : end).filter((line) => line !== "");
-  const told = end === -1 ? [] : lines.slice(end + 1).filter((line) => line !== "");
-  return { head: lines.slice(0, at + 1), promise, planLines, plan: parsePlan(planLines.join("\n")), told };
+  const traceLines = end === -1 ? [] : lines.slice(end + 1).filter((line) => line !== "");
+  return { head: lines.slice(0, at + 1), promise, planLines, plan: parsePlan(planLines.join("\n")), traceLines };
 }
 
 /** Formats a saved history with the trace lines of an actual run. */
-export function formatKept({ head, planLines }: Kept, told: readonly string[]): string {
-  return [...head, ...planLines, SEPARATOR, ...told].join("\n") + "\n";
+export function formatKept({ head, planLines }: Kept, traceLines: readonly string[]): string {
+  return [...head, ...planLines, SEPARATOR, ...traceLines].join("\n") + "\n";
 }
 
 /** The kinds of reasons that decide which server runs a group. */

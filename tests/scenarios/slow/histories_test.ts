@@ -19,10 +19,10 @@ for (const file of files) {
     assert.equal(violation, undefined, file);
     assert.equal((world.tolerated ?? []).length > 0, tolerant, "two carriers only where that is what it is about");
     if (kept.promise === "two carriers that are found, and all runs in the end") {
-      const told = new Set(
+      const traceLines = new Set(
         world.trace.filter(({ reason }) => reason.code === "dual-active").map(({ server }) => server),
       );
-      assert.ok(told.size > 0, "they are found");
+      assert.ok(traceLines.size > 0, "they are found");
     }
     const played = formatKept(kept, keyLines(world.trace));
     if (update) {

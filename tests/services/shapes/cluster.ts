@@ -65,8 +65,8 @@ export class Cluster implements AsyncDisposable {
   async predictions(agents: readonly Brief[]): Promise<Record<string, Prediction>> {
     const isWarned = agents.some(({ problems }) => problems.some(({ kind }) => kind === "group-unpausable"));
     const checks = `baton check 2>&1${isWarned ? " && { baton check --here 2>&1; true; }" : ""}`;
-    const said = (await this.guests.guest(1).run(checks)).replaceAll(/\s+/g, " ");
-    return Object.fromEntries(this.groups.map(({ name }) => [name, predictionOf(name, said, agents)]));
+    const output = (await this.guests.guest(1).run(checks)).replaceAll(/\s+/g, " ");
+    return Object.fromEntries(this.groups.map(({ name }) => [name, predictionOf(name, output, agents)]));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

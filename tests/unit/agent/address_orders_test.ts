@@ -15,18 +15,18 @@ const RELEASING: GroupOrdersExtras = { mark: ":g:", releases: { seal: () => [{} 
 function withAddress(work: Parameters<typeof withOrders>[1]): Promise<void> {
   const os = new FakeOs();
   const run = async ({ signal }: { signal: AbortSignal }) => {
-    os.said.push("repairing");
+    os.calls.push("repairing");
     await delay(1_000, signal);
-    os.said.push("repaired");
+    os.calls.push("repaired");
   };
   const started: typeof work = async (bench) => {
     assert.equal(await bench.orders.repair("ip", 5_000), false);
     await bench.order(up("ip"));
     bench.orders.live();
-    os.said.length = 0;
+    os.calls.length = 0;
     await work(bench);
   };
-  return withOrders(recording(os.said, ["ip"], { repair: { symptoms: [], run } }), started, os, RELEASING);
+  return withOrders(recording(os.calls, ["ip"], { repair: { symptoms: [], run } }), started, os, RELEASING);
 }
 
 timerTest(
@@ -35,7 +35,7 @@ timerTest(
     withAddress(async ({ os, orders }) => {
       await Promise.all([orders.repair("ip", 5_000), sleep(500).then(() => orders.live())]);
       orders.live();
-      assert.deepEqual(os.said, ["unsettled", "repairing", "repaired", "settled"]);
+      assert.deepEqual(os.calls, ["unsettled", "repairing", "repaired", "settled"]);
     }),
 );
 
@@ -45,7 +45,7 @@ timerTest(
     withAddress(async ({ os, orders, order }) => {
       const results = await Promise.all([orders.repair("ip", 5_000), order(down("ip")), orders.repair("ip", 5_000)]);
       assert.deepEqual(results, [true, undefined, false]);
-      assert.deepEqual(os.said, ["unsettled", "repairing", "repaired", "down ip stop", "disarm"]);
+      assert.deepEqual(os.calls, ["unsettled", "repairing", "repaired", "down ip stop", "disarm"]);
     }),
 );
 

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { Background } from "../../../core/agent/background.ts";
 
 Deno.test("a failure of background work is reported, and causes no rejection", async () => {
-  const told: unknown[] = [];
-  const background = new Background((thrown) => told.push(thrown));
+  const reported: unknown[] = [];
+  const background = new Background((thrown) => reported.push(thrown));
   const failure = new Error("no");
   await background.spawn(Promise.reject(failure));
   await background.spawn(Promise.resolve(7));
-  assert.deepEqual(told, [failure]);
+  assert.deepEqual(reported, [failure]);
 });
 
 Deno.test("settled waits for all work in flight, including work that fails, and not for finished work", async () => {

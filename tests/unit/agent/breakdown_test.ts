@@ -8,34 +8,34 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 function broken(leave: () => void = () => {}, leaveMs = 60_000) {
-  const said: string[] = [];
+  const logged: string[] = [];
   const did: string[] = [];
   const ports: BreakdownPorts = {
-    record: (reasons) => said.push(...reasons.map((reason) => `${reason.code}: ${messageOf(reason)}`)),
+    record: (reasons) => logged.push(...reasons.map((reason) => `${reason.code}: ${messageOf(reason)}`)),
     leave: () => {
       did.push("leave");
       leave();
     },
     abandon: (reason) => did.push(`abandon: ${reason}`),
   };
-  return { said, did, breakdown: new Breakdown(ports, leaveMs) };
+  return { said: logged, did, breakdown: new Breakdown(ports, leaveMs) };
 }
 
 Deno.test("breakdown: an uncaught error is logged with its location, and the agent shuts down gracefully", async (t) => {
-  const { said, did, breakdown } = broken();
+  const { said: logged, did, breakdown } = broken();
   breakdown.report(new TypeError("x is undefined"));
-  await wording(t, said[0]!.replace(/\.ts:\d+:\d+\)/g, ".ts:LINE:COLUMN)"));
+  await wording(t, logged[0]!.replace(/\.ts:\d+:\d+\)/g, ".ts:LINE:COLUMN)"));
   assert.deepEqual(did, ["leave"]);
   assert.match(breakdown.reason!, /x is undefined/);
   breakdown.close();
 });
 
 Deno.test("breakdown: an error in a callback is logged with the callback's name and the original location", async (t) => {
-  const { said, breakdown } = broken();
+  const { said: logged, breakdown } = broken();
   breakdown.report(new Error("in a deadline: bad", { cause: new Error("bad") }));
   breakdown.report("a word");
-  assert.match(said[0]!, /in a deadline: bad \(at breakdown_test\.ts:\d+:\d+\)/);
-  await wording(t, said[1]!);
+  assert.match(logged[0]!, /in a deadline: bad \(at breakdown_test\.ts:\d+:\d+\)/);
+  await wording(t, logged[1]!);
   breakdown.close();
 });
 

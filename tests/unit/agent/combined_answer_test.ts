@@ -33,25 +33,25 @@ Deno.test("all: one unreachable tie-breaker fails the result at once, even befor
 });
 
 Deno.test("all: every unreachable tie-breaker is named", () => {
-  const said = after("all", [answer("a", 1, false), answer("b", 2, false)]);
-  assert.equal(said.at(-1)?.message, "a: is silent; b: is silent");
+  const results = after("all", [answer("a", 1, false), answer("b", 2, false)]);
+  assert.equal(results.at(-1)?.message, "a: is silent; b: is silent");
 });
 
 Deno.test("all: after a failure, only probes that began later count", () => {
-  const told = after("all", [
+  const outcomes = after("all", [
     answer("a", 100),
     answer("b", 105, false, 20),
     answer("a", 120),
     answer("b", 130),
     answer("a", 140),
   ]);
-  assert.deepEqual(told.map((one) => one?.reached), [undefined, false, false, undefined, true]);
-  assert.equal(told.at(-1)?.startedMs, 130);
+  assert.deepEqual(outcomes.map((one) => one?.reached), [undefined, false, false, undefined, true]);
+  assert.equal(outcomes.at(-1)?.startedMs, 130);
 });
 
 Deno.test("any: a result dates from its own probe, and fails only if all tie-breakers are unreachable", () => {
-  const told = after("any", [answer("a", 1, false), answer("b", 2), answer("a", 3, false), answer("b", 4, false)]);
-  assert.deepEqual(told, [
+  const outcomes = after("any", [answer("a", 1, false), answer("b", 2), answer("a", 3, false), answer("b", 4, false)]);
+  assert.deepEqual(outcomes, [
     undefined,
     { startedMs: 2, reached: true, message: "b: answers" },
     undefined,

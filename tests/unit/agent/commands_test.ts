@@ -6,28 +6,28 @@ import type { Command } from "../../../core/cluster/events.ts";
 function bench() {
   const seen: string[] = [];
   const power = Promise.withResolvers<void>();
-  const told = (what: string) => {
+  const recorder = (what: string) => {
     seen.push(what);
     return Promise.resolve();
   };
   const commands = new Commands({
     orders: new Map([["g", {
-      guard: (armed) => told(`guard ${armed}`),
+      guard: (armed) => recorder(`guard ${armed}`),
       ticket: () => seen.push("ticket"),
-      execute: (command, ticket) => told(`${command.do} with ticket ${ticket}`),
+      execute: (command, ticket) => recorder(`${command.do} with ticket ${ticket}`),
     }]]),
-    mirrors: { execute: (command) => told(`${command.do} of ${command.group}`) },
+    mirrors: { execute: (command) => recorder(`${command.do} of ${command.group}`) },
     monitors: { run: (monitor, run) => void seen.push(`monitor ${monitor} ${run}`) },
     scripts: {
       order: ({ monitor }) => {
         seen.push(`script of ${monitor} ordered`);
-        return () => told(`script of ${monitor} run`);
+        return () => recorder(`script of ${monitor} run`);
       },
       selfFence: (group) => void seen.push(`scripts of ${group} stopped`),
     },
     witness: undefined,
-    fencing: { fenceServer: (server, request) => told(`fence ${server} ${request}`) },
-    machineEnd: { execute: ({ action }) => told(action).then(() => power.promise) },
+    fencing: { fenceServer: (server, request) => recorder(`fence ${server} ${request}`) },
+    machineEnd: { execute: ({ action }) => recorder(action).then(() => power.promise) },
     background: { spawn: (work) => work },
     exit: ({ reason }) => {
       seen.push(`exit accepted: ${reason.kind}`);

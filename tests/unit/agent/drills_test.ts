@@ -5,7 +5,7 @@ import { type DrillRequest, Drills } from "../../../core/features/drill/drills.t
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { hindranceText } from "../../../core/features/drill/refusals.ts";
 import { messageOf } from "../../../core/sentences/reason.ts";
-import { toldView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
@@ -60,7 +60,7 @@ async function cluster({ noPower = "" } = {}) {
         noPower: name === noPower,
         nowMs: () => clock.nowMs,
         after: () => new Promise((resolve) => setTimeout(() => resolve(true), 0)),
-        seen: () => ({ view: toldView(engine!.view()) }),
+        seen: () => ({ view: describeView(engine!.view()) }),
         request: ({ op }) => {
           note(op);
           return undefined;

@@ -19,19 +19,19 @@ async function goesOn(
   before = OLD,
 ): Promise<{ did: string[]; now?: ClusterConfig }> {
   const did: string[] = [];
-  const said = <T>(text: string, value: T): T => (did.push(text), value);
+  const recordAndReturn = <T>(text: string, value: T): T => (did.push(text), value);
   const parts: ReconfigureParts = {
     load: () => Promise.resolve(next),
     monitors: {
       add: ({ name }) => void did.push(`monitor ${name} added`),
-      change: ({ name }) => said(`monitor ${name} changed`, Promise.resolve()),
-      remove: (name) => said(`monitor ${name} removed`, Promise.resolve()),
+      change: ({ name }) => recordAndReturn(`monitor ${name} changed`, Promise.resolve()),
+      remove: (name) => recordAndReturn(`monitor ${name} removed`, Promise.resolve()),
     },
     tieBreakers: {
       others: () =>
         Promise.resolve({
           take: () => void did.push("tie-breakers taken"),
-          drop: () => said("tie-breakers dropped", Promise.resolve()),
+          drop: () => recordAndReturn("tie-breakers dropped", Promise.resolve()),
         }),
     },
     server: "server1",

@@ -78,14 +78,14 @@ export const selfFencing = (budgetMs: number, epoch = 1): GroupOrder => ({
 
 /** Returns resources that record their activations and deactivations. Each has a command for the dead man's switch. */
 export function recording(
-  said: string[],
+  calls: string[],
   names: string[],
   more: Partial<ResourceConfig["plugin"]> = {},
 ): ResourceConfig[] {
   return names.map((name) =>
     resource(name, {
-      activate: ({ reason, epoch }) => Promise.resolve(void said.push(`up ${name} ${reason} ${epoch}`)),
-      deactivate: ({ reason }) => Promise.resolve(void said.push(`down ${name} ${reason}`)),
+      activate: ({ reason, epoch }) => Promise.resolve(void calls.push(`up ${name} ${reason} ${epoch}`)),
+      deactivate: ({ reason }) => Promise.resolve(void calls.push(`down ${name} ${reason}`)),
       guard: () => Promise.resolve([["off", name]]),
       address: name.startsWith("ip"),
       ...more,

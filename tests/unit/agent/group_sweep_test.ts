@@ -7,11 +7,11 @@ import { contextsOn, FakeOs, group, inFolder, resource } from "./helpers.ts";
 import script from "../../../plugins/script/resource.ts";
 
 Deno.test("startup cleanup stops everything, addresses first, and reports what is left", async () => {
-  const said: string[] = [];
-  const resources = recording(said, ["ip", "disk", "app"]);
+  const calls: string[] = [];
+  const resources = recording(calls, ["ip", "disk", "app"]);
   await withOrders(resources, async ({ orders }) => {
     assert.equal(await orders.startupCleanup(new AbortController().signal), undefined);
-    assert.deepEqual(said, ["down ip sweep", "down app sweep", "down disk sweep"]);
+    assert.deepEqual(calls, ["down ip sweep", "down app sweep", "down disk sweep"]);
     resources[1]!.plugin.deactivate = () => Promise.reject(new Fault(99, "busy", { remedy: "unmount it" }));
     resources[2]!.plugin.deactivate = () => Promise.reject(new Error("oh no"));
     assert.deepEqual(await orders.startupCleanup(new AbortController().signal), {
@@ -22,25 +22,25 @@ Deno.test("startup cleanup stops everything, addresses first, and reports what i
 });
 
 Deno.test("a resource that can't be prepared is reported, and does not block the others", async () => {
-  const said: string[] = [];
+  const calls: string[] = [];
   const resources = [
     resource("a", { prepare: () => Promise.reject(new Fault(5, "no region", { remedy: "set one" })) }),
     resource("b", {}),
-    resource("c", { prepare: () => Promise.resolve(void said.push("c prepared")) }),
+    resource("c", { prepare: () => Promise.resolve(void calls.push("c prepared")) }),
   ];
   await withOrders(resources, async ({ orders }) => {
     await orders.prepare(
       new AbortController().signal,
-      ({ name, failure }) => said.push(`${name} ${failure.code} ${failure.message}`),
+      ({ name, failure }) => calls.push(`${name} ${failure.code} ${failure.message}`),
     );
-    assert.deepEqual(said, ["a 5 no region; set one", "c prepared"]);
+    assert.deepEqual(calls, ["a 5 no region; set one", "c prepared"]);
   });
 });
 
 Deno.test("a server that is not configured for the group has nothing to clean up or prepare", async () => {
-  const said: string[] = [];
-  const resources = recording(said, ["a"], {
-    prepare: () => Promise.resolve(void said.push("prepared")),
+  const calls: string[] = [];
+  const resources = recording(calls, ["a"], {
+    prepare: () => Promise.resolve(void calls.push("prepared")),
   });
   const contexts = contextsOn(new FakeOs());
   const elsewhere = { ...group(...resources), servers: ["somebody else"] };
@@ -48,11 +48,11 @@ Deno.test("a server that is not configured for the group has nothing to clean up
   try {
     const { signal } = new AbortController();
     assert.equal(await orders.startupCleanup(signal), undefined);
-    await orders.prepare(signal, ({ name, failure }) => said.push(`${name} ${failure.code} ${failure.message}`));
-    assert.deepEqual(said, []);
+    await orders.prepare(signal, ({ name, failure }) => calls.push(`${name} ${failure.code} ${failure.message}`));
+    assert.deepEqual(calls, []);
     orders.change(group(...resources));
     await orders.startupCleanup(signal);
-    assert.deepEqual(said, ["down a sweep"]);
+    assert.deepEqual(calls, ["down a sweep"]);
   } finally {
     await orders.close();
     contexts.close();
@@ -61,17 +61,17 @@ Deno.test("a server that is not configured for the group has nothing to clean up
 
 Deno.test("a failed stop command counts only if the group may be running, or a part of it is found", async () => {
   const { signal } = new AbortController();
-  const told: string[] = [];
+  const reported: string[] = [];
   const fails = { deactivate: () => Promise.reject(new Error("no pid file")) };
   const web = resource("web", { ...fails, stopTraits: script.stopTraits });
   const failure = { code: 99, message: "web: no pid file" };
-  const extras = { report: ({ kind }: { kind: string }) => told.push(kind) };
+  const extras = { report: ({ kind }: { kind: string }) => reported.push(kind) };
   await withOrders(
     [web],
     async ({ orders }) => {
       assert.deepEqual(await orders.startupCleanup(signal, true), { failure, resources: ["web"] });
       for (let time = 0; time < 2; time++) assert.equal(await orders.startupCleanup(signal, false), undefined);
-      assert.deepEqual(told, ["stop-excused"]);
+      assert.deepEqual(reported, ["stop-excused"]);
       web.plugin.check = () => Promise.resolve({ status: "normal", message: "it runs" });
       assert.deepEqual(await orders.startupCleanup(signal, false), { failure, resources: ["web"], seen: true });
       delete web.plugin.check;

@@ -47,7 +47,7 @@ export const quiet: PluginLog = { debug: () => {}, info: () => {}, warn: () => {
 
 /** A fake OS that implements only dead man's switches and process tracking, and records their use. */
 export class FakeOs {
-  readonly said: string[] = [];
+  readonly calls: string[] = [];
   readonly plans: SwitchPlan[] = [];
   /** The process marks for which `killMarked` was called. */
   readonly killed: string[] = [];
@@ -77,7 +77,7 @@ export class FakeOs {
 
   async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
     if (this.armMs > 0) await sleep(this.armMs);
-    this.said.push("arm");
+    this.calls.push("arm");
     this.plans.push(plan);
     this.armed += 1;
     const ended = Promise.withResolvers<void>();
@@ -86,14 +86,14 @@ export class FakeOs {
       ended: ended.promise,
       fired: Promise.race([new Promise<boolean>((resolve) => this.fire = () => resolve(true)), ended.promise])
         .then(Boolean),
-      settle: (settled) => Promise.resolve(void this.said.push(settled ? "settled" : "unsettled")),
-      reseal: (input) => void this.said.push(`reseal ${input}`),
+      settle: (settled) => Promise.resolve(void this.calls.push(settled ? "settled" : "unsettled")),
+      reseal: (input) => void this.calls.push(`reseal ${input}`),
       alive: (ms) => this.alive.push(ms),
       hurry: () => void (this.hurried += 1),
       disarm: async () => {
         ended.resolve();
         if (this.disarmMs > 0) await sleep(this.disarmMs);
-        this.said.push("disarm");
+        this.calls.push("disarm");
         this.armed -= 1;
       },
     };

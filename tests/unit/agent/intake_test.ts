@@ -32,10 +32,10 @@ Deno.test("intake: an endless flood of packets does not starve the event loop", 
 
 Deno.test("intake: reading continues after a handler throws, which is reported as uncaught, and after a socket error", async () => {
   const closed = new AbortController();
-  const said: string[] = [];
+  const messages: string[] = [];
   const listener = (event: ErrorEvent) => {
     event.preventDefault();
-    said.push(event.error.message);
+    messages.push(event.error.message);
   };
   globalThis.addEventListener("error", listener);
   let asked = 0;
@@ -55,6 +55,6 @@ Deno.test("intake: reading continues after a handler throws, which is reported a
     globalThis.removeEventListener("error", listener);
   }
   assert.deepEqual(lengths, [1, 3, 4]);
-  assert.equal(said.length, 1);
-  assert.match(said[0]!, /"a packet of the interconnect".*: bad$/);
+  assert.equal(messages.length, 1);
+  assert.match(messages[0]!, /"a packet of the interconnect".*: bad$/);
 });

@@ -11,30 +11,30 @@ const [OLD, NEW, THIRD] = ["old", "new", "third"].map((word) => new TextEncoder(
   Uint8Array,
 ];
 const idsOf = (...keys: Uint8Array[]) => new KeyRing(keys).ids;
-const said = (from: string, ...keys: Uint8Array[]) => heartbeatOf(from, 1, { keys: idsOf(...keys) });
+const heartbeatWith = (from: string, ...keys: Uint8Array[]) => heartbeatOf(from, 1, { keys: idsOf(...keys) });
 
 Deno.test("a server gets the first of our keys that it accepts, and a server that was never seen gets our first key", () => {
   const ring = new KeyRing([NEW, OLD]);
   assert.deepEqual(ring.for("server2"), NEW);
-  ring.receive(said("server2", OLD));
+  ring.receive(heartbeatWith("server2", OLD));
   assert.deepEqual(ring.for("server2"), OLD);
   assert.deepEqual(ring.for("server3"), NEW);
   assert.deepEqual(ring.view, { accepted: 2, waiting: ["server2"] });
-  ring.receive(said("server2", OLD, NEW));
+  ring.receive(heartbeatWith("server2", OLD, NEW));
   assert.deepEqual(ring.for("server2"), NEW);
-  ring.receive(said("server2", THIRD));
+  ring.receive(heartbeatWith("server2", THIRD));
   assert.deepEqual(ring.for("server2"), NEW, "it accepts none of ours");
 });
 
 Deno.test("a key that was removed from the key file is kept only while a reachable server shares no other key", () => {
   let nowMs = 0;
   const ring = new KeyRing([NEW, OLD], undefined, () => nowMs);
-  ring.receive(said("server2", OLD));
-  ring.receive(said("server3", NEW, OLD));
+  ring.receive(heartbeatWith("server2", OLD));
+  ring.receive(heartbeatWith("server3", NEW, OLD));
   assert.equal(ring.replace([NEW]), false);
   assert.deepEqual(ring.accepted, [NEW, OLD]);
   assert.deepEqual(ring.for("server2"), OLD);
-  ring.receive(said("server2", NEW, OLD));
+  ring.receive(heartbeatWith("server2", NEW, OLD));
   assert.equal(ring.replace([NEW]), true);
   assert.deepEqual(ring.ids, idsOf(NEW));
   assert.deepEqual(ring.accepted, [NEW, OLD], "what is in flight was signed with it");
@@ -43,7 +43,7 @@ Deno.test("a key that was removed from the key file is kept only while a reachab
   assert.deepEqual(ring.accepted, [NEW]);
   nowMs = 0;
   const other = new KeyRing([OLD], undefined, () => nowMs);
-  other.receive(said("server2", OLD));
+  other.receive(heartbeatWith("server2", OLD));
   nowMs = 59_000;
   other.replace([NEW]);
   assert.deepEqual(other.ids, idsOf(NEW, OLD));
@@ -77,27 +77,27 @@ Deno.test("a changed key file is loaded; an unusable one is reported once, and c
     const [one, two] = [newKey(), newKey()];
     const ring = new KeyRing([new TextEncoder().encode(one)], path);
     await write(one);
-    const told: Reason[] = [];
+    const reported: Reason[] = [];
     const stop = new AbortController();
-    const watching = watchKeys(ring, (reasons) => void told.push(...reasons), stop.signal, 5);
+    const watching = watchKeys(ring, (reasons) => void reported.push(...reasons), stop.signal, 5);
     try {
       await write(`${two}\n${one}\n`);
       await eventually("both", () => ring.accepted.length === 2);
       assert.deepEqual(ring.accepted[0], new TextEncoder().encode(two));
       for (const bad of ["short", `${two}\n${one}\n${newKey()}`]) {
-        const before = told.length;
+        const before = reported.length;
         await write(bad);
-        await eventually("a warning", () => told.length > before);
-        assert.equal(told.at(-1)!.kind, "key-unusable");
+        await eventually("a warning", () => reported.length > before);
+        assert.equal(reported.at(-1)!.kind, "key-unusable");
         assert.equal(ring.accepted.length, 2);
-        const said = told.length;
+        const heartbeatWith = reported.length;
         await new Promise((resolve) => setTimeout(resolve, 60));
-        assert.equal(told.length, said, "it is told once, however often it is looked at");
+        assert.equal(reported.length, heartbeatWith, "it is told once, however often it is looked at");
       }
       await write(two);
       await eventually("the new one alone", () => ring.view.accepted === 1);
       assert.ok(
-        !told.some((reason) => [one, two].some((key) => JSON.stringify(reason).includes(key))),
+        !reported.some((reason) => [one, two].some((key) => JSON.stringify(reason).includes(key))),
         "no key is told",
       );
     } finally {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/view.ts";
 import { StatusAges } from "../../../core/agent/status_ages.ts";
-import { toldView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
 import { timerTest } from "../fake_clock.ts";
@@ -12,7 +12,9 @@ Deno.test("status ages: problems, the verdict and the locations of groups show h
   const stage = new Stage((last) => world = last);
   const perform = (...commands: string[]) => commands.forEach((command) => stage.perform(command));
   perform("cluster servers=server1,server2 witness", "group failover1", "start all", "run 5s");
-  const agent = { view: () => ({ view: toldView(world!.machine("server2").engine!.view()) }) as unknown as AgentView };
+  const agent = {
+    view: () => ({ view: describeView(world!.machine("server2").engine!.view()) }) as unknown as AgentView,
+  };
   const lasting = new StatusAges(agent, () => world!.nowMs);
   const agesAt = (seconds: number) => {
     for (let second = 0; second < seconds; second++) {
@@ -46,7 +48,7 @@ timerTest("status ages: a starved agent skips the periodic check for problems, a
   let checks = 0;
   const view = () => {
     checks++;
-    return { view: toldView(world.machine("server2").engine.view()) };
+    return { view: describeView(world.machine("server2").engine.view()) };
   };
   const agent = { view, isStarved: true };
   const lasting = new StatusAges(agent);

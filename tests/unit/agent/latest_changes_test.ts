@@ -39,8 +39,8 @@ function changesAt(cluster: Recorded, server: string) {
     await changes.refresh();
     return changes.view()["failover1"]!;
   };
-  const told = () => buildWhyReport(cluster.records, server, { group: "failover1", nowMs: wallMs() }).story!;
-  return { look: refresh, told, asked };
+  const outageReport = () => buildWhyReport(cluster.records, server, { group: "failover1", nowMs: wallMs() }).story!;
+  return { look: refresh, told: outageReport, asked };
 }
 
 Deno.test("latest changes: each server reports the same outage as baton why, and counts it once", async () => {
@@ -52,9 +52,9 @@ Deno.test("latest changes: each server reports the same outage as baton why, and
     assert.deepEqual([latest?.from, latest?.to, latest?.outageMs, outages], [null, "server1", null, 0]);
   }
   cluster.play("kill server1", "run 5s");
-  for (const { look: refresh, told, asked } of all) {
+  for (const { look: refresh, told: outageReport, asked } of all) {
     const { latest, outages, outagesMs, failovers } = await refresh();
-    const { outageMs } = told();
+    const { outageMs } = outageReport();
     assert.deepEqual([latest?.from, latest?.to, outages, failovers], ["server1", "server2", 1, 1]);
     assert.ok(Math.abs(latest!.outageMs! - outageMs!) <= 1, `${latest!.outageMs} and ${outageMs}`);
     assert.ok(Math.abs(outagesMs - outageMs!) <= 1);

@@ -36,7 +36,7 @@ async function online(config = DEFAULT, fresh?: "inherited" | "started", onlineF
     get nowMs() {
       return performance.now();
     },
-    say: (line) => lines.push(line.outcome ?? line.kind),
+    log: (line) => lines.push(line.outcome ?? line.kind),
   };
   const rule = new Maintenance(newMaintenance(), local, [group], monitors);
   const watcher = new ServiceManagerWatch({

@@ -109,14 +109,14 @@ Deno.test("an impossible number in a heartbeat is rejected, even from Baton's ow
 
 Deno.test("a number in a reason is only displayed, so it is clamped instead", () => {
   const { g } = HEARTBEAT.groups;
-  const told = (forMs: number) => {
+  const received = (forMs: number) => {
     const why = { kind: "cools-down" as const, forMs };
     const heartbeat = { ...HEARTBEAT, groups: { g: { ...g!, ready: false, why } } };
     const taken = unpack(KEY, "c", "server2", pack(KEY, "c", "server2", heartbeat));
     return typeof taken === "string" ? taken : taken?.groups.g?.why;
   };
-  assert.deepEqual(told(5_000), { kind: "cools-down", forMs: 5_000 });
-  assert.deepEqual(told(1e300), { kind: "cools-down", forMs: MAX_COUNT });
+  assert.deepEqual(received(5_000), { kind: "cools-down", forMs: 5_000 });
+  assert.deepEqual(received(1e300), { kind: "cools-down", forMs: MAX_COUNT });
 });
 
 Deno.test("an impossible number in a beacon is rejected, even from Baton's own packet writer", () => {

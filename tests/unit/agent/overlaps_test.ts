@@ -7,15 +7,15 @@ import { eventually, FakeOs, resource, sleep } from "./helpers.ts";
 const LONG = { activateTimeoutMs: 240_000, deactivateTimeoutMs: 240_000 };
 const told = (answers) =>
   answers.map(({ type, resource, unfinished, failure }) => [type, resource, unfinished ?? failure?.message]);
-const forEver = (said, name) => (signal) => delay(240_000, signal).finally(() => said.push(`${name} aborted`));
+const forEver = (actions, name) => (signal) => delay(240_000, signal).finally(() => actions.push(`${name} aborted`));
 
 Deno.test("preactivation: it runs once, concurrently with the start, and its result is used by one start only", async () => {
-  const said = [];
+  const actions = [];
   const resources = [
-    resource("app", { activate: () => eventually("it has begun", () => said.length > 0) }, LONG),
+    resource("app", { activate: () => eventually("it has begun", () => actions.length > 0) }, LONG),
     resource("ip", {
-      preactivate: () => Promise.resolve(said.push("preactivate") > 0),
-      activate: async ({ preactivated }) => void said.push(await preactivated),
+      preactivate: () => Promise.resolve(actions.push("preactivate") > 0),
+      activate: async ({ preactivated }) => void actions.push(await preactivated),
     }, LONG),
   ];
   await withOrders(resources, async ({ order }) => {
@@ -24,80 +24,84 @@ Deno.test("preactivation: it runs once, concurrently with the start, and its res
     }
     await order(up("ip"));
     await order(up("ip"));
-    assert.deepEqual(said, ["preactivate", true, false]);
+    assert.deepEqual(actions, ["preactivate", true, false]);
   });
 });
 
 Deno.test("preactivation: if it fails, or a stop follows it, the start does all the work itself", async () => {
-  const [said, results] = [[], [() => Promise.reject(new Error("no interface")), () => Promise.resolve(true)]];
+  const [actions, results] = [[], [() => Promise.reject(new Error("no interface")), () => Promise.resolve(true)]];
   const resources = [
     resource("app", {}, LONG),
     resource("ip", {
       preactivate: () => results.shift()(),
-      activate: async ({ preactivated }) => void said.push(await preactivated),
+      activate: async ({ preactivated }) => void actions.push(await preactivated),
     }, LONG),
   ];
   await withOrders(resources, async ({ order, answers }) => {
     const first = { ...up("app"), preactivates: ["ip"] };
     for (const one of [first, up("ip"), first, down("app"), up("app"), up("ip")]) await order(one);
-    assert.deepEqual([said, answers.filter(({ failure }) => failure)], [[false, false], []]);
+    assert.deepEqual([actions, answers.filter(({ failure }) => failure)], [[false, false], []]);
   });
 });
 
 Deno.test("preactivation: after a failed start, the release waits for a change in the cloud", async () => {
-  const [said, answer] = [[], Promise.withResolvers()];
+  const [actions, answer] = [[], Promise.withResolvers()];
   let calls;
   const preactivate = async ({ signal }) => {
     const succeeded = calls.sent("g");
     await until(answer.promise, signal);
     succeeded();
-    said.push("the route is changed");
+    actions.push("the route is changed");
     return true;
   };
   const app = {
     activate: () => Promise.reject(new Error("no")),
-    deactivate: () => Promise.resolve(void said.push("down")),
+    deactivate: () => Promise.resolve(void actions.push("down")),
   };
   await withOrders([resource("app", app, LONG), resource("ip", { preactivate }, LONG)], async (bench) => {
     calls = bench.cloudCalls;
     await bench.order({ ...up("app"), preactivates: ["ip"] });
     const stop = bench.order(down("app"));
-    await eventually("the service is down", () => said.length > 0);
+    await eventually("the service is down", () => actions.length > 0);
     await sleep(50);
     assert.deepEqual(told(bench.answers), [["activated", "app", "no"]]);
     answer.resolve();
     await stop;
-    assert.deepEqual([said, bench.answers.length], [["down", "the route is changed"], 2]);
+    assert.deepEqual([actions, bench.answers.length], [["down", "the route is changed"], 2]);
   });
 });
 
 for (const [name, stop] of [["a stop", down("app")], ["self-fencing", selfFencing(200_000)]]) {
   Deno.test(`${name} aborts a probe and the announcements`, async () => {
-    const said = [];
+    const actions = [];
     const resources = [
-      resource("app", { activate: ({ afterwards }) => Promise.resolve(afterwards(forEver(said, "announcing"))) }, LONG),
-      resource("ip", { preactivate: ({ signal }) => forEver(said, "probe")(signal) }, LONG),
+      resource(
+        "app",
+        { activate: ({ afterwards }) => Promise.resolve(afterwards(forEver(actions, "announcing"))) },
+        LONG,
+      ),
+      resource("ip", { preactivate: ({ signal }) => forEver(actions, "probe")(signal) }, LONG),
     ];
     await withOrders(resources, async ({ order }) => {
       await order({ ...up("app"), preactivates: ["ip"] });
-      assert.deepEqual(said, []);
+      assert.deepEqual(actions, []);
       await order(stop);
-      assert.deepEqual(said.toSorted(), ["announcing aborted", "probe aborted"]);
+      assert.deepEqual(actions.toSorted(), ["announcing aborted", "probe aborted"]);
     });
   });
 }
 
 /** Runs `work` once the service listens and the address is up, while the job of the service still runs. */
 function whileUnfinished(work) {
-  const [said, job] = [[], Promise.withResolvers()];
+  const [actions, job] = [[], Promise.withResolvers()];
   const resources = [
     resource("app", {
       activate({ listening, signal }) {
         listening.notify();
-        return until(job.promise, signal).finally(() => said.push("the job ends"));
+        return until(job.promise, signal).finally(() => actions.push("the job ends"));
       },
     }, LONG),
-    resource("ip", { deactivate: () => Promise.resolve(void said.push("down ip")) }, LONG),
+    resource("ip", { deactivate: () => Promise.resolve(void actions.push("down ip")) }, LONG),
   ];
   return withOrders(
     resources,
@@ -106,7 +110,7 @@ function whileUnfinished(work) {
       await eventually("the service listens", () => bench.answers.length > 0);
       await bench.order(up("ip"));
       assert.deepEqual(told(bench.answers.splice(0)), [["activated", "app", true], ["activated", "ip", undefined]]);
-      await work({ ...bench, said, job, start });
+      await work({ ...bench, said: actions, job, start });
     },
     new FakeOs(),
     { readyPort: ({ name }) => name === "app" ? 80 : undefined },
@@ -125,12 +129,12 @@ Deno.test("unfinished start: the end of its job is reported, also a failure", as
 });
 
 Deno.test("unfinished start: a graceful stop waits for the job, and serves the clients meanwhile", () =>
-  whileUnfinished(async ({ order, job, start, said, answers }) => {
+  whileUnfinished(async ({ order, job, start, said: actions, answers }) => {
     const stop = order(down("ip"));
     await sleep(50);
     job.resolve();
     await Promise.all([start, stop]);
-    assert.deepEqual([said, told(answers)], [["the job ends", "down ip"], [["deactivated", "ip", undefined]]]);
+    assert.deepEqual([actions, told(answers)], [["the job ends", "down ip"], [["deactivated", "ip", undefined]]]);
   }));
 
 Deno.test("unfinished start: self-fencing does not wait for the job", () =>
@@ -141,20 +145,20 @@ Deno.test("unfinished start: self-fencing does not wait for the job", () =>
   }));
 
 Deno.test("early probe: the start relies on it, but a route waits for the lease", async () => {
-  const said = [];
+  const actions = [];
   const address = (name, fencedBy) =>
     resource(name, {
       stopTraits: () => ({ fencedBy }),
-      preactivate: () => Promise.resolve(said.push(`preactivate ${name}`) > 0),
-      activate: async ({ preactivated }) => void said.push(`${name} ${await preactivated}`),
+      preactivate: () => Promise.resolve(actions.push(`preactivate ${name}`) > 0),
+      activate: async ({ preactivated }) => void actions.push(`${name} ${await preactivated}`),
     }, LONG);
   const resources = [resource("app", {}, LONG), address("ip", "address"), address("vip", "routed-address")];
   await withOrders(resources, async ({ order, orders }) => {
     orders.probeEarly();
     await sleep(0);
-    assert.deepEqual(said, ["preactivate ip"]);
+    assert.deepEqual(actions, ["preactivate ip"]);
     for (const one of [{ ...up("app"), preactivates: ["ip", "vip"] }, up("ip"), up("vip")]) await order(one);
-    assert.deepEqual(said, ["preactivate ip", "preactivate vip", "ip true", "vip true"]);
+    assert.deepEqual(actions, ["preactivate ip", "preactivate vip", "ip true", "vip true"]);
   });
 });
 

@@ -21,7 +21,7 @@ function bench(tolerated = 0) {
     get nowMs() {
       return performance.now();
     },
-    say: (line: Reason) => world.lines.push(line),
+    log: (line: Reason) => world.lines.push(line),
     order: ({ monitor }) => monitors.repair(monitor),
   };
   const group = { name: "g", phase: "online", epoch: 7 };

@@ -75,11 +75,11 @@ for (const [type, is] of Object.entries(FOUND)) {
 
 timerTest("standby probe: only a certain result counts", async () => {
   const doubts = [["service", "unknown"], ["service", "throws"], ["exec", "normal"], ["script", "normal"]] as const;
-  for (const [type, says] of [...doubts, ["aws-ebs", "normal"] as const]) {
+  for (const [type, result] of [...doubts, ["aws-ebs", "normal"] as const]) {
     await using one = standby(type);
-    one.machine.says = says;
+    one.machine.says = result;
     await sleep(300_000);
-    assert.deepEqual([one.probe.troubles(), one.lines], [[], []], `${type} ${says}`);
+    assert.deepEqual([one.probe.troubles(), one.lines], [[], []], `${type} ${result}`);
   }
 });
 

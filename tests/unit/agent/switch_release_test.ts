@@ -38,13 +38,13 @@ Deno.test("a switch gets a release only if it has a command for each resource, a
 Deno.test("a switch may release only between the last activation and the next command", async () => {
   const os = new FakeOs();
   await withOrders(
-    recording(os.said, ["app", "ip"]),
+    recording(os.calls, ["app", "ip"]),
     async ({ order, orders }) => {
       for (const one of [up("app"), up("ip"), down("ip")]) {
         await order(one);
         orders.live();
       }
-      assert.deepEqual(os.said, ["arm", "up app start 1", "up ip start 1", "settled", "unsettled", "down ip stop"]);
+      assert.deepEqual(os.calls, ["arm", "up app start 1", "up ip start 1", "settled", "unsettled", "down ip stop"]);
     },
     os,
     EXTRAS,
@@ -60,10 +60,10 @@ Deno.test("a switch may not release while a change in EC2 is pending", async () 
       cloudCalls.sent("another group");
       await order(up("ip"));
       orders.live();
-      assert.deepEqual(os.said, ["arm"]);
+      assert.deepEqual(os.calls, ["arm"]);
       succeeded();
       orders.live();
-      assert.deepEqual(os.said, ["arm", "settled"]);
+      assert.deepEqual(os.calls, ["arm", "settled"]);
     },
     os,
     EXTRAS,
@@ -79,8 +79,8 @@ Deno.test("after a change of the key or the epoch the switch gets a new release"
     async ({ order, orders }) => {
       await order(up("ip"));
       bytes = "BB==";
-      await eventually("it has it", () => (orders.live(), os.said.length > 2));
-      assert.match(os.said.join(), /^arm,settled,reseal \S*"BB=="\S*$/);
+      await eventually("it has it", () => (orders.live(), os.calls.length > 2));
+      assert.match(os.calls.join(), /^arm,settled,reseal \S*"BB=="\S*$/);
     },
     os,
     { ...EXTRAS, releases },

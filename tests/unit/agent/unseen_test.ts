@@ -14,12 +14,12 @@ const guard = () => Promise.resolve([["stop"]]);
  */
 async function started(one, members, timing = KILLS_FIRST) {
   const os = Object.assign(new FakeOs(), { serviceMembers: () => Promise.resolve(members) });
-  const told = [];
+  const reported = [];
   const releases = { seal: () => [PACKET], fingerprint: () => "" };
   const extras = {
     mark: ":m:",
     releases,
-    report: ({ kind, blindness: trackingGap }) => told.push(`${kind} ${trackingGap?.kind}`),
+    report: ({ kind, blindness: trackingGap }) => reported.push(`${kind} ${trackingGap?.kind}`),
   };
   let result;
   await withOrders(
@@ -28,7 +28,7 @@ async function started(one, members, timing = KILLS_FIRST) {
       await order(up(one.name));
       orders.live();
       const events = answers.map(({ type }) => type);
-      result = { events, releases: os.said.includes("settled"), told, release: os.plans[0].release };
+      result = { events, releases: os.calls.includes("settled"), told: reported, release: os.plans[0].release };
     },
     os,
     extras,
@@ -46,9 +46,9 @@ Deno.test("a unit that holds its processes keeps the long lease, and its switch 
 
 for (const [kind, members] of [["client", ["docker (process 7)"]], ["no-member", []]]) {
   Deno.test(`a unit under another manager (${kind}) has no early release, and gets its stop time back`, async () => {
-    const { events, releases, told } = await started(unit, members);
+    const { events, releases, told: reported } = await started(unit, members);
     assert.deepEqual([events, releases], [["unseen", "activated"], false]);
-    assert.deepEqual(told, [`lease-shortened ${kind}`, `switch-blind ${kind}`]);
+    assert.deepEqual(reported, [`lease-shortened ${kind}`, `switch-blind ${kind}`]);
   });
 }
 

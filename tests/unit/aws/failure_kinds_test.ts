@@ -135,7 +135,7 @@ Deno.test("every EC2 error code has its kind: a 4xx is certain unless it is thro
 });
 
 Deno.test("errors about limits, conflicts, foreign owners, missing attachments and unsupported actions have their own remedies", async (t) => {
-  const said = (code: string, message?: string) => {
+  const remedyFor = (code: string, message?: string) => {
     const fault = awsFault(sdkError(code, 400, message), call);
     assert.equal(fault.uncertain, false, code);
     return fault.remedy;
@@ -150,13 +150,13 @@ Deno.test("errors about limits, conflicts, foreign owners, missing attachments a
     "InvalidIPAddress.InUse",
     "UnsupportedOperation",
   ];
-  await wording(t, codes.map((code) => `${code}: ${said(code)}`));
+  await wording(t, codes.map((code) => `${code}: ${remedyFor(code)}`));
   // An Elastic IP of a NAT gateway: EC2 answers with the code for wrong credentials.
   const words = "You do not have permission to access the specified resource.";
-  assert.match(said("AuthFailure", words), /eipalloc-1 .*another account.*NAT gateway/);
-  assert.doesNotMatch(said("AuthFailure", words), /credentials/);
+  assert.match(remedyFor("AuthFailure", words), /eipalloc-1 .*another account.*NAT gateway/);
+  assert.doesNotMatch(remedyFor("AuthFailure", words), /credentials/);
   assert.match(
-    said("OperationNotPermitted", "You are not allowed to manage 'ela-attach' attachments."),
+    remedyFor("OperationNotPermitted", "You are not allowed to manage 'ela-attach' attachments."),
     /eipalloc-1 .*another account.*load balancer/,
   );
 });

@@ -5,11 +5,11 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 /** The errors that are reported as uncaught while `work` runs. */
-async function told(work: () => Promise<void>): Promise<string[]> {
-  const said: string[] = [];
+async function uncaughtErrors(work: () => Promise<void>): Promise<string[]> {
+  const messages: string[] = [];
   const listener = (event: ErrorEvent) => {
     event.preventDefault();
-    said.push(event.error.message);
+    messages.push(event.error.message);
   };
   globalThis.addEventListener("error", listener);
   try {
@@ -17,7 +17,7 @@ async function told(work: () => Promise<void>): Promise<string[]> {
   } finally {
     globalThis.removeEventListener("error", listener);
   }
-  return said;
+  return messages;
 }
 
 const fail = (text: string) => () => {
@@ -27,7 +27,7 @@ const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 Deno.test("callbacks: an error in a timer, signal handler or callback is reported with its name, and does not propagate", async (t) => {
   const abort = new AbortController();
-  const said = await told(async () => {
+  const messages = await uncaughtErrors(async () => {
     runNamed("a packet", fail("one"));
     later("a timer", 1, fail("two"));
     soon("an answer", fail("three"));
@@ -35,14 +35,14 @@ Deno.test("callbacks: an error in a timer, signal handler or callback is reporte
     abort.abort();
     await sleep(20);
   });
-  await wording(t, said.toSorted());
+  await wording(t, messages.toSorted());
 });
 
 Deno.test("callbacks: an interval continues after it has thrown, and every kind can be cancelled", async () => {
   let times = 0;
   let late = 0;
   const abort = new AbortController();
-  const said = await told(async () => {
+  const messages = await uncaughtErrors(async () => {
     const interval = every("a look", 2, () => {
       if (++times < 3) throw new Error("not yet");
     });
@@ -52,8 +52,8 @@ Deno.test("callbacks: an interval continues after it has thrown, and every kind 
     for (let polls = 0; times < 5 && polls < 500; polls++) await sleep(5);
     clearInterval(interval);
   });
-  assert.equal(said.length, 2);
-  for (const message of said) assert.match(message, /"a look".*: not yet$/);
+  assert.equal(messages.length, 2);
+  for (const message of messages) assert.match(message, /"a look".*: not yet$/);
   assert.ok(times >= 5);
   assert.equal(late, 0);
 });

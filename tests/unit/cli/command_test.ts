@@ -3,15 +3,15 @@ import { print, printToStderr } from "../../../core/cli/command.ts";
 import { main } from "../../../core/app/main.ts";
 
 /** Runs `work` while standard output throws. Returns its result and what it printed to standard error. */
-async function withBroken<T>(thrown: Error, work: () => T | Promise<T>): Promise<{ value: T; told: string[] }> {
+async function withBroken<T>(thrown: Error, work: () => T | Promise<T>): Promise<{ value: T; stderr: string[] }> {
   const { log, error } = console;
-  const told: string[] = [];
+  const stderr: string[] = [];
   const broken = () => {
     throw thrown;
   };
-  Object.assign(console, { log: broken, error: (text: string) => void told.push(text) });
+  Object.assign(console, { log: broken, error: (text: string) => void stderr.push(text) });
   try {
-    return { value: await work(), told };
+    return { value: await work(), stderr };
   } finally {
     Object.assign(console, { log, error });
   }
@@ -24,19 +24,19 @@ Deno.test("command: a reader that closes the pipe early causes no error and no m
       Object.assign(new Error("x"), { code: "EPIPE" }),
     ]
   ) {
-    const { value, told } = await withBroken(gone, () => main(["explain", "5"]));
-    assert.deepEqual([value, told], [0, []]);
+    const { value, stderr } = await withBroken(gone, () => main(["explain", "5"]));
+    assert.deepEqual([value, stderr], [0, []]);
   }
 });
 
 Deno.test("command: a failure to write the output is reported with its code, without a stack trace", async () => {
-  const { value, told } = await withBroken(
+  const { value, stderr } = await withBroken(
     new Error("No space left on device (os error 28)"),
     () => main(["explain", "5"]),
   );
   assert.equal(value, 1);
-  assert.equal(told.length, 1);
-  assert.match(told[0]!, /^error: .*output: No space left on device \(os error 28\) \(explain 314\)$/);
+  assert.equal(stderr.length, 1);
+  assert.match(stderr[0]!, /^error: .*output: No space left on device \(os error 28\) \(explain 314\)$/);
 });
 
 Deno.test("command: a failure to write to standard error is ignored", () => {

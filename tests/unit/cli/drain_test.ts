@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { drainProgress } from "../../../core/cli/operations/progress.ts";
-import { toldView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { wordingOf } from "../../wording.ts";
@@ -14,7 +14,7 @@ function drained(before: (world: World) => void, force = false) {
   world.run(12_000);
   before(world);
   const server = world.machine("server1");
-  const fate = (patient = false) => drainProgress(toldView(server.engine!.view()), "server1", patient);
+  const fate = (patient = false) => drainProgress(describeView(server.engine!.view()), "server1", patient);
   assert.match(fate().text, /server1 .*undrained/);
   server.deliver({ type: "operator", request: { op: "drain", server: "server1", force, by: "alice" } });
   return { world, fate };

@@ -40,7 +40,7 @@ function rehearsed(more: Partial<Rehearsed> = {}): Rehearsed {
   return {
     carrier: "server1",
     probe: null,
-    told: {
+    whyReport: {
       reference: "server2",
       story: {
         group: "web",
@@ -70,26 +70,26 @@ Deno.test("drill: the probe's measurement counts, or else what the servers recor
   assert.deepEqual(verdictOf(WISH, rehearsed()), { outageMs: 3_000, limitMs: 30_000, passed: true });
   assert.deepEqual(verdictOf(WISH, rehearsed({ probe })), { outageMs: 305, limitMs: 30_000, passed: true });
   const exact = rehearsed();
-  exact.told!.story!.outageMs = 873.155029296875;
+  exact.whyReport!.story!.outageMs = 873.155029296875;
   assert.equal(verdictOf(WISH, exact).outageMs, 873, "the journal has this number");
   assert.equal(verdictOf({ ...WISH, maxOutageMs: 2_000 }, rehearsed()).passed, false);
   assert.equal(verdictOf({ ...WISH, promisedMs: 2_000 }, rehearsed()).passed, false);
-  assert.equal(verdictOf(WISH, rehearsed({ told: null })).passed, false, "nobody knows");
+  assert.equal(verdictOf(WISH, rehearsed({ whyReport: null })).passed, false, "nobody knows");
   assert.equal(verdictOf(WISH, rehearsed({ probe: { ...probe, outageMs: null } })).passed, false, "it goes on");
 });
 
 Deno.test("drill: the report has the phases, what was measured, the promise, and an early end", async (t) => {
-  const told = (label: string, wish: Partial<DrillWish>, more: Partial<Rehearsed> = {}) => {
+  const reportText = (label: string, wish: Partial<DrillWish>, more: Partial<Rehearsed> = {}) => {
     const text = drillText({ ...WISH, ...wish }, rehearsed(more), styleFor(false));
     for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
     return `${label}: ${withoutTime(text).replaceAll(/\s+/g, " ")}`;
   };
   await wording(t, [
-    told("passed", {}, { probe: measuredOutage(checks("..xxx..")) }),
-    told("moved back", { maxOutageMs: 2_000 }, { movedBack: true }),
-    told("can't be undone", { how: "agent", maxOutageMs: 2_000 }),
-    told("shortened", { how: "isolation" }, { shortened: true }),
-    told("unknown outage", { how: "agent" }, { told: null }),
+    reportText("passed", {}, { probe: measuredOutage(checks("..xxx..")) }),
+    reportText("moved back", { maxOutageMs: 2_000 }, { movedBack: true }),
+    reportText("can't be undone", { how: "agent", maxOutageMs: 2_000 }),
+    reportText("shortened", { how: "isolation" }, { shortened: true }),
+    reportText("unknown outage", { how: "agent" }, { whyReport: null }),
   ]);
 });
 
@@ -111,11 +111,12 @@ Deno.test("drill: invalid arguments are refused before any agent is contacted", 
 
 Deno.test("drill: a server is reported as powered off only if fencing has confirmed it", () => {
   const wish: DrillWish = { ...WISH, how: "power" };
-  const told = (more: Partial<Rehearsed>) => drillText(wish, rehearsed(more), styleFor(false)).replaceAll(/\s+/g, " ");
-  assert.match(told({ fencing: { confirmed: true, message: "off" } }), /server1 is powered off/);
-  assert.match(told({}), /not confirmed .*server1/);
+  const reportText = (more: Partial<Rehearsed>) =>
+    drillText(wish, rehearsed(more), styleFor(false)).replaceAll(/\s+/g, " ");
+  assert.match(reportText({ fencing: { confirmed: true, message: "off" } }), /server1 is powered off/);
+  assert.match(reportText({}), /not confirmed .*server1/);
   const fencing = { confirmed: false, message: "access denied" };
-  const failed = told({ fencing, told: null, probe: measuredOutage(checks("...")) });
+  const failed = reportText({ fencing, whyReport: null, probe: measuredOutage(checks("...")) });
   assert.doesNotMatch(failed, /is powered off/);
   assert.match(failed, /access denied.* failed: baton check promises/, "an undisturbed service proves nothing");
 });

@@ -38,11 +38,11 @@ Deno.test("health: one line with performance data, and the exit status of a moni
       /^BATON CRITICAL: server1 can't determine .*; and \d+ more\. To do: check whether /,
     ],
   ];
-  for (const [more, group, exit, says] of cases) {
+  for (const [more, group, exit, expected] of cases) {
     const found = healthOf(statusOf({ view: viewAfter(...TWO, ...more), fence: null, paths: [] }), group);
     assert.equal(found.exit, exit, found.line);
     assert.match(found.line, LINE);
-    assert.match(found.line, says);
+    assert.match(found.line, expected);
   }
   assert.deepEqual(healthOf(statusOf(), "failover9"), {
     line: 'BATON UNKNOWN: cluster "demo" has no group failover9; its groups: failover1',

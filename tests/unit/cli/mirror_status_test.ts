@@ -14,11 +14,11 @@ Deno.test("mirror --follow: it ends with the resynchronization or verification, 
     const server = new Played();
     server.becomes({ replication, differingKiB: 65_516 });
     const lines: string[] = [];
-    const say = (line: string) => {
+    const print = (line: string) => {
       lines.push(line);
       setTimeout(() => server.becomes({ replication: "Established", differingKiB: 0 }), 100);
     };
-    assert.match(await showProgress(server.context(), say), end);
+    assert.match(await showProgress(server.context(), print), end);
     assert.equal(lines.length, expected.length);
     for (const [index, line] of lines.entries()) assert.match(line, expected[index]!);
   }));

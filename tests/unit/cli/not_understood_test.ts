@@ -23,8 +23,8 @@ const KEY = new TextEncoder().encode("k".repeat(64));
 const AT: Origin = { host: "10.0.0.2", port: 7710, path: 0 };
 
 /** Returns what server1's interconnect reports about server2 after an unusable packet. */
-function saidOf(come: (signs: Beacons) => void): Unclear {
-  const said: Unclear[] = [];
+function reportAfter(come: (signs: Beacons) => void): Unclear {
+  const reported: Unclear[] = [];
   come(
     new Beacons({
       cluster: "c",
@@ -33,11 +33,11 @@ function saidOf(come: (signs: Beacons) => void): Unclear {
       peers: new Map([["server2", [AT]]]),
       post: () => {},
       reply: () => {},
-      onUnclear: (event) => said.push(event),
+      onUnclear: (event) => reported.push(event),
     }),
   );
-  assert.equal(said.length, 1);
-  return said[0]!;
+  assert.equal(reported.length, 1);
+  return reported[0]!;
 }
 
 /** Delivers beacons (small packets) from server2 whose heartbeats never arrive. */
@@ -96,18 +96,18 @@ function viewOf({ cause, message }: Unclear): AgentView {
 
 for (const [cause, [come, explained]] of Object.entries(CAUSES)) {
   Deno.test(`unusable packets because of their ${cause}: status, explain and metrics name the cause`, async (t) => {
-    const said = saidOf(come);
-    assert.equal(said.cause, cause);
-    const view = viewOf(said);
+    const reported = reportAfter(come);
+    assert.equal(reported.cause, cause);
+    const view = viewOf(reported);
 
     const text = renderReport(reportOf(view as unknown as Status, 0), styleFor(false)).join("\n");
     await wording(t, text.slice(text.indexOf("WARNING: server2")).split("\n\n")[0]!);
-    assert.ok(text.replace(/\s+/g, " ").includes(said.message), text);
+    assert.ok(text.replace(/\s+/g, " ").includes(reported.message), text);
     assert.match(text, /^ {2}- .*baton explain server2$/m);
 
     const [server] = explainName(view, "server2", 0);
     const [failed] = server!.failures;
-    assert.deepEqual([failed?.code, failed?.message], [UNCLEAR_CODE + 100, said.message]);
+    assert.deepEqual([failed?.code, failed?.message], [UNCLEAR_CODE + 100, reported.message]);
     const { shown } = causesOf(meaningOf(UNCLEAR_CODE)!.entry, failed);
     assert.equal(shown.length, 1, "one cause, and no other");
     assert.match(shown[0]!.what, explained);

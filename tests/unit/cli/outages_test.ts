@@ -1,13 +1,13 @@
 /** In each outage of `tests/scenarios`, `status`, `health` and `why` name the same next step. */
 import assert from "node:assert/strict";
 import { healthOf } from "../../../core/cli/health.ts";
-import { renderTold } from "../../../core/features/history/why_text.ts";
+import { renderWhyReport } from "../../../core/features/history/why_text.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { buildWhyReport } from "../../../core/features/history/story/story.ts";
 import { presentOf } from "../../../core/http/present.ts";
-import { toldView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/sentences/view.ts";
 import { parse } from "../../scenarios/transcript.ts";
 import { Recorded } from "../history/recorded.ts";
 import { statusOf } from "./healthy_status.ts";
@@ -27,8 +27,8 @@ function outageIn(file: string) {
     if (view?.groups[0]?.carrier !== null) continue;
     const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
     const nowMs = cluster.recorders.get(server)!.alive().wallMs;
-    const told = buildWhyReport(cluster.without(...silent), server, { group: GROUP, nowMs });
-    return { told, nowMs, status: statusOf({ ...NO_AGENT, server, view: toldView(view) }) };
+    const outage = buildWhyReport(cluster.without(...silent), server, { group: GROUP, nowMs });
+    return { told: outage, nowMs, status: statusOf({ ...NO_AGENT, server, view: describeView(view) }) };
   }
   assert.fail("the group is never down");
 }
@@ -36,12 +36,12 @@ function outageIn(file: string) {
 for (const { name } of Deno.readDirSync(SCENARIOS)) {
   if (!name.startsWith("outage_")) continue;
   Deno.test(`status, health and why say what to do: ${name}`, () => {
-    const { told, nowMs, status } = outageIn(name);
+    const { told: outage, nowMs, status } = outageIn(name);
     const report = reportOf(status, nowMs);
     const texts = [
       renderReport(report, styleFor(false)).join("\n"),
       healthOf(status, GROUP).line,
-      renderTold(told, [], GROUP, styleFor(false), presentOf(status, GROUP)),
+      renderWhyReport(outage, [], GROUP, styleFor(false), presentOf(status, GROUP)),
     ];
     const step = report.problems[0]?.todo[0];
     assert.ok(step);

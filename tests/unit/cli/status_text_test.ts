@@ -19,8 +19,8 @@ Deno.test("status: the first and the last line are the verdict, and a healthy cl
   assert.equal(lines.at(-1), lines[0]);
   assert.match(lines.join("\n"), /^failover1 +online +server1 +\d\d:\d\d:\d\d \(\S+ s\) +server2$/m);
   assert.doesNotMatch(lines.join("\n"), /WARNING|CRITICAL|NOTICE/);
-  const told = lines.join(" ").replaceAll(/ +/g, " ");
-  assert.match(told, /Latest change at \S+ \(60 min\): failover1 .*server2 to server1\. .* 4\.12 s\./);
+  const flatText = lines.join(" ").replaceAll(/ +/g, " ");
+  assert.match(flatText, /Latest change at \S+ \(60 min\): failover1 .*server2 to server1\. .* 4\.12 s\./);
   const drilled = statusOf();
   drilled.changes!["failover1"]!.latest!.drill = "ann";
   assert.match(

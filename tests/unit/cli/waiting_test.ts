@@ -6,17 +6,17 @@ import { timerTest } from "../fake_clock.ts";
 const slow = () => new Promise<string>((resolve) => setTimeout(() => resolve("done"), QUIET_MS + 100));
 
 timerTest("waiting: an operation that takes more than a second is announced once, and no other is", async () => {
-  const said: string[] = [];
-  const waiting = new Waiting(false, (text) => void said.push(text));
+  const printed: string[] = [];
+  const waiting = new Waiting(false, (text) => void printed.push(text));
   assert.equal(await waiting.for("server2", () => Promise.resolve(1)), 1);
   assert.equal(await waiting.for("all servers", slow), "done");
   assert.equal(await waiting.for("all servers", slow), "done");
-  assert.deepEqual(said, ["Waiting for all servers ..."]);
+  assert.deepEqual(printed, ["Waiting for all servers ..."]);
   await assert.rejects(waiting.for("nobody", () => Promise.reject(new Error("gone"))), /gone/);
 });
 
 timerTest("waiting: machine-readable output has no such message", async () => {
-  const said: string[] = [];
-  await new Waiting(true, (text) => void said.push(text)).for("all servers", slow);
-  assert.deepEqual(said, []);
+  const printed: string[] = [];
+  await new Waiting(true, (text) => void printed.push(text)).for("all servers", slow);
+  assert.deepEqual(printed, []);
 });

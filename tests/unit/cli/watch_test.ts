@@ -50,7 +50,7 @@ Deno.test("watch: it ends at once, even if the agent hangs", async () => {
 
 Deno.test("watch: error messages stay out of the output that programs parse", async () => {
   const stop = new AbortController();
-  const [texts, told]: [string[], string[]] = [[], []];
+  const [texts, notices]: [string[], string[]] = [[], []];
   const report = reportOf(statusOf(), 0);
   const polls: PollStatus[] = [
     () => Promise.resolve({ report, text: "{}" }),
@@ -58,15 +58,15 @@ Deno.test("watch: error messages stay out of the output that programs parse", as
   ];
   const screen = {
     draw: (text: string) => void texts.push(text),
-    tell: (text: string) => {
-      told.push(text);
+    reportNoAgent: (text: string) => {
+      notices.push(text);
       stop.abort();
     },
     close: () => {},
   };
   await repeat(() => polls.shift()!(), screen, stop.signal, 1);
   assert.deepEqual(texts, ["{}"]);
-  assert.match(told.join("\n"), /^No agent [^\n]*: x$/);
+  assert.match(notices.join("\n"), /^No agent [^\n]*: x$/);
 });
 
 Deno.test("watch: a frame replaces the previous one line by line, and fits the terminal", async (t) => {

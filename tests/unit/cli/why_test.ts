@@ -7,10 +7,10 @@ import { describeOutage } from "../../../core/features/history/story/text.ts";
 import { briefTitle, type OutageEvidence } from "../../../core/sentences/outage.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { findOutageReport } from "../../../core/features/history/find_story.ts";
-import { earlierLines, renderTold } from "../../../core/features/history/why_text.ts";
+import { earlierLines, renderWhyReport } from "../../../core/features/history/why_text.ts";
 import { presentOf } from "../../../core/http/present.ts";
 import { viewAfter } from "../problems/healthy.ts";
-import { BEGAN_MS, toldOf } from "../http/told.ts";
+import { BEGAN_MS, sampleOutage } from "../http/told.ts";
 import { statusOf } from "./healthy_status.ts";
 import { info, type Reason } from "../../../core/cluster/reasons.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
@@ -18,10 +18,17 @@ import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-const told = toldOf();
+const OUTAGE = sampleOutage();
 
 Deno.test("baton why: the phases add up, fit 80 columns, and missing data is named", () => {
-  const text = renderTold(told, [{ server: "server1", why: "no answer" }], undefined, styleFor(false), null, true);
+  const text = renderWhyReport(
+    OUTAGE,
+    [{ server: "server1", why: "no answer" }],
+    undefined,
+    styleFor(false),
+    null,
+    true,
+  );
   for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
   assert.ok(text.startsWith(`${localTime(BEGAN_MS)}: web moved from server1 to server2, in a drill by`), text);
   const seconds = [...text.matchAll(/^ {2}([+=]) (\d+\.\d\d) s/gm)].map(([, sign, number]) => [sign, Number(number)]);
@@ -42,16 +49,16 @@ Deno.test("baton why: by default the steps are short, and a failure keeps its co
     { ...at, kind: "start", resource: "app", failure: { code: 5, message: "no such unit" } },
     { ...at, kind: "start", resource: "app" },
   ];
-  const { phases: described } = describeOutage({ ...told.story!, phases });
+  const { phases: described } = describeOutage({ ...OUTAGE.story!, phases });
   await wording(t, described.flatMap(({ brief, text }) => [brief!, `  ${text}`]));
-  const text = renderTold({ ...told, story: { ...told.story!, phases } }, [], undefined, styleFor(false));
+  const text = renderWhyReport({ ...OUTAGE, story: { ...OUTAGE.story!, phases } }, [], undefined, styleFor(false));
   for (const { brief } of described) assert.ok(text.includes(`${brief}\n`), text);
   assert.doesNotMatch(text, /clock/);
 });
 
 Deno.test("baton why: an estimated outage is one figure, or a range if its bounds differ much", async (t) => {
   const titleOf = (laterMs: number | null, cutOffMs: number, how: OutageEvidence): string =>
-    briefTitle({ ...told.story!, drill: null, outageMs: 13_890, began: { how, laterMs, cutOffMs } });
+    briefTitle({ ...OUTAGE.story!, drill: null, outageMs: 13_890, began: { how, laterMs, cutOffMs } });
   await wording(t, [
     titleOf(0, 0, "stopped"),
     titleOf(1_000, 0, "silent"),
@@ -65,8 +72,8 @@ Deno.test("baton why: a drill has its result", async (t) => {
   const drill = { group: "web", by: "ann", how: "agent", carrier: "server1" } as const;
   const measured = { probed: false, outageMs: 3_000, promisedMs: 60_000, limitMs: 2_000 };
   const result = info({ kind: "drill-ended", ...drill, ...measured }) as Extract<Reason, { kind: "drill-ended" }>;
-  const story = { ...told.story!, drill: { ...drill, result } };
-  const text = renderTold({ ...told, story }, [], undefined, styleFor(false));
+  const story = { ...OUTAGE.story!, drill: { ...drill, result } };
+  const text = renderWhyReport({ ...OUTAGE, story }, [], undefined, styleFor(false));
   await wording(t, /The drill of .*?\)\./.exec(text.replaceAll(/\s+/g, " "))![0]);
 });
 
@@ -78,8 +85,8 @@ Deno.test("baton why: the times add up to a hundredth of a second, and nothing f
     fromMs: BEGAN_MS + (all[index - 1] ?? 0),
     toMs: BEGAN_MS + ms,
   }));
-  const story = { ...told.story!, phases, servedMs: BEGAN_MS + 3_004, outageMs: 3_004 };
-  const text = renderTold({ ...told, story, now: [], clocks: [] }, [], undefined, styleFor(false));
+  const story = { ...OUTAGE.story!, phases, servedMs: BEGAN_MS + 3_004, outageMs: 3_004 };
+  const text = renderWhyReport({ ...OUTAGE, story, now: [], clocks: [] }, [], undefined, styleFor(false));
   const shown = [...text.matchAll(/^ {2}[+=] (\d+\.\d\d) s/gm)].map(([, number]) => Math.round(Number(number) * 100));
   const whole = shown.pop();
   assert.equal(shown.reduce((sum, part) => sum + part, 0), whole, text);
@@ -97,11 +104,11 @@ Deno.test("baton why: for a group that is down, it shows what keeps it down and 
   assert.equal(certain, true);
   assert.deepEqual(presentOf(statusOf({ view }), undefined), { certain, problems });
   assert.deepEqual(presentOf(statusOf({ view }), "removed"), { certain: false, problems: [] });
-  const story = { ...told.story!, to: null, servedMs: null, outageMs: null };
-  const down = renderTold({ ...told, story }, [], "web", styleFor(false), { certain, problems });
+  const story = { ...OUTAGE.story!, to: null, servedMs: null, outageMs: null };
+  const down = renderWhyReport({ ...OUTAGE, story }, [], "web", styleFor(false), { certain, problems });
   assert.match(down.replaceAll(/\s+/g, " "), /web is down, in a drill by ann; it last ran on server1\./);
   assert.match(down, /\n {2}- .*: baton start web\n/);
-  const never = renderTold({ ...told, story: null }, [], "web", styleFor(false), { certain, problems });
+  const never = renderWhyReport({ ...OUTAGE, story: null }, [], "web", styleFor(false), { certain, problems });
   assert.match(never, /^The history has no .*web\.\n[^]*baton start web$/);
 });
 
@@ -126,9 +133,9 @@ Deno.test("baton why: earlier outages are listed too", () => {
 });
 
 Deno.test("baton why: without an outage report it says where to look", () => {
-  const none = { ...told, story: null };
+  const none = { ...OUTAGE, story: null };
   assert.throws(
-    () => renderTold(none, [], "web", styleFor(false)),
+    () => renderWhyReport(none, [], "web", styleFor(false)),
     (thrown) => thrown instanceof WorkError && /baton status/.test(thrown.message),
   );
 });
@@ -148,7 +155,7 @@ Deno.test("baton why: a group whose agent was replaced under a freeze long after
     );
     return Promise.resolve({ server: "server1", nowMs: BEGIN_MS + cluster.world!.nowMs, records, missing: [] });
   };
-  const { told: { story, now } } = await findOutageReport(ask, {}, buildWhyReport);
+  const { whyReport: { story, now } } = await findOutageReport(ask, {}, buildWhyReport);
   assert.equal(asked, 2, "the second time for the records of that time");
   assert.deepEqual([story?.from?.server, story?.to?.server, now[0]?.server], ["server1", "server2", "server2"]);
 });
@@ -156,6 +163,6 @@ Deno.test("baton why: a group whose agent was replaced under a freeze long after
 Deno.test("baton why: for a recent outage the servers are asked only once", async () => {
   let asked = 0;
   const history = { server: "server2", nowMs: BEGAN_MS, records: [], missing: [] };
-  await findOutageReport(() => Promise.resolve(history).finally(() => asked++), {}, () => told);
+  await findOutageReport(() => Promise.resolve(history).finally(() => asked++), {}, () => OUTAGE);
   assert.equal(asked, 1);
 });

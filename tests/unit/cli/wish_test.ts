@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
-import { type ToldGroup, type ToldView, toldWhy } from "../../../core/sentences/view.ts";
+import { type DescribedGroup, type DescribedView, describeWhy } from "../../../core/sentences/view.ts";
 import { drainProgress, type GroupRequest, type Progress, progressOf } from "../../../core/cli/operations/progress.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -10,9 +10,9 @@ const wording = wordingOf(import.meta);
 
 const NOW = Date.parse("2026-01-01T14:15:05.000Z");
 
-type Server = ToldGroup["servers"][number];
+type Server = DescribedGroup["servers"][number];
 
-function viewOf(more: Partial<ToldGroup>, servers: Partial<Server>[] = []): ToldView {
+function viewOf(more: Partial<DescribedGroup>, servers: Partial<Server>[] = []): DescribedView {
   const group = {
     name: "web",
     epoch: 4,
@@ -32,11 +32,11 @@ function viewOf(more: Partial<ToldGroup>, servers: Partial<Server>[] = []): Told
       ...servers[index],
     })),
     ...more,
-  } as ToldGroup;
-  return { groups: [group] } as unknown as ToldView;
+  } as DescribedGroup;
+  return { groups: [group] } as unknown as DescribedView;
 }
 
-const fate = (view: ToldView, wish: GroupRequest): Progress => progressOf(view, "web", wish, NOW);
+const fate = (view: DescribedView, wish: GroupRequest): Progress => progressOf(view, "web", wish, NOW);
 const toServer2 = { version: 3, run: true, to: "server2", by: "alice" };
 
 Deno.test("progress: a request is done when the group is in the requested state", async (t) => {
@@ -67,7 +67,7 @@ Deno.test("progress: a superseded request is over at once", async (t) => {
     assert.deepEqual(progress, { is: "over", final: true });
   }
   await wording(t, Object.entries(outcomes).map(([label, { text }]) => `${label}: ${text}`));
-  assert.deepEqual(fate({ groups: [] } as unknown as ToldView, { op: "stop" }).is, "over");
+  assert.deepEqual(fate({ groups: [] } as unknown as DescribedView, { op: "stop" }).is, "over");
 });
 
 Deno.test("progress: a dead target and a failed stop are reported, and a pending start is not", () => {
@@ -95,7 +95,7 @@ Deno.test("progress: a dead target and a failed stop are reported, and a pending
 
 Deno.test("progress: the short line names a wait only if the state does not imply it", async (t) => {
   const briefOf = (waiting: Why | null, status?: Server["status"]): string | undefined => {
-    const group = { carrier: status ? "server1" : null, waiting: waiting && toldWhy(waiting), startAfter: [] };
+    const group = { carrier: status ? "server1" : null, waiting: waiting && describeWhy(waiting), startAfter: [] };
     const progress = fate(viewOf({ ...group, intent: toServer2 }, status && [{ status }]), {
       op: "move",
       to: "server2",
@@ -116,15 +116,15 @@ Deno.test("progress: the short line names a wait only if the state does not impl
 
 Deno.test("progress: a freeze is done when enough voters have stored it, and a thaw when the active server has ended it", () => {
   const frozen = { server: "server1", confirmed: true, ending: false, missing: [], leftMs: null };
-  const freeze = (more: Partial<ToldGroup>) => fate(viewOf(more), { op: "freeze" });
-  const thaw = (more: Partial<ToldGroup>) => fate(viewOf(more), { op: "thaw" });
+  const freeze = (more: Partial<DescribedGroup>) => fate(viewOf(more), { op: "freeze" });
+  const thaw = (more: Partial<DescribedGroup>) => fate(viewOf(more), { op: "thaw" });
   assert.equal(freeze({ frozen }).is, "done");
   assert.equal(freeze({ frozen: { ...frozen, confirmed: false } }).is, "in progress");
   assert.equal(freeze({ frozen: { ...frozen, server: null, confirmed: false } }).is, "in progress");
   assert.deepEqual(freeze({}), { is: "over", text: "alice has thawed web in the meantime", final: true });
   const why = { kind: "unseen", resource: "app1" } as const;
   const refused = { version: 4, run: true, by: "server1", because: { kind: "freeze-refused", server: "server1", why } };
-  const answer = freeze({ intent: refused as unknown as ToldGroup["intent"] });
+  const answer = freeze({ intent: refused as unknown as DescribedGroup["intent"] });
   assert.match(answer.text, /^web can't be frozen: .*app1/);
   assert.equal(thaw({}).is, "done");
   assert.equal(thaw({ frozen: { ...frozen, ending: true } }).is, "in progress");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { WitnessState } from "../../../core/agent/votes/witness_runner.ts";
-import type { ToldView } from "../../../core/sentences/view.ts";
+import type { DescribedView } from "../../../core/sentences/view.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/base/style.ts";
@@ -11,7 +11,7 @@ const wording = wordingOf(import.meta);
 function linesOf(
   witness: WitnessState | null,
   start = "Witness",
-  disk: ToldView["disk"] = { lastMs: 3, waitingMs: null, slow: null },
+  disk: DescribedView["disk"] = { lastMs: 3, waitingMs: null, slow: null },
 ): string[] {
   const status = {
     version: "1.2.3",

@@ -7,7 +7,7 @@ import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
 const GROUP = "failover1";
-const said = (world: World, kind: string) =>
+const reasonsOf = (world: World, kind: string) =>
   world.trace.filter(({ reason }) => reason.kind === kind).map(({ server }) => server);
 
 function cluster(kind, copies, seed = 1, more = {}): World {
@@ -35,10 +35,10 @@ for (const kind of ["two-and-witness", "two-and-tie-breaker", "three"]) {
       }
       const keeper = world.machines[copies.indexOf("running")]?.name;
       assert.deepEqual(world.online(GROUP), [keeper ?? "server1"], String(copies));
-      assert.deepEqual(said(world, "preexisting-adopted"), keeper ? [keeper] : []);
-      assert.ok(!said(world, "swept").includes(keeper));
+      assert.deepEqual(reasonsOf(world, "preexisting-adopted"), keeper ? [keeper] : []);
+      assert.ok(!reasonsOf(world, "swept").includes(keeper));
       assert.equal(
-        said(world, "preexisting-stopped").length,
+        reasonsOf(world, "preexisting-stopped").length,
         Math.max(0, copies.filter((is) => is === "running").length - 1),
       );
     }
@@ -67,7 +67,7 @@ Deno.test("adoption: an instance that can't be stopped leaves the other one runn
     1,
   ]]);
   world.run(30_000);
-  assert.deepEqual(said(world, "preexisting-adopted"), ["server1"]);
+  assert.deepEqual(reasonsOf(world, "preexisting-adopted"), ["server1"]);
 });
 
 Deno.test("adoption: with a manual start, all instances run until an operator decides", () => {
@@ -77,5 +77,5 @@ Deno.test("adoption: with a manual start, all instances run until an operator de
   assert.ok(world.machines.every(({ preexisting }) => preexisting.size === 1));
   world.machine("server2").deliver({ type: "operator", request: { op: "start", group: GROUP, by: "alice" } });
   world.run(10_000);
-  assert.deepEqual(said(world, "preexisting-adopted"), ["server1"]);
+  assert.deepEqual(reasonsOf(world, "preexisting-adopted"), ["server1"]);
 });

@@ -13,11 +13,11 @@ function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
     spec: { servers: ALL, witness: true, timing: { detectionMs: 1 } },
     durable: {},
     nowMs: 0,
-    say() {},
+    log() {},
   };
   const revisions = new ConfigRevisions(newRevisions(), local, {}, { confirmedMs: () => 0 });
   const servers = ["server1", "server2"];
-  revisions.told({ has: 0, runs: 0, prepared: { generation: 1, servers, asked: ALL, strict: false } });
+  revisions.updateGenerations({ has: 0, runs: 0, prepared: { generation: 1, servers, asked: ALL, strict: false } });
   for (const stamp of stamps) revisions.seen({ generation: 1, changed: 1, servers, ...stamp });
   return revisions.preparedFate;
 }
@@ -41,7 +41,7 @@ Deno.test("revisions: a restarted coordinator withdraws its stamps only if it ha
     const local = { me: "server1", spec: { servers: ALL, witness: true }, remembers: true, durable: {}, remember() {} };
     const revisions = new ConfigRevisions(newRevisions(), local, {}, {}, { rise: () => true });
     const stamp = { generation: 1, changed: 1, servers: ALL, asked: strict ? ["server1", "server2"] : ALL };
-    revisions.told({ has: 0, runs: 0, prepared: { ...stamp, strict } });
+    revisions.updateGenerations({ has: 0, runs: 0, prepared: { ...stamp, strict } });
     assert.equal(revisions.forbids(stamp), !strict);
   }
 });

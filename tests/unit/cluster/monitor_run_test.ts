@@ -79,14 +79,14 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
     return ordered.map(({ request, step, count }) => ({ request, step, count }));
   };
   scripts();
-  const said = () => {
+  const takeMessages = () => {
     const texts = desk.reasons.map(messageOf);
     desk.reasons = [];
     return texts.join("\n");
   };
   /** The journal events of this kind since the last call of `said`. */
   const logged = (kind: string) => desk.reasons.filter((reason) => reason.kind === kind);
-  return { done, state, run, judge, desk, scripts, said, logged };
+  return { done, state, run, judge, desk, scripts, said: takeMessages, logged };
 }
 
 Deno.test("the symptom of a verdict is in the state and in the journal, until the monitor is normal again", () => {
@@ -295,13 +295,13 @@ Deno.test("a slow check is reported once, until a check is quick again", async (
 });
 
 Deno.test("a failure that an operator forces drives the recovery until it is cleared", async (t) => {
-  const { done, judge, run, said } = bench({ maxReactivations: 5 });
+  const { done, judge, run, said: takeMessages } = bench({ maxReactivations: 5 });
   assert.equal(run.force(true, "alice")?.kind, "monitor-not-forced");
   assert.equal(run.force(false, "alice"), undefined);
   judge("normal");
   judge("unknown");
   assert.deepEqual([done, run.state.status], [["reactivate", "reactivate"], "error"]);
-  await wording(t, said());
+  await wording(t, takeMessages());
   assert.equal(run.force(true, "bob"), undefined);
   judge("normal");
   assert.deepEqual([run.state.status, run.state.forcedBy, run.escalation.state.reactivations], ["normal", null, 0]);

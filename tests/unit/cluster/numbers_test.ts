@@ -107,7 +107,7 @@ Deno.test("a heartbeat with a sequence number near the limit does not lock its s
   const forged = { ...heartbeatOf(peer, nowMs + intervalMs), sequence: MAX_COUNT };
   step(activeServer, { type: "heartbeat", heartbeat: forged }, nowMs + intervalMs);
   const rounds = [2, 3, 4, 5].map((round) => nowMs + round * intervalMs);
-  const said = rounds.map((at) => {
+  const heartbeats = rounds.map((at) => {
     const answer = step(peer, { type: "heartbeat", heartbeat: heartbeatOf(activeServer, at) }, at);
     const heartbeat = answer.heartbeat ?? heartbeatOf(peer, at);
     step(activeServer, { type: "heartbeat", heartbeat }, at);
@@ -115,7 +115,7 @@ Deno.test("a heartbeat with a sequence number near the limit does not lock its s
     return heartbeat;
   });
   // Superseded heartbeats stay rejected.
-  for (const heartbeat of said) step(activeServer, { type: "heartbeat", heartbeat }, rounds.at(-1)! + 5);
+  for (const heartbeat of heartbeats) step(activeServer, { type: "heartbeat", heartbeat }, rounds.at(-1)! + 5);
   assert.equal(silentMs(), 5);
 });
 

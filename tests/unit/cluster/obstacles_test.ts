@@ -4,7 +4,7 @@ import { MAX_OBSTACLES, type Obstacle, sharedObstacles } from "../../../core/clu
 import { planDrill } from "../../../core/features/drill/refusals.ts";
 import { problemsOf } from "../../../core/problems/problems.ts";
 import { moveTargets } from "../../../core/problems/reserve.ts";
-import { tellProblem } from "../../../core/sentences/problems/tell.ts";
+import { describeProblem } from "../../../core/sentences/problems/tell.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
 import { heartbeatOf } from "../agent/helpers.ts";
@@ -40,7 +40,7 @@ function cluster(obstacle: Obstacle, votes = "servers=server1,server2 witness", 
 Deno.test("obstacles: every server warns, and a move needs force", () => {
   const { seen, move, active } = cluster(BROKEN);
   for (const server of ["server1", "server2"]) {
-    const { why, todo } = tellProblem(problemsOf(seen(server))[0]!);
+    const { why, todo } = describeProblem(problemsOf(seen(server))[0]!);
     assert.match(
       `${why} ${todo}`,
       /server2 would fail .* g\b.*"db" .*\(5 : missing\)\. .*baton check --here on server2.*"db"/,
@@ -72,7 +72,7 @@ Deno.test("obstacles: a drain waits until they clear, and says why", () => {
   const { report, seen, active } = cluster(BROKEN);
   assert.equal(active("drain server1"), "server1");
   const drained = problemsOf(seen("server2")).find(({ kind }) => kind === "server-drained")!;
-  assert.match(tellProblem(drained).todo[0]!, /baton check --here on server2.*"db"/);
+  assert.match(describeProblem(drained).todo[0]!, /baton check --here on server2.*"db"/);
   report("server2");
   assert.equal(active(), "server2");
 });

@@ -9,8 +9,8 @@ const HOUR_MS = 3_600_000;
 const failed = { kind: "monitor-error", monitor: "httpw1", failure: { message: "said" } } as const;
 
 function bench() {
-  const said: Reason[] = [];
-  const local = { nowMs: 0, me: "server1", say: (reason: Reason) => said.push(reason), order: () => {} };
+  const reasons: Reason[] = [];
+  const local = { nowMs: 0, me: "server1", say: (reason: Reason) => reasons.push(reason), order: () => {} };
   const hands: RecoveryHands = {
     frozen: () => undefined,
     targetActive: () => true,
@@ -33,7 +33,7 @@ function bench() {
     for (let step = 0; step < steps; step++) escalation.escalate(failed);
     escalation.clear();
   };
-  const loops = () => said.filter(({ kind }) => kind === "recovery-loops");
+  const loops = () => reasons.filter(({ kind }) => kind === "recovery-loops");
   return { escalation, episode, loops };
 }
 

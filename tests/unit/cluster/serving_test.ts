@@ -1,7 +1,7 @@
 /** Whether a group serves, by the verdicts of its monitors. The engine here makes an error of the first failure. */
 import assert from "node:assert/strict";
 import { serverNewsSchema } from "../../../core/agent/schemas.ts";
-import { toldTroubles } from "../../../core/cluster/protocol/trouble.ts";
+import { troublesForHeartbeat } from "../../../core/cluster/protocol/trouble.ts";
 import { STATUS } from "../../../core/cluster/groups/phase.ts";
 import { Serving } from "../../../core/cluster/recovery/serving.ts";
 import { serviceOf } from "../../../core/config/checked_service.ts";
@@ -45,7 +45,7 @@ function watched(types: Record<string, string> = { check: "script" }, more: obje
     const served = serviceOf(config, [{ name: "g", healthy: { monitors: healthy } }]);
     return { ...config, service: served && { group: served, isAutomatic: config.companion } };
   });
-  const local = { nowMs: 0, spec: { monitors: specs }, say: (line) => lines.push(line) };
+  const local = { nowMs: 0, spec: { monitors: specs }, log: (line) => lines.push(line) };
   const watch = new Serving(new Map(), local, [group], monitors);
   /** Gives `times` verdicts, 3 s apart. `then`: what else the step does. */
   const check = (verdict: { status: string }, times = 1, name = "check", then = () => {}) => {
@@ -149,7 +149,7 @@ Deno.test("troubles: a standby is critical with its carrier, and only the carrie
 
 Deno.test("troubles: a heartbeat stays small, names each group first, and is not refused for a new kind", () => {
   const one = (group: string) => ({ kind: "monitor-error", group, name: "m", message: "x".repeat(9_000) } as const);
-  const told = toldTroubles([...Array.from({ length: 50 }, () => one("a")), one("b")]);
+  const told = troublesForHeartbeat([...Array.from({ length: 50 }, () => one("a")), one("b")]);
   assert.deepEqual(told.slice(0, 2).map(({ group }) => group), ["a", "b"]);
   assert.ok(JSON.stringify(told).length < 1_000);
   const voteTransfer = { held: {}, closed: {}, unsure: [], detectionMs: 1 };

@@ -48,8 +48,8 @@ Deno.test("if two servers claimed the same epoch, only a voter that has given it
 
 Deno.test("learn accepts a release of the same epoch from any server, and is idempotent", () => {
   const mine: VoteRecord = { epoch: 3, holder: "server1", won: true, released: false };
-  const told = learn(mine, { ...mine, released: true }, "server3");
-  assert.ok(told.released);
+  const afterRelease = learn(mine, { ...mine, released: true }, "server3");
+  assert.ok(afterRelease.released);
   fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
     const once = learn(mine, theirs, sender);
     assert.deepEqual(learn(once, theirs, sender), once);

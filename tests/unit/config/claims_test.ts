@@ -278,9 +278,9 @@ Deno.test("claims: a drop-in with a malformed claim is refused, naming the inval
   await withDropIns(
     Object.fromEntries(wrong.map(([claims], index) => [`w${index}`, dropIn(claims)])),
     async (loader) => {
-      for (const [index, [, said]] of wrong.entries()) {
+      for (const [index, [, expected]] of wrong.entries()) {
         const [problem = ""] = await problemsOf(file({ g1: { a: `type: w${index}` } }), loader);
-        assert.match(problem, said);
+        assert.match(problem, expected);
       }
     },
   );

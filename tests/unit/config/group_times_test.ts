@@ -51,13 +51,13 @@ Deno.test("group times: check promises no early release for what exists only in 
   const config = await read(file(VIP));
   const [group] = config.groups;
   const servers = [...config.servers, { ...config.servers[0], name: "server3" }];
-  const said = async (type) => {
+  const releaseTextFor = async (type) => {
     const resources = [{ ...group.resources[0], plugin: await exampleLoader(type, "resource") }];
     return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
   };
-  await wording(t, await said("aws-vip"));
+  await wording(t, await releaseTextFor("aws-vip"));
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
-    assert.match(await said(type), /only after 10 s\. .*agent .*deactivate .*"vip"/);
+    assert.match(await releaseTextFor(type), /only after 10 s\. .*agent .*deactivate .*"vip"/);
   }
 });
 

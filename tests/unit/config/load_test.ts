@@ -20,7 +20,7 @@ async function withFile(content: Uint8Array | string, use: (path: string) => Pro
 }
 
 /** Returns the error messages from loading a file, with its path replaced by `FILE`. */
-async function said(path: string): Promise<string> {
+async function loadErrors(path: string): Promise<string> {
   const error = await loadConfig(path, { plugins: fakeLoader }).then(() => assert.fail("it was loaded"), (e) => e);
   assert.ok(error instanceof ConfigError, String(error));
   return error.toString().replaceAll(path, "FILE");
@@ -43,7 +43,7 @@ Deno.test("config, load: a byte order mark is no problem", async () => {
 
 Deno.test("config, load: all problems are in one error, a line each", async () => {
   await withFile(yaml({ top: "a: 1\nb: 2" }), async (path) => {
-    const lines = (await said(path)).split("\n");
+    const lines = (await loadErrors(path)).split("\n");
     assert.equal(lines.length, 2);
     assert.match(lines[0] ?? "", /^FILE:2:1: a: .*\(explain 301\)$/);
     assert.match(lines[1] ?? "", /^FILE:3:1: b: .*\(explain 301\)$/);
@@ -53,15 +53,15 @@ Deno.test("config, load: all problems are in one error, a line each", async () =
 Deno.test("config, load: a file that can't be read is a problem of the file", async (t) => {
   await withFile("", async (path) => {
     await Deno.remove(path);
-    await wording(t, await said(path));
+    await wording(t, await loadErrors(path));
     await Deno.mkdir(path);
-    await wording(t, await said(path));
+    await wording(t, await loadErrors(path));
   });
   await withFile(new Uint8Array([0x63, 0xff, 0xfe]), async (path) => {
-    await wording(t, await said(path));
+    await wording(t, await loadErrors(path));
   });
   await withFile("#".repeat(MAX_FILE_BYTES + 1), async (path) => {
-    await wording(t, await said(path));
+    await wording(t, await loadErrors(path));
   });
 });
 

@@ -43,8 +43,11 @@ Deno.test("mirrored: the engine knows it, and the monitor runs on both servers a
     ["server1", "server2"],
     0,
   ]);
-  const told = describeTiming(config).filter((line) => line.startsWith('mirror "md1": ')).join("\n");
-  assert.match(told, /within 3 s \(ping interval 2 s \+ ping timeout 1 s\); the cluster's detection time is 10 s/);
+  const timingText = describeTiming(config).filter((line) => line.startsWith('mirror "md1": ')).join("\n");
+  assert.match(
+    timingText,
+    /within 3 s \(ping interval 2 s \+ ping timeout 1 s\); the cluster's detection time is 10 s/,
+  );
 });
 
 Deno.test("mirrored: a second mirror in a group, and a third server, are refused with the reason", async () => {

@@ -109,8 +109,8 @@ Deno.test("catalogue: every entry has all its fields filled in", () => {
     assert.ok(title !== "" && meaning.endsWith(".") && from.length > 0 && causes.length > 0, String(code));
     for (const { what, check, remedy } of causes) assert.ok(what.endsWith(".") && check !== "" && remedy !== "", what);
     for (const command of related) assert.ok(commands.has(command.split(" ")[1]!), command);
-    const said = causes.flatMap((cause) => [cause.check, cause.remedy]).join("\n");
-    for (const [, name] of said.matchAll(/\bbaton ([a-z-]+)/g)) assert.ok(commands.has(name!), `baton ${name}`);
+    const explanation = causes.flatMap((cause) => [cause.check, cause.remedy]).join("\n");
+    for (const [, name] of explanation.matchAll(/\bbaton ([a-z-]+)/g)) assert.ok(commands.has(name!), `baton ${name}`);
   }
 });
 
@@ -141,14 +141,16 @@ Deno.test("the cause that AWS's message indicates comes before those that are li
 
 Deno.test("a built-in type gets only the causes that apply to it, and a drop-in gets all", async (t) => {
   const { entry } = meaningOf(5)!;
-  const said = (type: string) =>
+  const explanation = (type: string) =>
     causesOf(entry, { symptom: "connection-refused", message: "10.0.0.9:80 refuses connections", type });
-  const tcp = said("tcp");
+  const tcp = explanation("tcp");
   await wording(t, tcp.shown.map(({ what }) => what));
   assert.ok(tcp.others.length > 0 && tcp.others.every(({ area }) => area === "network"));
-  assert.ok(said("aws-vip").others.every(({ area }) => area === "aws" || area === "machine"));
-  assert.ok(said("service").others.every(({ area }) => area === "machine") && said("service").others.length > 0);
-  assert.equal(said("queue").others.length, entry.causes.length - 1);
+  assert.ok(explanation("aws-vip").others.every(({ area }) => area === "aws" || area === "machine"));
+  assert.ok(
+    explanation("service").others.every(({ area }) => area === "machine") && explanation("service").others.length > 0,
+  );
+  assert.equal(explanation("queue").others.length, entry.causes.length - 1);
   // Every type has at least one cause.
   for (const { code, from } of CODES) {
     for (const id of from) {

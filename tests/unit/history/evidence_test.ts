@@ -37,10 +37,10 @@ class Server {
   });
 
   constructor() {
-    this.says(1, "online").checks(99, "up").checks(99, "route");
+    this.logs(1, "online").checks(99, "up").checks(99, "route");
   }
 
-  says(second: number, kind: string, facts: object = {}): this {
+  logs(second: number, kind: string, facts: object = {}): this {
     this.#second = second;
     this.#recorder.reason({ kind, level: "info", ...OF_GROUP, ...facts } as never);
     return this;
@@ -51,7 +51,7 @@ class Server {
     this.#second = second;
     const verdict = { status: line ? "error" : "normal", message: "", ...more } as const;
     this.#recorder.stepping({ type: "verdict", monitor, verdict });
-    if (line) this.says(second, line, { monitor, failure, failures: 1, of: 2 });
+    if (line) this.logs(second, line, { monitor, failure, failures: 1, of: 2 });
     this.#recorder.stepped();
     return this;
   }
@@ -68,7 +68,7 @@ class Server {
   }
 
   restarts(second: number): this {
-    return this.says(second, "deactivating", STOPS).does(second, "deactivate", "recover")
+    return this.logs(second, "deactivating", STOPS).does(second, "deactivate", "recover")
       .does(second + 1, "activate", "recover");
   }
 
@@ -89,20 +89,20 @@ class Server {
 
 Deno.test("evidence: a wrong route is an outage, however it is fixed", () => {
   const wrong = () => new Server().checks(100, "route", "monitor-failed").checks(108, "route", "monitor-error");
-  assert.equal(wrong().restarts(108).says(110, "online").booked, "detection 9, restart 1, restart 1");
+  assert.equal(wrong().restarts(108).logs(110, "online").booked, "detection 9, restart 1, restart 1");
   assert.equal(wrong().checks(120, "route").booked, "detection 9, unrecovered 12");
   assert.deepEqual(wrong().outages, [null]);
   const repair = { resource: "vip", monitor: "route", failure, passedAgoMs: 9_000, failedAgoMs: 5_000, tookMs: 1_000 };
-  const repaired = new Server().says(108, "repaired", repair).says(150, "repaired", repair);
+  const repaired = new Server().logs(108, "repaired", repair).logs(150, "repaired", repair);
   assert.deepEqual(repaired.outages, [9, 9]);
   assert.equal(repaired.booked, "detection 8, repair 1");
 });
 
 Deno.test("evidence: the first failed check dates the outage, even if something else stops the group", () => {
   const failing = () => new Server().checks(100, "up", "monitor-failed");
-  assert.deepEqual(failing().restarts(105).says(107, "online").outages, [8]);
-  const other = failing().says(105, "service-fails", { monitor: "db", passedAgoMs: 1_000, failedAgoMs: 0 });
-  assert.deepEqual(other.restarts(105).says(107, "online").outages, [8]);
+  assert.deepEqual(failing().restarts(105).logs(107, "online").outages, [8]);
+  const other = failing().logs(105, "service-fails", { monitor: "db", passedAgoMs: 1_000, failedAgoMs: 0 });
+  assert.deepEqual(other.restarts(105).logs(107, "online").outages, [8]);
   assert.match(other.story.beginning[0]!, /up.*refused/);
 });
 
@@ -110,43 +110,43 @@ Deno.test("evidence: failures that say nothing about clients date no outage", ()
   for (
     const server of [
       new Server().checks(100, "up", "monitor-failed").checks(101, "up"),
-      new Server().checks(100, "up", "monitor-failed").says(101, "monitor-suspended", { monitor: "up" }),
+      new Server().checks(100, "up", "monitor-failed").logs(101, "monitor-suspended", { monitor: "up" }),
       new Server().checks(100, "up", "monitor-failed", { symptom: "login-refused" }),
       new Server().checks(100, "up", "monitor-failed", { status: "normal" }),
       new Server().checks(100, "up", "monitor-error"),
       new Server().checks(100, "route", "monitor-error", { status: "unknown", timedOut: true }),
       new Server().checks(100, "zone", "monitor-failed"),
     ]
-  ) assert.deepEqual(server.restarts(150).says(152, "online").outages, [2]);
+  ) assert.deepEqual(server.restarts(150).logs(152, "online").outages, [2]);
 });
 
 Deno.test("evidence: an administrator's restart is attributed to the administrator", () => {
-  const waits = () => new Server().says(100, "maintenance-wait", WORK);
-  const ends = (outcome: string) => waits().says(110, "maintenance-over", { resource: "db", outcome });
+  const waits = () => new Server().logs(100, "maintenance-wait", WORK);
+  const ends = (outcome: string) => waits().logs(110, "maintenance-over", { resource: "db", outcome });
   assert.equal(waits().booked, "administrator 101");
   assert.equal(ends("back").booked, "administrator 11");
-  assert.equal(ends("timeout").restarts(110).says(112, "online").booked, "administrator 11, restart 1, restart 1");
+  assert.equal(ends("timeout").restarts(110).logs(112, "online").booked, "administrator 11, restart 1, restart 1");
   assert.deepEqual(ends("failed").checks(110, "up", "monitor-failed").checks(111, "up").outages, [12]);
 });
 
 Deno.test("evidence: a wait is not attributed to the stop or the start that follows it", () => {
-  const server = new Server().says(100, "service-fails", { monitor: "up", passedAgoMs: 1_000, failedAgoMs: 0 })
-    .says(104, "recovery-script-ended", { monitor: "up" }).restarts(104)
-    .says(106, "monitor-not-yet", { monitor: "up", failure });
+  const server = new Server().logs(100, "service-fails", { monitor: "up", passedAgoMs: 1_000, failedAgoMs: 0 })
+    .logs(104, "recovery-script-ended", { monitor: "up" }).restarts(104)
+    .logs(106, "monitor-not-yet", { monitor: "up", failure });
   assert.equal(server.story.phases.at(-1)!.text, "a is waiting for the check up to pass. (5 : refused)");
-  server.says(120, "deactivating", STOPS).does(120, "deactivate", "failover").says(121, "released")
-    .says(131, "claim").does(131, "activate", "start").says(132, "online");
+  server.logs(120, "deactivating", STOPS).does(120, "deactivate", "failover").logs(121, "released")
+    .logs(131, "claim").does(131, "activate", "start").logs(132, "online");
   assert.equal(server.booked, "detection 1, script 4, restart 1, restart 1, check 14, stop 1, no-server 10, start 1");
 });
 
 Deno.test("evidence: a group that was stopped waits for the administrator, not for votes", () => {
-  const server = new Server().says(100, "deactivating", STOPS).does(100, "deactivate", "stop").says(101, "released")
-    .says(160, "operator-starts", { by: "zoe" }).says(160, "claim").does(160, "activate", "start").says(161, "online");
+  const server = new Server().logs(100, "deactivating", STOPS).does(100, "deactivate", "stop").logs(101, "released")
+    .logs(160, "operator-starts", { by: "zoe" }).logs(160, "claim").does(160, "activate", "start").logs(161, "online");
   assert.equal(server.booked, "stop 1, administrator 59, start 1");
 });
 
 Deno.test("evidence: the outage report says so if the check still fails at its end", () => {
   const server = new Server().checks(100, "up", "monitor-failed").restarts(101)
-    .says(110, "service-kept", { monitor: "up", because: "unrecovered", failedOn: ["a"], failure }).says(110, "online");
+    .logs(110, "service-kept", { monitor: "up", because: "unrecovered", failedOn: ["a"], failure }).logs(110, "online");
   assert.equal(server.story.because.at(-1)!.kind, "service-kept");
 });

@@ -19,11 +19,11 @@ function after(...commands: string[]) {
   cluster.play(...FILE, ...commands);
   const { trace, nowMs } = cluster.world!;
   const lastMs = (...kinds: string[]) => trace.findLast(({ reason }) => kinds.includes(reason.kind))!.ms;
-  const told = buildWhyReport(cluster.records, "server1", { nowMs: BEGIN_MS + nowMs });
-  const story = describeOutage(told.story!);
+  const result = buildWhyReport(cluster.records, "server1", { nowMs: BEGIN_MS + nowMs });
+  const story = describeOutage(result.story!);
   const realMs = lastMs("resumed", "online") - lastMs("lease-lost");
   assert.ok(Math.abs(story.outageMs! - realMs) < 20, `told ${story.outageMs} ms of ${realMs}`);
-  return { ...told, story, phases: story.phases.map(({ text }) => text).join("\n") };
+  return { ...result, story, phases: story.phases.map(({ text }) => text).join("\n") };
 }
 
 Deno.test("outage report: each pause is an outage that ends with its resume", () => {

@@ -12,9 +12,9 @@ function assertOutages(count: number, ...commands: string[]): void {
   const served = cluster.services.get("db")!;
   assert.equal(served.length, count + 1);
   for (const records of [cluster.records, cluster.without("server1")]) {
-    const told = changesOf(records, "server2", "db").slice(1);
-    assert.equal(told.length, count, JSON.stringify(told));
-    for (const [index, { outageMs }] of told.entries()) {
+    const reported = changesOf(records, "server2", "db").slice(1);
+    assert.equal(reported.length, count, JSON.stringify(reported));
+    for (const [index, { outageMs }] of reported.entries()) {
       const realMs = served[index + 1]!.fromMs - served[index]!.toMs;
       // The report counts from when the dead man's switch fires, but a simulated service runs until its stop has ended.
       assert.ok(

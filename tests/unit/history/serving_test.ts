@@ -16,7 +16,7 @@ const fails = (passedAgoMs: number | null, failedAgoMs: number) => ({
 const answers = (again: boolean, agoMs = 0) => ({ kind: "service-answers", again, agoMs });
 
 /** Returns the latest outage report and all outages of one server with these journal events, each at its second. */
-function told(...lines: [number, object][]) {
+function outagesOf(...lines: [number, object][]) {
   const records = [[1, ONLINE] as const, ...lines].map(([second, reason], index) => ({
     server: "a",
     incarnation: "life",
@@ -30,7 +30,7 @@ function told(...lines: [number, object][]) {
 }
 
 Deno.test("serving: a crash that a reactivation repairs is an outage until the service answers", () => {
-  const { story } = told([100, STOPS], [100.001, fails(3_001, 2_001)], [113, answers(false)], [113.001, ONLINE]);
+  const { story } = outagesOf([100, STOPS], [100.001, fails(3_001, 2_001)], [113, answers(false)], [113.001, ONLINE]);
   assert.equal(story.title, "g failed on a and came back there. The outage lasted between 15.00 s and 16.00 s.");
   assert.deepEqual(story.phases.slice(0, 2).map(({ text }) => text), [
     "up on a detected that g was not serving clients.",
@@ -40,14 +40,14 @@ Deno.test("serving: a crash that a reactivation repairs is an outage until the s
 });
 
 Deno.test("serving: a check that passes only after the group is online ends the outage then", () => {
-  assert.deepEqual(told([100, STOPS], [101, ONLINE], [113, answers(false)]).outages, [13_000]);
+  assert.deepEqual(outagesOf([100, STOPS], [101, ONLINE], [113, answers(false)]).outages, [13_000]);
 });
 
 Deno.test("serving: a service that fails and recovers by itself has had an outage", async (t) => {
-  const open = told([100, fails(2_000, 1_000)]);
+  const open = outagesOf([100, fails(2_000, 1_000)]);
   assert.equal(open.story.to, null);
   await wording(t, open.story.title);
-  const twice = told([100, fails(2_000, 1_000)], [110, answers(true, 2_000)], [200, fails(1_000, 0)], [
+  const twice = outagesOf([100, fails(2_000, 1_000)], [110, answers(true, 2_000)], [200, fails(1_000, 0)], [
     205,
     answers(true),
   ]);
@@ -56,5 +56,5 @@ Deno.test("serving: a service that fails and recovers by itself has had an outag
 
 Deno.test("serving: a start after which no check passes ends no outage", () => {
   const inVain: [number, object][] = [[101, ONLINE], [104, STOPS], [104.001, fails(null, 3_000)]];
-  assert.deepEqual(told([100, STOPS], [100, fails(1_000, 0)], ...inVain, [106, ONLINE]).outages, [7_000]);
+  assert.deepEqual(outagesOf([100, STOPS], [100, fails(1_000, 0)], ...inVain, [106, ONLINE]).outages, [7_000]);
 });

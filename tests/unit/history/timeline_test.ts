@@ -4,7 +4,7 @@ import { inTimeOf } from "../../../core/features/history/questions.ts";
 import type { HistoryEvent, HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { timelineOf } from "../../../core/features/history/story/timeline.ts";
 
-const said = (message: string): HistoryEvent => ({
+const eventWith = (message: string): HistoryEvent => ({
   type: "reason",
   reason: { kind: "key-unusable", code: "peer-unclear", level: "info", message },
 });
@@ -20,11 +20,11 @@ const order = (records: HistoryRecord[], reference: string) =>
 
 Deno.test("timeline: measured clock offsets decide the order, whatever the wall clocks say", () => {
   const records = [
-    record("a", "a1", 100, 1_000_100, said("first")),
-    record("a", "a1", 300, 1_000_300, said("third")),
+    record("a", "a1", 100, 1_000_100, eventWith("first")),
+    record("a", "a1", 300, 1_000_300, eventWith("third")),
     // Its process clock is 5,000 ms ahead of that of a1, and its wall clock is an hour behind.
-    record("b", "b1", 5_200, 1_000_200 - 3_600_000, said("second")),
-    record("b", "b1", 5_400, 1_000_400 - 3_600_000, said("fourth")),
+    record("b", "b1", 5_200, 1_000_200 - 3_600_000, eventWith("second")),
+    record("b", "b1", 5_400, 1_000_400 - 3_600_000, eventWith("fourth")),
     record("a", "a1", 250, 1_000_250, { type: "clock", peer: "b", incarnation: "b1", aheadMs: 5_000, errorMs: 1 }),
   ];
   for (const reference of ["a", "b"]) {
@@ -38,8 +38,8 @@ Deno.test("timeline: measured clock offsets decide the order, whatever the wall 
 
 Deno.test("timeline: a server whose offset was never measured keeps the times of its own wall clock", () => {
   const records = [
-    record("a", "a1", 100, 1_000_100, said("first")),
-    record("b", "b1", 7, 1_000_200, said("second")),
+    record("a", "a1", 100, 1_000_100, eventWith("first")),
+    record("b", "b1", 7, 1_000_200, eventWith("second")),
   ];
   assert.deepEqual(order(records, "a"), ["first", "second"]);
   assert.deepEqual(timelineOf(records, "a").clocks, [{ server: "b", aheadMs: 0, measured: false }]);
@@ -47,10 +47,10 @@ Deno.test("timeline: a server whose offset was never measured keeps the times of
 
 Deno.test("timeline: an incarnation whose offset was never measured uses the wall clock offset of one that was", () => {
   const records = [
-    record("a", "a1", 100, 1_000_100, said("first")),
+    record("a", "a1", 100, 1_000_100, eventWith("first")),
     record("a", "a1", 250, 1_000_250, { type: "clock", peer: "b", incarnation: "b1", aheadMs: 5_000, errorMs: 1 }),
-    record("b", "b1", 5_200, 1_000_200 - 3_600_000, said("second")),
-    record("b", "b2", 7, 1_000_900 - 3_600_000, said("third")),
+    record("b", "b1", 5_200, 1_000_200 - 3_600_000, eventWith("second")),
+    record("b", "b2", 7, 1_000_900 - 3_600_000, eventWith("third")),
   ];
   assert.deepEqual(order(records, "a"), ["first", "second", "third"]);
   assert.equal(timelineOf(records, "a").at("b2", 7), 1_000_900);
@@ -58,8 +58,8 @@ Deno.test("timeline: an incarnation whose offset was never measured uses the wal
 
 Deno.test("timeline: the incarnations of one server are ordered by its wall clock", () => {
   const records = [
-    record("a", "a2", 10, 1_005_000, said("second")),
-    record("a", "a1", 900_000, 1_000_000, said("first")),
+    record("a", "a2", 10, 1_005_000, eventWith("second")),
+    record("a", "a1", 900_000, 1_000_000, eventWith("first")),
   ];
   assert.deepEqual(order(records, "a"), ["first", "second"]);
 });
@@ -70,9 +70,9 @@ Deno.test("a query means the same time on a server whose wall clock is an hour b
 });
 
 Deno.test("peer clocks: the fastest heartbeat counts, and a change is reported again", () => {
-  const told: [string, number, number][] = [];
+  const reported: [string, number, number][] = [];
   const clocks = new PeerClocks((peer, { aheadMs, errorMs }) =>
-    told.push([peer, Math.round(aheadMs), Math.round(errorMs)])
+    reported.push([peer, Math.round(aheadMs), Math.round(errorMs)])
   );
   const me = { server: "a", incarnation: "a1" };
   const hear = (nowMs: number, travelMs: number, aheadMs: number) =>
@@ -88,15 +88,15 @@ Deno.test("peer clocks: the fastest heartbeat counts, and a change is reported a
       nowMs,
     );
   for (let nowMs = 0; nowMs <= 3_000; nowMs += 200) hear(nowMs, nowMs === 1_000 ? 1 : 150, 700);
-  assert.deepEqual(told, [["b", 699, 21]]);
+  assert.deepEqual(reported, [["b", 699, 21]]);
   for (let nowMs = 3_200; nowMs <= 60_000; nowMs += 200) hear(nowMs, 1, 700);
-  assert.equal(told.length, 1);
+  assert.equal(reported.length, 1);
   for (let nowMs = 60_200; nowMs <= 80_000; nowMs += 200) hear(nowMs, 1, 720);
-  assert.deepEqual(told.slice(1).map(([peer, aheadMs]) => [peer, aheadMs]), [["b", 719]]);
+  assert.deepEqual(reported.slice(1).map(([peer, aheadMs]) => [peer, aheadMs]), [["b", 719]]);
 });
 
 Deno.test("timeline: an agent that died before its offset was measured is placed by the arrival of a heartbeat", () => {
-  const told = {
+  const reported = {
     type: "peer-group",
     peer: "b",
     incarnation: "b1",
@@ -105,6 +105,6 @@ Deno.test("timeline: an agent that died before its offset was measured is placed
     status: "online",
     epoch: 2,
   };
-  const { at } = timelineOf([record("a", "a1", 100, 1_000_100, told as HistoryEvent)], "a");
+  const { at } = timelineOf([record("a", "a1", 100, 1_000_100, reported as HistoryEvent)], "a");
   assert.equal(at("b1", 1_000), 1_000_200);
 });

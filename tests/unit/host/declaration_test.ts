@@ -54,9 +54,9 @@ const cases: [string, Partial<MonitorPlugin>, RegExp | undefined][] = [
 
 for (const [what, change, why] of cases) {
   Deno.test(`declaration: a new version with ${what} ${why ? "can't be used" : "can be used"}`, () => {
-    const said = incompatibility(declare(), declare(change));
-    if (why) assert.match(said!, why);
-    else assert.equal(said, undefined);
+    const reason = incompatibility(declare(), declare(change));
+    if (why) assert.match(reason!, why);
+    else assert.equal(reason, undefined);
   });
 }
 

@@ -33,14 +33,14 @@ Deno.test("proxy: unknown and invalid fields are removed from a verdict", async 
 
 Deno.test("proxy: a message becomes one line without control characters", async () => {
   const message = "down\r\nwarning: \u001b[31mred\u001b]0;title\u0007 \u202eback";
-  const said = { status: "error", code: 1, message, measurements: { "a\nb": 1 } };
+  const hostileVerdict = { status: "error", code: 1, message, measurements: { "a\nb": 1 } };
   const verdict = {
     status: "error",
     code: 1,
     message: "down warning:  [31mred ]0;title   back",
     measurements: { "a b": 1 },
   };
-  assert.deepEqual(await answered("check", said), verdict);
+  assert.deepEqual(await answered("check", hostileVerdict), verdict);
   assert.equal(errorOf(failureOf(new Error("one\ntwo"))).message, "one two");
 });
 

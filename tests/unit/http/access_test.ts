@@ -7,7 +7,7 @@ const [view, operate] = [newToken("view"), newToken("operate")];
 
 function accessTo(more: { open?: boolean } = {}) {
   const reasons: Reason[] = [];
-  const access = new Access({ token: "own", open: true, record: (told) => reasons.push(...told), ...more });
+  const access = new Access({ token: "own", open: true, record: (recorded) => reasons.push(...recorded), ...more });
   access.hashes = { view: hashOf(view), operate: hashOf(operate) };
   return { access, reasons };
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { PassedRequest } from "../../../core/operations/operation.ts";
-import type { ToldProblem } from "../../../core/sentences/problems/tell.ts";
+import type { DescribedProblem } from "../../../core/sentences/problems/tell.ts";
 import { authorized, tokenPath, writeToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, operationsOf, readFrom, TOKEN } from "./endpoint.ts";
@@ -93,7 +93,7 @@ Deno.test("/healthz is 200 with quorum, and 503 without it or during a shutdown;
       assert.deepEqual([answer.status, answer.body], [word === well ? 200 : 503, `${word}\n`], path);
       if (word === well) continue;
       const { body } = await call("/api/v1/problems");
-      assert.ok(body.problems.some(({ kind, todo }: ToldProblem) => kind === word && todo.length > 0));
+      assert.ok(body.problems.some(({ kind, todo }: DescribedProblem) => kind === word && todo.length > 0));
     }
   }
 });

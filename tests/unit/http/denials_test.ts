@@ -8,7 +8,7 @@ const wording = wordingOf(import.meta);
 
 Deno.test("refused operations: an unauthenticated client can't fill the journal, and the next line says how many were omitted", async (t) => {
   const reasons: Reason[] = [];
-  const denials = new Denials({ record: (told) => void reasons.push(...told) });
+  const denials = new Denials({ record: (recorded) => void reasons.push(...recorded) });
   const stranger = { from: "192.0.2.9", token: "wrong" } as const;
   for (let count = 0; count < 10_000; count++) denials.recordDenial("stop", stranger, count);
   assert.equal(reasons.length, MAX_DENIALS);

@@ -8,7 +8,7 @@ Deno.test("drill: the response names the servers involved, or what prevents the 
     [() => Promise.resolve({ hindrance: { kind: "request", why } }), 409, /"not-online"/],
     [() => Promise.reject(new Error("server2 does not answer")), 409, /server2 does not answer/],
   ] as const;
-  for (const [begin, status, said] of cases) {
+  for (const [begin, status, expected] of cases) {
     const answer = await endpointOf({ drills: { begin } as never })(
       new Request("http://localhost/api/v1/operations/drill", {
         method: "POST",
@@ -17,6 +17,6 @@ Deno.test("drill: the response names the servers involved, or what prevents the 
       }),
     );
     assert.equal(answer.status, status);
-    assert.match(await answer.text(), said);
+    assert.match(await answer.text(), expected);
   }
 });

@@ -22,11 +22,11 @@ const textsIn = (events: string) => [...events.matchAll(/"text":"([^"]*)"/g)].ma
 const idIn = (events: string) => [...events.matchAll(/^id: (.*)$/gm)].at(-1)![1]!;
 
 timerTest("events: a client gets the lines after it connects, and simultaneous lines in one piece", async () => {
-  const { open, tell } = feedOf(2);
+  const { open, tell: addLines } = feedOf(2);
   const client = await open();
   const other = await open();
-  tell(3);
-  tell(4);
+  addLines(3);
+  addLines(4);
   const events = await client.next();
   assert.match(events, /^id: \w{8}\.3\ndata: \{"text":"line 3"\}\n\nid: \w{8}\.4\ndata: \{"text":"line 4"\}\n\n$/);
   assert.equal(await other.next(), events);
@@ -34,16 +34,16 @@ timerTest("events: a client gets the lines after it connects, and simultaneous l
 });
 
 timerTest("events: a client that reconnects gets what it has missed, or a notice if it was away too long", async () => {
-  const { open, tell } = feedOf();
+  const { open, tell: addLines } = feedOf();
   const client = await open();
-  tell(1);
+  addLines(1);
   const id = idIn(await client.next());
   await client.close();
-  tell(2);
+  addLines(2);
   const again = await open(id);
   assert.deepEqual(textsIn(await again.next()), ["line 2"]);
   await again.close();
-  for (let count = 3; count < 1_010; count++) tell(count);
+  for (let count = 3; count < 1_010; count++) addLines(count);
   for (const lost of [id, "00000000.1", id.replace(/\d+$/, "5000"), "x"]) {
     const late = await open(lost);
     const events = await late.next();
@@ -54,10 +54,10 @@ timerTest("events: a client that reconnects gets what it has missed, or a notice
 });
 
 timerTest("events: a slow client has no queue, and misses nothing", async () => {
-  const { open, tell } = feedOf();
+  const { open, tell: addLines } = feedOf();
   const client = await open();
   for (let count = 1; count <= 3; count++) {
-    tell(count);
+    addLines(count);
     await new Promise((resolve) => setTimeout(resolve, 150));
   }
   const texts: (string | undefined)[] = [];
@@ -67,17 +67,17 @@ timerTest("events: a slow client has no queue, and misses nothing", async () => 
 });
 
 timerTest("events: all streams end at once, even unread ones, and leave no timers", async () => {
-  const { feed, open, tell } = feedOf();
+  const { feed, open, tell: addLines } = feedOf();
   const client = await open();
-  tell(1);
+  addLines(1);
   const id = idIn(await client.next());
   const unread = feed.open().getReader();
   // This line is still being collected.
-  tell(2);
+  addLines(2);
   feed.endAll();
   assert.equal(await client.next(), "");
   assert.equal((await unread.read()).done, true);
-  tell(3);
+  addLines(3);
   const again = await open(id);
   assert.deepEqual(textsIn(await again.next()), ["line 2", "line 3"]);
   await again.close();
@@ -85,20 +85,20 @@ timerTest("events: all streams end at once, even unread ones, and leave no timer
 
 // The runner fails a test that leaves a timer behind.
 timerTest("events: no timer outlives the last client, however many lines have come", async () => {
-  const { open, tell } = feedOf();
+  const { open, tell: addLines } = feedOf();
   const client = await open();
-  tell(1);
-  tell(2);
+  addLines(1);
+  addLines(2);
   await client.close();
-  tell(3);
+  addLines(3);
 });
 
 timerTest("events: nothing piles up for a client that has stopped reading", async () => {
-  const { open, tell } = feedOf();
+  const { open, tell: addLines } = feedOf();
   const [slow, quick] = [await open(), await open()];
   const first = slow.next();
   for (const number of [1, 2, 3]) {
-    tell(number);
+    addLines(number);
     await quick.next();
   }
   assert.deepEqual([textsIn(await first), textsIn(await slow.next())], [["line 1"], ["line 2", "line 3"]]);
@@ -106,11 +106,11 @@ timerTest("events: nothing piles up for a client that has stopped reading", asyn
 });
 
 timerTest("events: other work can run while many clients are being served", async () => {
-  const { feed, open, tell } = feedOf();
+  const { feed, open, tell: addLines } = feedOf();
   const clients = await Promise.all(Array.from({ length: 1_000 }, () => open()));
   let served = 0;
   const reads = clients.map(({ next }) => next().then(() => served++));
-  tell(1);
+  addLines(1);
   await reads[0];
   const atFirst = served;
   await Promise.all(reads);
@@ -119,11 +119,11 @@ timerTest("events: other work can run while many clients are being served", asyn
 });
 
 timerTest("events: a client that comes back and has missed nothing gets nothing twice", async () => {
-  const { feed, open, tell } = feedOf();
+  const { feed, open, tell: addLines } = feedOf();
   const client = await open();
-  tell(1);
+  addLines(1);
   const again = await open(idIn(await client.next()));
-  tell(2);
+  addLines(2);
   assert.deepEqual(textsIn(await again.next()), ["line 2"]);
   feed.endAll();
 });

@@ -131,7 +131,7 @@ Deno.test("operations: a dry run submits no request", async () => {
 
 Deno.test("the journal records who requested what, from where, and the outcome", async (t) => {
   const reasons: Reason[] = [];
-  const journal = journalOf((told) => void reasons.push(...told));
+  const journal = journalOf((recorded) => void reasons.push(...recorded));
   const refusals: (Why | undefined)[] = [undefined, { kind: "nothing-waits" }];
   const answer = endpointOf({
     journal,

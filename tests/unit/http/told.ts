@@ -1,10 +1,10 @@
-import type { Told } from "../../../core/features/history/story/story.ts";
+import type { WhyReport } from "../../../core/features/history/story/story.ts";
 
-/** When the outage of {@linkcode toldOf} began, in milliseconds since 1970. */
+/** When the outage of {@linkcode sampleOutage} began, in milliseconds since 1970. */
 export const BEGAN_MS: number = Date.parse("2026-01-01T14:02:03.400Z");
 
 /** Returns a sample outage report: the agent on server1 was killed, and server2 took over web. */
-export function toldOf(): Told {
+export function sampleOutage(): WhyReport {
   return {
     reference: "server2",
     story: {

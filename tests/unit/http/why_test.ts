@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
 import type { OutageSelector } from "../../../core/features/history/find_story.ts";
-import type { Told } from "../../../core/features/history/story/story.ts";
+import type { WhyReport } from "../../../core/features/history/story/story.ts";
 import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
-import { toldOf } from "./told.ts";
+import { sampleOutage } from "./told.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-function endpoint(told: Told = { ...toldOf(), earlier: [toldOf().story!] }) {
+function endpoint(whyReport: WhyReport = { ...sampleOutage(), earlier: [sampleOutage().story!] }) {
   const asked: OutageSelector[] = [];
   const history = {
     read: () => assert.fail("nobody asks this"),
     why(wanted: OutageSelector) {
       asked.push(wanted);
-      return Promise.resolve({ told, missing: [{ server: "server1", why: "no answer" }] });
+      return Promise.resolve({ whyReport, missing: [{ server: "server1", why: "no answer" }] });
     },
   };
   const answer = endpointOf({ history, view: () => viewOf() });
@@ -41,7 +41,7 @@ Deno.test("why: a reader gets the outage report as data, with its messages", asy
 });
 
 Deno.test("why: for an ongoing outage, the response says what keeps the group down", async () => {
-  const told = toldOf();
+  const told = sampleOutage();
   const { ask } = endpoint({ ...told, story: { ...told.story!, to: null, servedMs: null, outageMs: null } });
   const { present }: WhyAnswer = await (await ask()).json();
   assert.equal(typeof present?.certain, "boolean");

@@ -18,16 +18,16 @@ const DOWN = [alert("g")];
 
 Deno.test("ledger: a problem is notified once after it has lasted, and once after it has been over for as long", () => {
   const ledger = new Ledger(5);
-  const told = [DOWN, DOWN, DOWN, [], DOWN, [], [], []].map((alerts, step) => round(ledger, 3 * step, alerts));
-  assert.deepEqual(told, [[], [], ["firing g"], [], [], [], ["resolved g"], []]);
+  const delivered = [DOWN, DOWN, DOWN, [], DOWN, [], [], []].map((alerts, step) => round(ledger, 3 * step, alerts));
+  assert.deepEqual(delivered, [[], [], ["firing g"], [], [], [], ["resolved g"], []]);
 });
 
 Deno.test("ledger: a brief problem is never notified, and one that gets worse is notified again", () => {
   const ledger = new Ledger(5);
   assert.deepEqual([round(ledger, 0, DOWN), round(ledger, 5, []), round(ledger, 20, [])], [[], [], []]);
   const mild = [alert("g", { severity: "warning" })];
-  const told = [mild, mild, DOWN, mild].map((alerts, step) => round(ledger, 100 + 5 * step, alerts));
-  assert.deepEqual(told, [[], ["firing g"], ["firing g"], []]);
+  const delivered = [mild, mild, DOWN, mild].map((alerts, step) => round(ledger, 100 + 5 * step, alerts));
+  assert.deepEqual(delivered, [[], ["firing g"], ["firing g"], []]);
 });
 
 Deno.test("ledger: the servers notify a problem once, and the last one that sees it notifies its end", () => {

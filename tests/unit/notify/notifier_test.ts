@@ -14,7 +14,7 @@ import { receiverConfig } from "./alerts.ts";
 /** One server with its disk and its receiver. No other server answers. */
 class Server implements AsyncDisposable {
   readonly seen = healthy();
-  readonly told: string[] = [];
+  readonly delivered: string[] = [];
   readonly texts: string[] = [];
   works = true;
   disk: string | null = null;
@@ -32,7 +32,7 @@ class Server implements AsyncDisposable {
     const send = ({ alerts }: Notification) => {
       if (!this.works) return Promise.reject(new Error("refused"));
       this.texts.push(JSON.stringify(alerts));
-      return Promise.resolve(void this.told.push(...alerts.map(({ status, kind }) => `${status} ${kind}`)));
+      return Promise.resolve(void this.delivered.push(...alerts.map(({ status, kind }) => `${status} ${kind}`)));
     };
     this.notifier = new Notifier(
       {
@@ -88,7 +88,7 @@ timerTest("notifier: the next agent delivers an event, and no later one does aga
   for (let life = 0; life < 2; life++) {
     await server.start();
     await sleep(5_000);
-    assert.deepEqual(server.told, ["event failover"]);
+    assert.deepEqual(server.delivered, ["event failover"]);
   }
 });
 
@@ -100,7 +100,7 @@ timerTest("notifier: a failover is notified even if the next agent completes it"
   server.line({ ...WON, cause: "start" });
   server.line({ kind: "online" });
   await sleep(5_000);
-  assert.deepEqual(server.told, ["event failover"]);
+  assert.deepEqual(server.delivered, ["event failover"]);
 });
 
 timerTest(
@@ -113,12 +113,12 @@ timerTest(
     server.monitor({ status: "offline", failures: 0 });
     await server.start();
     await sleep(120_000);
-    assert.deepEqual(server.told, ["firing monitor-error"]);
+    assert.deepEqual(server.delivered, ["firing monitor-error"]);
     const { seen } = server.notifier.answer({ name: "ops", ledger: null }, "server2")!;
     assert.deepEqual(seen, ["monitor-error/monitor/tcp1/failover1"], "so no other server tells its end");
     server.monitor({ status: "normal" });
     await sleep(5_000);
-    assert.deepEqual(server.told, ["firing monitor-error", "resolved monitor-error"]);
+    assert.deepEqual(server.delivered, ["firing monitor-error", "resolved monitor-error"]);
   },
 );
 
@@ -130,10 +130,10 @@ timerTest("notifier: a final action is notified at once, and by the last server 
     server.line({ kind: "final-action", action: "stop-group" });
     server.line({ kind: "final-action", action: "shutdown" });
     await sleep(1);
-    assert.deepEqual(server.told, ["event final-action"]);
+    assert.deepEqual(server.delivered, ["event final-action"]);
     if (last) Object.assign(server.seen.view.servers[1]!, { status: "offline", left: true });
     await server.notifier.farewell();
-    assert.deepEqual(server.told.slice(1), last ? ["firing monitor-error"] : []);
+    assert.deepEqual(server.delivered.slice(1), last ? ["firing monitor-error"] : []);
   }
 });
 
@@ -146,7 +146,7 @@ timerTest("notifier: a final action that could not be notified is notified after
   server.works = true;
   await server.start();
   await sleep(2_000);
-  assert.deepEqual(server.told, ["event final-action"]);
+  assert.deepEqual(server.delivered, ["event final-action"]);
 });
 
 Deno.test("notifier: stored state of another format or shape is refused with the reason", async () => {

@@ -16,9 +16,9 @@ Deno.test("programs: a dead man's switch is notified of its group's programs, an
     // A switch that was killed is armed again.
     stops.push(watch("c"), watch("a"));
     ends[0]!.end();
-    const said = heard.join(" ");
+    const text = heard.join(" ");
     ends.forEach(({ end }) => end());
-    assert.equal(said, "a+-1 a+-2 b+-2 a+-3 b+-3 c+-2 c+-3 a+-1 a+-2 a+-3 a--1 a--1");
+    assert.equal(text, "a+-1 a+-2 b+-2 a+-3 b+-3 c+-2 c+-3 a+-1 a+-2 a+-3 a--1 a--1");
   } finally {
     stops.forEach((stop) => stop());
   }

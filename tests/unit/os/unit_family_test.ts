@@ -17,7 +17,8 @@ const unit = (id: string, lines: string) =>
 const showing = (...units: Unit[]) => (names: readonly string[]) =>
   Promise.resolve(names.map((name) => units.find(({ Id }) => Id === name) ?? unit(name, "ActiveState=inactive")));
 const ids = (units: readonly Unit[]) => units.map(({ Id }) => Id).join(" ");
-const said = (...family: Unit[]) => (({ state, unit, detail }) => `${state}: ${unit} ${detail}`)(healthOf(family));
+const healthText = (...family: Unit[]) =>
+  (({ state, unit, detail }) => `${state}: ${unit} ${detail}`)(healthOf(family));
 
 const RUNS = "ActiveState=active; SubState=running";
 const SKIPPED = "ActiveState=inactive; ConditionResult=no; ConditionTimestampMonotonic=5";
@@ -56,24 +57,24 @@ for (
     ["ActiveState=inactive; Type=oneshot; RemainAfterExit=yes", "down: x stopped"],
   ] as const
 ) {
-  Deno.test(`units: ${lines} is ${expected}`, () => assert.equal(said(unit("x", lines)).split(",")[0], expected));
+  Deno.test(`units: ${lines} is ${expected}`, () => assert.equal(healthText(unit("x", lines)).split(",")[0], expected));
 }
 
 Deno.test("units: a skipped unit is reported with the cause", () =>
-  assert.match(said(unit("x", SKIPPED)), /condition/));
+  assert.match(healthText(unit("x", SKIPPED)), /condition/));
 
 Deno.test("units: a socket-activated service is healthy while it is inactive, unless it has failed", () => {
   const socket = unit("x.socket", "ActiveState=active; Triggers=x");
-  assert.match(said(unit("x", "ActiveState=inactive; TriggeredBy=x.socket"), socket), /^running/);
-  assert.match(said(unit("x", "ActiveState=failed; Result=signal; TriggeredBy=x.socket"), socket), /^down/);
+  assert.match(healthText(unit("x", "ActiveState=inactive; TriggeredBy=x.socket"), socket), /^running/);
+  assert.match(healthText(unit("x", "ActiveState=failed; Result=signal; TriggeredBy=x.socket"), socket), /^down/);
 });
 
 Deno.test("units: a unit without a process is as healthy as the parts that it starts", () => {
   const [failed, stopped] = ["ActiveState=failed; Result=signal", "ActiveState=inactive"];
-  assert.equal(said(EMPTY, unit("a", failed), unit("b", RUNS)), "down: a failed (signal)");
-  assert.match(said(EMPTY, unit("a", RUNS), unit("b", stopped)), /^running/);
-  assert.match(said(EMPTY, unit("a", SKIPPED)), /^running/);
-  assert.match(said(unit("own", `${RUNS}; ConsistsOf=a; Wants=a`), unit("a", failed)), /^running/);
+  assert.equal(healthText(EMPTY, unit("a", failed), unit("b", RUNS)), "down: a failed (signal)");
+  assert.match(healthText(EMPTY, unit("a", RUNS), unit("b", stopped)), /^running/);
+  assert.match(healthText(EMPTY, unit("a", SKIPPED)), /^running/);
+  assert.match(healthText(unit("own", `${RUNS}; ConsistsOf=a; Wants=a`), unit("a", failed)), /^running/);
   assert.equal(healthOf([{ ...EMPTY, ActiveState: "inactive" }, unit("a", RUNS)]).runningPart, "a");
 });
 
@@ -91,9 +92,9 @@ Deno.test("units: a family has what systemd stops with it, but no boot target an
 
 Deno.test("units: the exit of a dependent is a crash only if the service requires it", () => {
   const crashed = { ...unit("a", "ActiveState=failed; Result=signal"), isDependent: true };
-  assert.equal(said(unit("x", `${RUNS}; BoundBy=a; Requires=a`), crashed), "down: a failed (signal)");
-  assert.match(said(unit("x", `${RUNS}; BoundBy=a; Wants=a`), crashed), /^running/);
-  assert.match(said(unit("x", `${RUNS}; RequiredBy=a`), crashed), /^running/);
+  assert.equal(healthText(unit("x", `${RUNS}; BoundBy=a; Requires=a`), crashed), "down: a failed (signal)");
+  assert.match(healthText(unit("x", `${RUNS}; BoundBy=a; Wants=a`), crashed), /^running/);
+  assert.match(healthText(unit("x", `${RUNS}; RequiredBy=a`), crashed), /^running/);
 });
 
 Deno.test("units: triggers stop first, then what started last", () => {

@@ -4,17 +4,17 @@ import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-const said = (value: unknown) => soundVerdict("mine", value);
+const validated = (value: unknown) => soundVerdict("mine", value);
 
 Deno.test("verdict validation: a valid verdict stays as it is, without unknown fields", () => {
   const verdict = { status: "error", code: 7, message: "m", measurements: { answerMs: 1.5, freeMb: -3 } };
-  assert.deepEqual(said({ ...verdict, more: 1 }), verdict);
-  assert.deepEqual(said({ status: "normal", message: "", measurements: undefined, code: "x" }), {
+  assert.deepEqual(validated({ ...verdict, more: 1 }), verdict);
+  assert.deepEqual(validated({ status: "normal", message: "", measurements: undefined, code: "x" }), {
     status: "normal",
     message: "",
   });
   for (const none of [undefined, null, 1, [], {}, { status: "fine", message: "" }, { status: "normal" }]) {
-    assert.throws(() => said(none), /"mine" .*status .*message/);
+    assert.throws(() => validated(none), /"mine" .*status .*message/);
   }
 });
 
@@ -28,18 +28,27 @@ Deno.test("verdict validation: invalid and unnamed measurements are dropped, and
     okMs: 3,
     ["n".repeat(65)]: 4,
   };
-  const { status, message, measurements: kept } = said({ status: "error", code: 5, message: "is down", measurements });
+  const { status, message, measurements: kept } = validated({
+    status: "error",
+    code: 5,
+    message: "is down",
+    measurements,
+  });
   assert.deepEqual([status, kept], ["error", { okMs: 3 }]);
   await wording(t, message);
-  await wording(t, said({ status: "normal", message: "ok", measurements: { "": 1 } }).message);
+  await wording(t, validated({ status: "normal", message: "ok", measurements: { "": 1 } }).message);
   const many = Object.fromEntries(Array.from({ length: 50 }, (_, index) => [`n${index}`, index]));
-  const { measurements: first = {}, message: told } = said({ status: "normal", message: "ok", measurements: many });
+  const { measurements: first = {}, message: note } = validated({
+    status: "normal",
+    message: "ok",
+    measurements: many,
+  });
   assert.equal(Object.keys(first).length, 32);
-  await wording(t, told);
+  await wording(t, note);
 });
 
 Deno.test("verdict validation: a symptom must be one word, and is dropped otherwise", () => {
-  const kept = (symptom: unknown) => said({ status: "error", code: 5, message: "m", symptom }).symptom;
+  const kept = (symptom: unknown) => validated({ status: "error", code: 5, message: "m", symptom }).symptom;
   assert.deepEqual(["no-route", "queue-7-full", "x"].map(kept), ["no-route", "queue-7-full", "x"]);
   for (const bad of ["", "No Route", "a\nb", "-a", "a--b", "a".repeat(65), 7, null, {}]) {
     assert.equal(kept(bad), undefined);
@@ -47,7 +56,7 @@ Deno.test("verdict validation: a symptom must be one word, and is dropped otherw
 });
 
 Deno.test("verdict validation: the message is sanitized and limited in length", () => {
-  const { message, measurements } = said({
+  const { message, measurements } = validated({
     status: "normal",
     message: `\x1b[31m${"x".repeat(9_000)}`,
     measurements: { "a\x07Ms": 1 },

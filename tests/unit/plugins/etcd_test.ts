@@ -27,8 +27,8 @@ Deno.test("each refusal is classified and has a remedy", () => {
     }, /without a CN/],
     [{ status: 400, text: "" }, {}, /etcd 3\.4/],
   ];
-  for (const [said, { uncertain = true, token = false, elsewhere = false }, remedy] of cases) {
-    const fault = refusal(WHERE, "the write of /baton/c/g", said);
+  for (const [response, { uncertain = true, token = false, elsewhere = false }, remedy] of cases) {
+    const fault = refusal(WHERE, "the write of /baton/c/g", response);
     assert.deepEqual([fault.uncertain, fault.token, fault.elsewhere], [uncertain, token, elsewhere], fault.message);
     assert.match(fault.remedy, remedy);
     assert.match(fault.message, /^the write of \/baton\/c\/g was refused by http:\/\/etcd1:2379: .+ \(HTTP \d+/);

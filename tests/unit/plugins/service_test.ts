@@ -5,7 +5,7 @@ import watch from "../../../plugins/service/monitor.ts";
 import service from "../../../plugins/service/resource.ts";
 
 /** The findings of a preflight about a stopped unit of systemd, of which `systemctl is-enabled` prints `enabled`. */
-async function said(enabled: string, os = {}, above: unknown[] = []): Promise<string> {
+async function findingsText(enabled: string, os = {}, above: unknown[] = []): Promise<string> {
   const context = {
     name: "db1",
     above,
@@ -22,23 +22,24 @@ async function said(enabled: string, os = {}, above: unknown[] = []): Promise<st
 }
 
 Deno.test("preflight of a service: what systemd would refuse to start, and what it starts by itself", async () => {
-  assert.match(await said("disabled"), /^ok null the service db is installed \(stopped\)/);
-  assert.match(await said("enabled"), /^warning 50 .* db .*at boot.*systemctl disable db/);
+  assert.match(await findingsText("disabled"), /^ok null the service db is installed \(stopped\)/);
+  assert.match(await findingsText("enabled"), /^warning 50 .* db .*at boot.*systemctl disable db/);
   for (const state of ["masked", "masked-runtime"]) {
-    assert.match(await said(state), /^error 5 .* db is masked.*systemctl unmask db/);
+    assert.match(await findingsText(state), /^error 5 .* db is masked.*systemctl unmask db/);
   }
 });
 
 Deno.test("preflight of a service: the units through which a boot starts it are named", async () => {
   const os = { selfStarts: () => Promise.resolve({ atBoot: true, by: ["db.socket"] }) };
   assert.match(
-    await said("disabled", os),
+    await findingsText("disabled", os),
     /^warning 50 .*at boot \(through db.socket\).*only Baton should start .*, run: systemctl disable db.socket$/,
   );
 });
 
 Deno.test("preflight of a service: what Windows starts by itself", async () => {
-  const onWindows = (starts: object) => said("", { name: "windows", selfStarts: () => Promise.resolve(starts) });
+  const onWindows = (starts: object) =>
+    findingsText("", { name: "windows", selfStarts: () => Promise.resolve(starts) });
   assert.match(await onWindows({}), /^ok/);
   assert.match(await onWindows({ atBoot: true }), /^warning 50 .*at boot.*sc.exe config db start= demand/);
   assert.match(await onWindows({ afterFailure: true }), /^warning 50 .*after a failure.*sc.exe --% failure "db"/);
@@ -50,7 +51,8 @@ Deno.test("preflight of a service: dependents on Windows that start it, or that 
     selfStarts: () => Promise.resolve({ atBoot: true, afterFailure: true, by: ["Agent"] }),
     dependentServices: () => Promise.resolve(["Agent", "Reports"]),
   };
-  const [boot, failure, left] = (await said("", os, [{ type: "service", options: { service: "agent" } }])).split("\n");
+  const [boot, failure, left] = (await findingsText("", os, [{ type: "service", options: { service: "agent" } }]))
+    .split("\n");
   assert.match(
     boot!,
     /^warning 50 .*through Agent.*; only Baton should start .*, run: sc.exe config Agent start= demand$/,
@@ -99,17 +101,17 @@ Deno.test("the watch of a service: a crash is an error at once, restarts by the 
 });
 
 Deno.test("the permission to leave processes behind reaches the service's stop and the dead man's switch", async () => {
-  const told: unknown[] = [];
+  const calls: unknown[] = [];
   const os = {
-    stopService: (_name: string, _signal: unknown, how: unknown) => told.push(how),
+    stopService: (_name: string, _signal: unknown, how: unknown) => calls.push(how),
     killServiceCommand: () => ["kill"],
-    stopServiceCommand: (_name: string, how: unknown) => told.push(how),
+    stopServiceCommand: (_name: string, how: unknown) => calls.push(how),
   };
   const deactivation = { timeoutMs: 1, keepsLeftovers: true };
   const context = { options: { service: "db" }, os, deactivation, log: { info() {} } } as never;
   await service.deactivate(context);
   await service.stopPlan!(context);
-  assert.deepEqual(told, [deactivation, deactivation]);
+  assert.deepEqual(calls, [deactivation, deactivation]);
 });
 
 Deno.test("the watch of a service quotes the log of the unit that is down", async () => {

@@ -51,11 +51,11 @@ const cases: [UnitProperties, RegExp][] = [
     /`User=baton`.*cgroup/,
   ],
 ];
-for (const [properties, said] of cases) {
+for (const [properties, expected] of cases) {
   Deno.test(`unit: ${Object.entries(properties)[0]!.join("=")} is a warning with the correct setting`, () => {
     const [finding, ...more] = judge(properties);
     assert.deepEqual([finding?.status, more.length], ["warning", 0]);
-    assert.match(`${finding!.message}; ${finding!.remedy}`, said);
+    assert.match(`${finding!.message}; ${finding!.remedy}`, expected);
   });
 }
 

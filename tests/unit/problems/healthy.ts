@@ -1,6 +1,6 @@
 /** A healthy cluster as the agent of server1 sees it: the view of a simulated engine, and all that an agent adds. */
 import type { Seen } from "../../../core/problems/seen.ts";
-import { toldView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
 
@@ -11,7 +11,7 @@ export function viewAfter(...commands: string[]): Seen["view"] {
   let world: World | undefined;
   const stage = new Stage((last) => world = last);
   for (const command of commands) stage.perform(command);
-  return toldView(world!.machine("server1").engine!.view());
+  return describeView(world!.machine("server1").engine!.view());
 }
 
 /** Returns two servers with every feature that can have a problem. server1 runs failover1. */

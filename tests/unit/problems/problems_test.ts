@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { keyOf, problemsAbout, problemsOf, verdictOf } from "../../../core/problems/problems.ts";
 import { PROBLEM_KINDS, type ProblemKind, type Severity } from "../../../core/problems/problem.ts";
 import type { Seen } from "../../../core/problems/seen.ts";
-import { tellProblem } from "../../../core/sentences/problems/tell.ts";
+import { describeProblem } from "../../../core/sentences/problems/tell.ts";
 import { healthy, viewAfter } from "./healthy.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -232,7 +232,7 @@ for (const kind of PROBLEM_KINDS) {
     const problems = problemsOf(seen);
     const found = problems.filter((problem) => problem.kind === kind);
     assert.deepEqual(found.map((problem) => problem.severity), [severity], problems.map(keyOf).join("\n"));
-    const { what, why, todo } = tellProblem(found[0]!);
+    const { what, why, todo } = describeProblem(found[0]!);
     await wording(t, [what, why, ...todo]);
     assert.ok(todo.length > 0);
     assert.match(why, /[.)]$/);
@@ -265,15 +265,15 @@ Deno.test("problems: an exclusion rule that keeps a server idle is no problem", 
 Deno.test("problems: a server that has lost its state waits for the others, or until they are confirmed to be off", async (t) => {
   const [file] = TWO;
   const view = viewAfter(file!, "group failover1", "start server1", "run 5s");
-  await wording(t, tellProblem(problemsOf({ ...healthy(), view })[0]!).todo);
+  await wording(t, describeProblem(problemsOf({ ...healthy(), view })[0]!).todo);
 });
 
 Deno.test("problems: a group that waits for a server with another key does not start by itself", async (t) => {
   const [file, ...more] = TWO;
   for (const before of ["acquaint", "run 0s"]) {
     const view = viewAfter(file!, "group failover1", before, "rekey server2", ...more.slice(1));
-    const told = tellProblem(problemsOf({ ...healthy(), view })[0]!);
-    await wording(t, [told.what, ...told.todo]);
+    const described = describeProblem(problemsOf({ ...healthy(), view })[0]!);
+    await wording(t, [described.what, ...described.todo]);
   }
 });
 
@@ -282,8 +282,8 @@ Deno.test("problems: a group is not reported as down while its active server sti
   const view = viewAfter(...file, "start all", "run 10s", "cut server1 server2", "run 20s");
   const [problem] = problemsOf({ ...healthy(), view });
   assert.equal(problem!.kind, "group-unknown");
-  const told = tellProblem(problem!);
-  await wording(t, [told.what, told.why]);
+  const described = describeProblem(problem!);
+  await wording(t, [described.what, described.why]);
   assert.equal(view.groups[0]!.known, false);
 });
 
@@ -297,5 +297,5 @@ Deno.test("problems: a former active server is no standby while it still stops t
   group(seen).servers[1]!.status = "offline-pending";
   const [problem, ...others] = problemsOf(seen);
   assert.deepEqual([problem?.kind, others], ["no-reserve", []]);
-  assert.match(JSON.stringify(tellProblem(problem!)), /server2 is not ready/);
+  assert.match(JSON.stringify(describeProblem(problem!)), /server2 is not ready/);
 });

@@ -12,17 +12,17 @@ import { planned, stops } from "../../integration/os/plan.ts";
 import { checkTemplate } from "../../integration/plugins/drop_in_script.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
 
-const said = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
+const stdoutOf = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
 
 test("a program gets its arguments and its input unchanged", async () => {
   const words = ["a b", "", 'say "x"', "C:\\a b\\", '\\"', "a&b|c^%PATH%", "größe 日本"];
-  assert.deepEqual((await said("tool", "print", "65001", ...words)).split("\n").slice(0, -1), words);
+  assert.deepEqual((await stdoutOf("tool", "print", "65001", ...words)).split("\n").slice(0, -1), words);
   assert.equal((await os.exec(["tool", "copy"], { stdin: "one\ntwo", signal })).stdout, "one\ntwo");
   assert.ok((await os.exec(["tool", "copy"], { stdin: "x".repeat(3 << 20), signal })).truncated);
 });
 
 test("output in the code page of the console is understood", async () => {
-  assert.equal(await said("tool", "print", "1", "Größe über"), "Größe über\n");
+  assert.equal(await stdoutOf("tool", "print", "1", "Größe über"), "Größe über\n");
 });
 
 test("a batch file gets its arguments and variables, and no argument becomes a command", async (directory) => {
@@ -30,10 +30,10 @@ test("a batch file gets its arguments and variables, and no argument becomes a c
   await Deno.writeTextFile(file, "@tool print 65001 %1 %2 %CLP_EVENT%\r\n@exit /b 7\r\n");
   const { status, stdout } = await os.exec(["env", "CLP_EVENT=A=B", file, "start", "a & echo b"], { signal });
   assert.deepEqual([status, stdout], [7, "start\na & echo b\nA=B\n"]);
-  await assert.rejects(said(file, '" & echo b'), /batch file arguments can't contain/);
+  await assert.rejects(stdoutOf(file, '" & echo b'), /batch file arguments can't contain/);
   assert.match((await programFinding("app", "start", [file, "x".repeat(9_000)])).message, /Windows allows only 8191/);
   assert.equal((await programFinding("app", "start", [file])).status, "ok");
-  await assert.rejects(said("nowhere"), { symptom: "program-missing" });
+  await assert.rejects(stdoutOf("nowhere"), { symptom: "program-missing" });
 });
 
 test("the template of a batch file works as a drop-in monitor", (directory) => checkTemplate(directory, ".bat"));

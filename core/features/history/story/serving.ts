@@ -91,14 +91,14 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
   const known = new Set([...own, ...raised].map(keyOf));
   const online = new Set<string>();
   const heirs = heirsOf(timeline, group);
-  const told = toldOf(timeline, group).flatMap(({ server, epoch, status, ms, incarnation }) => {
+  const reported = reportedStatuses(timeline, group).flatMap(({ server, epoch, status, ms, incarnation }) => {
     if (status !== "online") online.delete(incarnation);
     if (status !== "online" || online.has(incarnation) || known.has(keyOf({ server, epoch }))) return [];
     online.add(incarnation);
     if (heirs.some((heir) => heir.incarnation === incarnation && heir.ms === ms)) return [];
     return [{ server, epoch, onlineMs: ms, ms, incarnation, without: [] }];
   });
-  return [...own, ...told, ...servedAgain(timeline, group), ...resumes(timeline, group)].sort((a, b) =>
+  return [...own, ...reported, ...servedAgain(timeline, group), ...resumes(timeline, group)].sort((a, b) =>
     a.onlineMs - b.onlineMs
   );
 }
@@ -111,10 +111,12 @@ function heirsOf(timeline: Timeline, group: string): (Ownership & Life & { ms: n
     return [{ server: record.server, incarnation: record.incarnation, epoch: reason.epoch, ms }];
   });
   // A new start would have a new epoch.
-  const told = toldOf(timeline, group).filter(({ status }) => status === "online").filter((one, index, all) =>
-    index > 0 && keyOf(all[index - 1]!) === keyOf(one) && all[index - 1]!.incarnation !== one.incarnation
-  );
-  return [...own, ...told].sort((a, b) => a.ms - b.ms);
+  const reported = reportedStatuses(timeline, group).filter(({ status }) => status === "online").filter((
+    one,
+    index,
+    all,
+  ) => index > 0 && keyOf(all[index - 1]!) === keyOf(one) && all[index - 1]!.incarnation !== one.incarnation);
+  return [...own, ...reported].sort((a, b) => a.ms - b.ms);
 }
 
 /** Returns when the group resumed after a pause. */
@@ -154,7 +156,7 @@ function keyOf({ server, epoch }: Ownership): string {
 }
 
 /** Returns the statuses of the group that servers reported in their heartbeats, in the order of sending. */
-function toldOf({ placed, at }: Timeline, group: string) {
+function reportedStatuses({ placed, at }: Timeline, group: string) {
   return placed.flatMap(({ record, ms }) => {
     const { event } = record;
     if (event.type !== "peer-group" || event.group !== group) return [];
@@ -264,11 +266,11 @@ function endOfOwnership(timeline: Timeline, group: string, served: Served, next:
   const replacedMs = next !== undefined && next.server !== served.server ? next.onlineMs : Infinity;
   // Once another server had the group, this one was unreachable. Its later heartbeats say nothing about the time
   // before.
-  const told = toldOf(timeline, group).find(({ incarnation, status, ms }) =>
+  const reported = reportedStatuses(timeline, group).find(({ incarnation, status, ms }) =>
     incarnation === served.incarnation && ms > served.onlineMs && ms < Math.min(untilMs, replacedMs) &&
     (silent ? status !== "online" : status.startsWith("offline"))
   );
-  if (told) return { ms: told.ms, ...stoppedThen, record: told.record };
+  if (reported) return { ms: reported.ms, ...stoppedThen, record: reported.record };
   const life = lifeOf(timeline, group, served);
   if (life === undefined) return undefined;
   if (heir) {
@@ -278,7 +280,7 @@ function endOfOwnership(timeline: Timeline, group: string, served: Served, next:
   if (abandoned) return abandoned;
   const death = deathOf(timeline, life, replacedMs);
   if (death === undefined) return undefined;
-  const ended = death.how === "silent" && toldItsEnd(timeline, life, death.ms);
+  const ended = death.how === "silent" && hasCompleteRecords(timeline, life, death.ms);
   // If the group was frozen, it kept running without this agent.
   const laterMs = lifeOf(timeline, group, served, death.ms) === undefined ? null : death.laterMs;
   return { ...death, ...(ended ? { how: "ended" } : {}), laterMs, cutOffMs: 0 };
@@ -310,7 +312,7 @@ function failedRestart({ placed }: Timeline, group: string, life: Served, next: 
  * Returns whether the server's own records are complete after `ms`. Fencing cuts its power and loses the last records,
  * which may have shown a stop.
  */
-function toldItsEnd({ placed }: Timeline, { server, incarnation }: Served, ms: number): boolean {
+function hasCompleteRecords({ placed }: Timeline, { server, incarnation }: Served, ms: number): boolean {
   const fenced = placed.some((one) => {
     const reason = reasonIn(one.record);
     const isOff = reason?.kind === "fence-confirmed" || reason?.kind === "fence-confirmed-by" ||

@@ -48,7 +48,7 @@ export type Change = Pick<
 >;
 
 /** The result of `baton why`. */
-export interface Told {
+export interface WhyReport {
   /** The responding server; all times are by its clock. */
   reference: string;
   /** The report of the selected outage; null if the records show none. */
@@ -94,7 +94,7 @@ export function buildWhyReport(
   records: readonly HistoryRecord[],
   reference: string,
   { group, atMs, nowMs }: Wanted,
-): Told {
+): WhyReport {
   const timeline = timelineOf(records, reference);
   const known = new Set(timeline.placed.flatMap(({ record }) => reasonIn(record)?.group ?? []));
   const groups = (group === undefined ? [...known] : [group]).map((name) => gapsOf(timeline, name));

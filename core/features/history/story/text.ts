@@ -31,7 +31,7 @@ export interface DescribedOutage extends OutageReport {
   drill: (Drill & { result: (NonNullable<Drill["result"]> & { text: string }) | null }) | null;
   /** Each entry is a resource that could not be started. */
   without: string[];
-  phases: ToldPhase[];
+  phases: DescribedPhase[];
   because: (Reason & { text: string })[];
 }
 
@@ -40,7 +40,7 @@ export interface DescribedOutage extends OutageReport {
  *
  * @api Phase
  */
-export interface ToldPhase extends Phase {
+export interface DescribedPhase extends Phase {
   /** The phase, described in a sentence. */
   text: string;
   /** The phase in a few words. Earlier releases omit it. */

@@ -51,10 +51,14 @@ export function commandSender(command: readonly [string, ...string[]], os: Pick<
       };
       const { status, stderr } = await os.exec(command, { env, stdin: `${JSON.stringify(notification)}\n`, signal });
       if (status === 0) return;
-      const said = stderr.trim().split("\n").at(-1)!.slice(0, 200);
-      throw new Fault(FAULT_CODES.notification, `${command[0]} exited with status ${status}${said && `: ${said}`}`, {
-        symptom: "not-delivered",
-      });
+      const lastLine = stderr.trim().split("\n").at(-1)!.slice(0, 200);
+      throw new Fault(
+        FAULT_CODES.notification,
+        `${command[0]} exited with status ${status}${lastLine && `: ${lastLine}`}`,
+        {
+          symptom: "not-delivered",
+        },
+      );
     },
   };
 }

@@ -54,10 +54,10 @@ export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Se
         await until(sent, signal);
       } catch (cause) {
         signal.throwIfAborted();
-        const said = secrets.hideIn((cause as Error).message).slice(0, 300);
+        const message = secrets.hideIn((cause as Error).message).slice(0, 300);
         throw new Fault(
           FAULT_CODES.notification,
-          `the mail server ${host}:${port} did not accept the message: ${said}`,
+          `the mail server ${host}:${port} did not accept the message: ${message}`,
           {
             symptom: "not-delivered",
           },

@@ -58,8 +58,8 @@ export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sende
         const problem = await post(url, { headers, body, signal }, client, caCerts);
         if (problem === undefined) continue;
         // The path may be the secret.
-        const said = secrets.hideIn(problem.replaceAll(url.href, url.origin));
-        throw new Fault(FAULT_CODES.notification, `${url.origin} ${said}`, { symptom: "not-delivered" });
+        const message = secrets.hideIn(problem.replaceAll(url.href, url.origin));
+        throw new Fault(FAULT_CODES.notification, `${url.origin} ${message}`, { symptom: "not-delivered" });
       }
     },
   };

@@ -48,7 +48,7 @@ export class LinePrompter implements Prompter {
   constructor(
     private readonly option: (name: string) => string | undefined,
     input: ReadableStream<Uint8Array>,
-    private readonly say: (text: string) => void = printMessage,
+    private readonly print: (text: string) => void = printMessage,
   ) {
     this.#reader = input.getReader();
   }
@@ -57,11 +57,11 @@ export class LinePrompter implements Prompter {
     const { option, text, suggestion, problem } = question;
     if (this.option(option) !== undefined) return await new OptionPrompter(this.option).ask(question);
     for (let tries = 0; tries < MAX_TRIES; tries++) {
-      this.say(`${text}${suggestion === undefined ? "" : ` [${suggestion}]`}:`);
+      this.print(`${text}${suggestion === undefined ? "" : ` [${suggestion}]`}:`);
       const answer = await this.#line() || suggestion;
       const wrong = answer === undefined ? "a value is required" : problem?.(answer);
       if (answer !== undefined && wrong === undefined) return answer;
-      this.say(`  ${wrong}`);
+      this.print(`  ${wrong}`);
     }
     throw new UsageError(`${text}: no valid answer in ${MAX_TRIES} attempts; specify the value with --${option}`);
   }

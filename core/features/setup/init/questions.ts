@@ -68,8 +68,8 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
         ? undefined
         : "choose none, stop-service, shutdown or reboot",
   }) as InitPlan["finalAction"];
-  const said = [...remarks(survey, { ...plan, ...address }), ...witness?.remarks ?? [], ...mirrorRemarks(plan)];
-  return { ...plan, ...address, finalAction, ...(witness ? { witness: witness.place } : {}), remarks: said };
+  const allRemarks = [...remarks(survey, { ...plan, ...address }), ...witness?.remarks ?? [], ...mirrorRemarks(plan)];
+  return { ...plan, ...address, finalAction, ...(witness ? { witness: witness.place } : {}), remarks: allRemarks };
 }
 
 async function askTopology(prompter: Prompter): Promise<Topology> {

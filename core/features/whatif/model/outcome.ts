@@ -117,15 +117,15 @@ function lastMs({ faults, healMs = 0, monitorIntervals, spec }: Scenario): numbe
   return Math.max(healMs, 0, ...ends);
 }
 
-interface Told {
+interface SimulationRun {
   zeroMs: number;
   runMs: number;
   trace: readonly Line[];
 }
 
-function groupOutcome(stage: Stage, scenario: Scenario, group: string, told: Told): GroupOutcome {
+function groupOutcome(stage: Stage, scenario: Scenario, group: string, run: SimulationRun): GroupOutcome {
   const { before, carried, outages, both } = stage.ledger.account(group);
-  const { zeroMs, runMs } = told;
+  const { zeroMs, runMs } = run;
   const moved = <S extends Span>(span: S): S => ({
     ...span,
     fromMs: span.fromMs - zeroMs,
@@ -134,7 +134,7 @@ function groupOutcome(stage: Stage, scenario: Scenario, group: string, told: Tol
   const gaps = outages.map(moved).filter(({ fromMs, untilMs }) => untilMs !== fromMs);
   const after = stage.ledger.serving(group);
   const stopped = scenario.faults.some(({ fault }) => fault.kind === "stop" && fault.group === group);
-  const two = splitBrainOf(both.map(moved), group, told);
+  const two = splitBrainOf(both.map(moved), group, run);
   const waits = stage.waiting(group);
   const base = { group, before, after, stopped, two, waits, down: after.length === 0 };
   return {
@@ -142,11 +142,15 @@ function groupOutcome(stage: Stage, scenario: Scenario, group: string, told: Tol
     carried: carried.map(moved),
     outages: gaps,
     outageMs: gaps.reduce((sum, { fromMs, untilMs }) => sum + (untilMs ?? runMs) - fromMs, 0),
-    decides: decision(stage, base, told.trace),
+    decides: decision(stage, base, run.trace),
   };
 }
 
-function splitBrainOf(spans: readonly Both[], group: string, { trace, runMs }: Told): SplitBrainOutcome | null {
+function splitBrainOf(
+  spans: readonly Both[],
+  group: string,
+  { trace, runMs }: SimulationRun,
+): SplitBrainOutcome | null {
   const first = spans[0];
   const last = spans.at(-1);
   if (!first || !last) return null;

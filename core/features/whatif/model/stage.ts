@@ -99,14 +99,14 @@ export class Stage {
 
   /** Injects a fault. */
   strike(fault: Fault): void {
-    this.world.tell(withFullStop(wordsOf(fault)));
+    this.world.log(withFullStop(wordsOf(fault)));
     this.#strike(fault);
     this.ledger.follow();
   }
 
   /** Repairs everything: links, access to the witness or tie-breaker, fencing, monitors, and servers that are down. */
   heal(): void {
-    this.world.tell("All faults are repaired.");
+    this.world.log("All faults are repaired.");
     this.world.heal();
     this.#mendFence();
     this.#isolated.clear();
@@ -211,9 +211,9 @@ export class Stage {
     const { machines } = this.world;
     const machine = machines.find((each) => each.running && each.active(request.group)) ??
       machines.find(({ running }) => running);
-    if (!machine) return this.world.tell("refused: no agent is running to accept the request.");
+    if (!machine) return this.world.log("refused: no agent is running to accept the request.");
     const refused = machine.deliver({ type: "operator", request })?.refused;
-    if (refused !== undefined) this.world.tell(withFullStop(`refused: ${clause(refused)}`));
+    if (refused !== undefined) this.world.log(withFullStop(`refused: ${clause(refused)}`));
   }
 
   /** Lets time pass until the groups are served, on the server `on` if it is given. */

@@ -31,9 +31,9 @@ const MARKS = { info: " ", warning: "!", error: "!!" } as const;
  * usually left out.
  */
 export function traceLines({ trace }: Outcome, { all = false }: { all?: boolean } = {}): string[] {
-  const told = trace.filter(({ reason }) => all || !CHATTER.has(reason.code));
-  const width = Math.max(0, ...told.map(({ server }) => server.length));
-  return told.map((line) => {
+  const shown = trace.filter(({ reason }) => all || !CHATTER.has(reason.code));
+  const width = Math.max(0, ...shown.map(({ server }) => server.length));
+  return shown.map((line) => {
     const { ms, server, reason } = line;
     return `${(ms / 1_000).toFixed(3).padStart(9)} ${server.padEnd(width)} ${MARKS[reason.level].padEnd(2)} ${
       textOf(line)

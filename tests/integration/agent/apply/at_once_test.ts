@@ -20,10 +20,10 @@ Deno.test("concurrent applies on several servers: exactly one wins everywhere, a
         return await coordinator.apply(request(at + 2, name), AbortSignal.timeout(20_000));
       }));
       const won = results.flatMap((result, at) => result.status === "fulfilled" ? [at] : []);
-      const said = results.flatMap((result) => result.status === "rejected" ? [String(result.reason)] : []);
-      assert.equal(won.length, 1, `round ${round}: ${won.length} have won; ${said.join(" | ")}`);
+      const errors = results.flatMap((result) => result.status === "rejected" ? [String(result.reason)] : []);
+      assert.equal(won.length, 1, `round ${round}: ${won.length} have won; ${errors.join(" | ")}`);
       const winner = applying[won[0]!]!;
-      for (const text of said) {
+      for (const text of errors) {
         // An apply that came a moment later already finds the next generation.
         assert.match(
           text,

@@ -97,7 +97,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           durable: {},
           nowMs: 0,
           remember() {},
-          say() {},
+          log() {},
         };
         const peers = { mutual: (peer: string) => !servers.get(peer)!.away, confirmedMs: () => 0 };
         const revisions = server.revisions = new ConfigRevisions(newRevisions(), local, {}, peers, {
@@ -122,7 +122,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           swap: () => Promise.resolve(),
           move: () => undefined,
           restart: () => {},
-          handle: (event) => void (event.type === "generation" && revisions.told(event)),
+          handle: (event) => void (event.type === "generation" && revisions.updateGenerations(event)),
           revision: () => undefined,
           preparedFate: () => proposals.preparedFate,
           keepsPrepared: (gone) => proposals.keepsPrepared(gone),

@@ -82,6 +82,6 @@ Deno.test("drbd: everything that a server lacks is named", async (t) => {
 Deno.test("drbd: a name that EC2 may change, and SELinux, are warned of", async () => {
   const server = new Played({ dataPartition: "/dev/nvme1n1" });
   for (const [path, text] of [["/dev/nvme1n1", ""], ["/sys/fs/selinux/enforce", "1\n"]]) server.files.set(path, text);
-  const said = (await mirrorPreflight(server.context())).map(({ message }) => message).join("\n");
-  assert.match(said, /nvme1n1, .*different volume[^]*SELinux is enforcing/);
+  const messages = (await mirrorPreflight(server.context())).map(({ message }) => message).join("\n");
+  assert.match(messages, /nvme1n1, .*different volume[^]*SELinux is enforcing/);
 });

@@ -5,7 +5,7 @@ import { judge } from "../../../../plugins/mirror-disk/judgement.ts";
 import { isTogether, parseState } from "../../../../plugins/mirror-disk/state.ts";
 
 /** The output of `drbdsetup events2 --now --statistics` for these states. */
-function said(
+function eventsOutput(
   { role = "Primary", suspended = "no", disk = "UpToDate", connection = "Connected", replication = "Established" },
   { peerRole = "Secondary", peerDisk = "UpToDate", differing = 0, paused = "no" } = {},
 ): string {
@@ -17,8 +17,8 @@ exists -
 `;
 }
 
-function judged(...parts: Parameters<typeof said>): string {
-  const state = parseState(said(...parts));
+function judged(...parts: Parameters<typeof eventsOutput>): string {
+  const state = parseState(eventsOutput(...parts));
   const { status, own, other, remainingKiB } = judge(state);
   return `${status}, ${own}/${other}, ${remainingKiB} KiB, ${isTogether(state!) ? "together" : "apart"}`;
 }
@@ -66,14 +66,14 @@ exists -
 });
 
 Deno.test("drbd: version 9 suspends writes for several reasons", () => {
-  const state = parseState(said({ suspended: "fencing,quorum" }))!;
+  const state = parseState(eventsOutput({ suspended: "fencing,quorum" }))!;
   assert.deepEqual(state.suspended, ["fencing", "quorum"]);
   assert.equal(isTogether(state), false);
 });
 
 Deno.test("drbd: a mirror is new only if both replicas are connected and were never used", () => {
   const made = { role: "Secondary", disk: "Inconsistent", replication: "Established" };
-  const isNewHere = (...parts: Parameters<typeof said>) => isNew(parseState(said(...parts))!);
+  const isNewHere = (...parts: Parameters<typeof eventsOutput>) => isNew(parseState(eventsOutput(...parts))!);
   assert.ok(isNewHere(made, { peerDisk: "Inconsistent" }));
   assert.ok(!isNewHere(made, { peerDisk: "Inconsistent", peerRole: "Primary" }));
   assert.ok(!isNewHere({ ...made, role: "Primary" }, { peerDisk: "Inconsistent" }));

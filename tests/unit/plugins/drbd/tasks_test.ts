@@ -69,7 +69,7 @@ Deno.test("drbd: a task is done when the state shows it, whatever the command re
     ["pause", "pause-sync", {}, { replication: "PausedSyncS" }, /the resynchronization is paused/],
     ["resume", "resume-sync", { replication: "PausedSyncS" }, { replication: "SyncSource" }, /no longer paused/],
   ] as const;
-  await Promise.all(tasks.map(async ([task, command, before, after, said]) => {
+  await Promise.all(tasks.map(async ([task, command, before, after, expected]) => {
     const server = new Played();
     server.becomes(before);
     await assert.rejects(MIRROR_TASKS[task].run(server.context()), {
@@ -78,7 +78,7 @@ Deno.test("drbd: a task is done when the state shows it, whatever the command re
     });
     assert.equal(server.did.length, 3);
     server.does[`drbdadm ${command} md`] = () => server.becomes(after);
-    assert.match(await MIRROR_TASKS[task].run(server.context()), said);
+    assert.match(await MIRROR_TASKS[task].run(server.context()), expected);
   }));
 });
 
