@@ -29,13 +29,22 @@ import { clause } from "../sentences/why.ts";
 import { Arbiters } from "./arbiters.ts";
 import { awaitedChecks, requestedRestarts } from "./awaited_checks.ts";
 import { Background } from "./background.ts";
-import { Breakdown } from "./breakdown.ts";
+import { FatalErrorHandler } from "./breakdown.ts";
 import type { Ask } from "./channel/question.ts";
 import { SystemClock } from "./clock.ts";
 import { Commands, type ExitCommand } from "./commands.ts";
 import { CloudCalls, Contexts } from "./contexts.ts";
 import { Driver } from "./driver.ts";
-import { CLOSE_MS, closeMs, type Ended, endedBy, EXIT_STATUS, farewellMs, inOrder, POWER_MS } from "./ending.ts";
+import {
+  type AgentExit,
+  agentExitOf,
+  CLOSE_TIMEOUT_MS,
+  closeTimeoutMs,
+  EXIT_STATUS,
+  isGracefulExit,
+  notificationWaitMs,
+  POWER_ACTION_WAIT_MS,
+} from "./ending.ts";
 import type { AgentApi, AgentParts, Extension, ExtensionHost } from "./extension.ts";
 import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
 import { Groups } from "./groups/groups.ts";
@@ -64,20 +73,20 @@ import { Monitors } from "./monitors/monitors.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import { recallStartTimes, rememberStartTimes } from "./monitors/start_times.ts";
 import { Operations } from "./operations.ts";
-import { MachineEnd, PowerLog } from "./power/machine_end.ts";
+import { PowerActions, PowerLog } from "./power/machine_end.ts";
 import { PowerReasons } from "./power/power_reasons.ts";
 import { openWatchdog, type Watchdog } from "./power/watchdog.ts";
 import { StandbyProbe } from "./standby_probe.ts";
-import { type Recalled, StateFile } from "./state/state_file.ts";
+import { type RecoveredState, StateFile } from "./state/state_file.ts";
 import { ClusterMark } from "./votes/cluster_mark.ts";
 import { ServiceManagerWatch } from "./watchers/service_manager.ts";
 import type { Watcher } from "./watchers/watcher.ts";
 import { digestOf } from "../base/synced_files.ts";
 
-export type { AgentParts, AgentView, Ended };
+export type { AgentExit, AgentParts, AgentView };
 
 /** The time limit for listing the addresses of this machine, in milliseconds. */
-const NICS_MS = 10_000;
+const LIST_NICS_TIMEOUT_MS = 10_000;
 
 /** The dependencies that most parts of an agent have in common. */
 interface SharedParts extends MonitorHost, Pick<AgentParts, "server" | "os"> {
@@ -99,14 +108,14 @@ export class Agent {
   #recorder: Extension["recorder"];
   readonly #startedAt = new Date().toISOString();
   readonly #stop = new AbortController();
-  readonly #breakdown = new Breakdown({
+  readonly #fatalErrors = new FatalErrorHandler({
     record: (reasons) => this.journal.record(reasons),
     leave: () => void this.request({ op: "leave", by: "an internal error" }),
     abandon: (reason) => this.abandon(reason),
   });
   /** Reports an uncaught error. The agent then leaves the cluster gracefully and exits. */
-  readonly broken = (thrown: unknown): void => this.#breakdown.report(thrown);
-  readonly #background = new Background(this.broken);
+  readonly reportUncaught = (thrown: unknown): void => this.#fatalErrors.report(thrown);
+  readonly #background = new Background(this.reportUncaught);
   readonly #groups: Groups;
   readonly #monitors: Monitors;
   readonly #serviceManager: ServiceManagerWatch;
@@ -122,7 +131,7 @@ export class Agent {
   readonly #cloudCalls: CloudCalls;
   readonly #handle = (event: Event): void => void this.#driver.handle(event);
   readonly #leaseLeftMs = (group: string): number => this.engine.leaseUntilMs(group) - this.core.clock.nowMs();
-  readonly #down = (): string[] => downGroups(this.engine.view());
+  readonly #downGroups = (): string[] => downGroups(this.engine.view());
   /** Returns the engine's complete state, for debugging. */
   readonly engineState = (): unknown => stateNow(this.engine.state());
   /** Called when a line is written to the journal, or another server's state changes. */
@@ -132,20 +141,20 @@ export class Agent {
   /** Routes operators' requests to the server that must handle them. */
   readonly operations: Operations;
   #interconnect: Interconnect | null = null;
-  #again = false;
+  #shouldRestart = false;
   /** True if this server was removed from the configuration, so its agent must stay down. */
   #retired = false;
-  #woundUp: Promise<void> | undefined;
+  #componentsStopped: Promise<void> | undefined;
   /** The wait for the last notifications; undefined until the engine orders an exit or a power action. */
-  #farewell: Promise<unknown> | undefined;
-  #finish: (ended: Ended) => void = () => {};
+  #lastNotifications: Promise<unknown> | undefined;
+  #finish: (ended: AgentExit) => void = () => {};
   /** Resolves once the agent has stopped and released its resources. */
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<AgentExit>;
 
   private constructor(private readonly parts: AgentParts, private readonly core: AgentCore) {
     this.engine = core.engine;
     this.journal = core.journal;
-    this.ended = new Promise<Ended>((resolve) => this.#finish = resolve).then((ended) => this.#close(ended));
+    this.ended = new Promise<AgentExit>((resolve) => this.#finish = resolve).then((ended) => this.#close(ended));
     this.#cloudCalls = new CloudCalls(parts.config.timing.detectionMs);
     this.#isolation = new Isolation(core.clock);
     this.#driver = this.#createDriver();
@@ -188,7 +197,7 @@ export class Agent {
     return new Driver(engine, {
       clock,
       save: (durable) => state.save(durable),
-      send: (heartbeat) => this.#interconnect?.send(this.#completed(heartbeat)),
+      send: (heartbeat) => this.#interconnect?.send(this.#withAgentFields(heartbeat)),
       accept: (command) => this.#commands.accept(command),
       record: (reasons) => this.journal.record(reasons),
       get recorder() {
@@ -206,7 +215,7 @@ export class Agent {
     const { engine, watchdog, newResources } = this.core;
     this.#groups.stepped(engine.queries.expected());
     watchdog?.step();
-    this.#followTiming();
+    this.#propagateTiming();
     for (const watcher of this.#watchers) watcher.stepped?.();
     this.#onlineTimes.stepped(engine.state().groups);
     rememberStartTimes(engine.state().monitors, this.#contexts.remembered);
@@ -302,8 +311,8 @@ export class Agent {
 
   #createCommands(): Commands {
     const { powerLog, powerReasons } = this.core;
-    const powerWithinMs = () => this.#groups.powerWithinMs(this.#down());
-    const machineEnd = new MachineEnd(this.parts, powerLog, powerWithinMs, powerReasons);
+    const powerWithinMs = () => this.#groups.powerWithinMs(this.#downGroups());
+    const machineEnd = new PowerActions(this.parts, powerLog, powerWithinMs, powerReasons);
     return new Commands({
       orders: this.#groups.orders,
       mirrors: { execute: (order) => this.#groups.orderReplica(order) },
@@ -313,7 +322,7 @@ export class Agent {
       fencing: this.#arbiters.fencing,
       machineEnd: {
         execute: async (command) => {
-          this.#groups.orders.forEach((orders) => this.#background.spawn(orders.machineEnds(command.action)));
+          this.#groups.orders.forEach((orders) => this.#background.spawn(orders.notePowerAction(command.action)));
           await this.#sendLastNotifications();
           await machineEnd.execute(command);
         },
@@ -347,7 +356,10 @@ export class Agent {
         await agent.#begin();
       } catch (thrown) {
         agent.#contexts.close();
-        await Promise.all([atMost(CLOSE_MS, core.journal.flush()), ...agent.#extensions.map((one) => one.flush?.())]);
+        await Promise.all([
+          atMost(CLOSE_TIMEOUT_MS, core.journal.flush()),
+          ...agent.#extensions.map((one) => one.flush?.()),
+        ]);
         throw thrown;
       }
       return agent;
@@ -360,7 +372,7 @@ export class Agent {
   /** Hands an operator's request to the engine. Returns why the engine refused it, or undefined if it did not. */
   request(request: OperatorRequest): Why | undefined {
     // A request to stop cancels a pending restart.
-    if (request.op === "leave") this.#again = false;
+    if (request.op === "leave") this.#shouldRestart = false;
     return this.#driver.handle({ type: "operator", request });
   }
 
@@ -368,8 +380,13 @@ export class Agent {
   async restart(by: string): Promise<void> {
     const { path, digest } = this.parts.config;
     // The next agent runs the committed configuration, if this build keeps one.
-    let next = this.#extensions.find(({ news }) => news)?.news?.().digest;
-    if (next === undefined) await atMost(CLOSE_MS, Deno.readFile(path).then(digestOf).then((found) => next = found));
+    let next = this.#extensions.find(({ configVersion }) => configVersion)?.configVersion?.().digest;
+    if (next === undefined) {
+      await atMost(
+        CLOSE_TIMEOUT_MS,
+        Deno.readFile(path).then(digestOf).then((found) => next = found),
+      );
+    }
     const cause = this.core.watchdog ? "watchdog" : next === digest ? undefined : "configuration";
     const guarded = [...this.#groups.orders].filter(([, { isGuarded }]) => isGuarded).map(([name]) => name);
     if (cause && guarded.length > 0) this.journal.record([warning({ kind: "restart-stops", cause })]);
@@ -384,7 +401,7 @@ export class Agent {
   /** Resolves when the agent has stopped and any cleanup that missed the shutdown deadline is done. Has no timeout. */
   async settled(): Promise<void> {
     await this.ended;
-    await this.#woundUp;
+    await this.#componentsStopped;
   }
 
   view(): AgentView {
@@ -407,7 +424,9 @@ export class Agent {
       onlineSince: onlineSinceView(
         view,
         (server) =>
-          server === view.me ? this.#onlineTimes.news : this.engine.state().peers.get(server)?.heartbeat?.onlineSince,
+          server === view.me
+            ? this.#onlineTimes.forHeartbeat
+            : this.engine.state().peers.get(server)?.heartbeat?.onlineSince,
       ),
       starts: this.#contexts.starts.view,
       took: this.#contexts.times.view,
@@ -432,7 +451,7 @@ export class Agent {
     await this.#contexts.discovery.find(config, true);
     await this.#contexts.remembered.open(config.stateDir);
     this.#onlineTimes.inherit(this.#contexts.remembered);
-    await this.#extend();
+    await this.#createExtensions();
     await this.parts.beforeJoin?.(this);
     await this.#groups.findInherited(this.parts.succeeds);
     const extensions = this.#extensions;
@@ -440,13 +459,13 @@ export class Agent {
       ...await this.#addresses(),
       keys,
       onHeartbeat: (heartbeat, readMs) => {
-        this.#driver.inbox.worked(readMs);
-        if (this.#driver.inbox.hasNews(heartbeat)) this.onChange();
+        this.#driver.inbox.recordWork(readMs);
+        if (this.#driver.inbox.hasStateChanged(heartbeat)) this.onChange();
         this.#driver.handle({ type: "heartbeat", heartbeat });
         for (const one of extensions) one.receive?.(heartbeat);
         this.core.marks.keep(heartbeat.marks);
       },
-      ...defined({ file: extensions.find(({ news }) => news)?.news }),
+      ...defined({ file: extensions.find(({ configVersion }) => configVersion)?.configVersion }),
       instance: () => this.#arbiters.instances?.own,
       handlers: [...this.operations.handlers, ...extensions.flatMap(({ handlers = [] }) => handlers)],
       intervalMs: config.timing.intervalMs,
@@ -480,7 +499,7 @@ export class Agent {
     const { config, server, proposedServers, os } = this.parts;
     const committed = interconnectOf(config, server);
     if (proposedServers === undefined) return committed;
-    const nics = await os.nics(AbortSignal.timeout(NICS_MS));
+    const nics = await os.nics(AbortSignal.timeout(LIST_NICS_TIMEOUT_MS));
     const present = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
     const both = interconnectOf({ ...config, servers: withAddressesOf(config.servers, proposedServers) }, server);
     // The machine may have lost its old address, or not have the new one yet.
@@ -489,10 +508,10 @@ export class Agent {
   }
 
   #reportNewResources(): void {
-    this.#driver.handle({ type: "new-resources", resources: this.core.newResources.spared });
+    this.#driver.handle({ type: "new-resources", resources: this.core.newResources.exemptFromPowerAction });
   }
 
-  async #extend(): Promise<void> {
+  async #createExtensions(): Promise<void> {
     const { parts } = this;
     const host: ExtensionHost = {
       ...this.core,
@@ -510,7 +529,7 @@ export class Agent {
       handle: (event) => void this.#driver.handle(event),
       request: (request) => this.request(request),
       view: () => this.view(),
-      calm: this.#driver.inbox.calm,
+      waitForLowLoad: this.#driver.inbox.waitForLowLoad,
       troubles: () => this.#troubles(),
       reconfigure: (config) => {
         parts.config = config;
@@ -524,7 +543,7 @@ export class Agent {
       leave: (by, then) => {
         this.#retired ||= then === "retired";
         this.request({ op: "leave", by });
-        this.#again = then === "again";
+        this.#shouldRestart = then === "again";
       },
     };
     for (const extend of parts.extensions ?? []) {
@@ -536,20 +555,20 @@ export class Agent {
   }
 
   /** Passes the engine's current timing to the components that derive their own intervals from it. */
-  #followTiming(): void {
+  #propagateTiming(): void {
     const { intervalMs, detectionMs } = this.engine.timingInUse;
     this.#cloudCalls.detectionMs = detectionMs;
     this.#driver.inbox.intervalMs = intervalMs;
-    this.#interconnect?.followInterval(intervalMs);
+    this.#interconnect?.setHeartbeatInterval(intervalMs);
   }
 
   /** Adds to a heartbeat what only the agent knows. */
-  #completed(heartbeat: Heartbeat): Heartbeat {
+  #withAgentFields(heartbeat: Heartbeat): Heartbeat {
     const { reason, forced } = this.engine.state().leave;
-    const asked = reason?.kind === "asked-to-leave" && !forced && this.#breakdown.reason === undefined;
+    const asked = reason?.kind === "asked-to-leave" && !forced && this.#fatalErrors.reason === undefined;
     const completed: Heartbeat = {
       ...heartbeat,
-      ...defined({ marks: this.core.marks.news, onlineSince: this.#onlineTimes.news }),
+      ...defined({ marks: this.core.marks.forHeartbeat, onlineSince: this.#onlineTimes.forHeartbeat }),
       ...(asked && { askedToLeave: true }),
     };
     const troubles = this.#troubles();
@@ -568,16 +587,16 @@ export class Agent {
 
   /** Resolves when the last notifications have been sent, or the time for them has run out. */
   #sendLastNotifications(): Promise<unknown> {
-    if (this.#farewell !== undefined) return this.#farewell;
-    const ms = farewellMs(this.engine.state().groups.values(), this.#contexts.leaseLeftMs);
-    const farewell = () => Promise.all(this.#extensions.map((one) => one.farewell?.()));
-    return this.#farewell = ms > 0 ? atMost(ms, Promise.resolve().then(farewell)) : Promise.resolve();
+    if (this.#lastNotifications !== undefined) return this.#lastNotifications;
+    const ms = notificationWaitMs(this.engine.state().groups.values(), this.#contexts.leaseLeftMs);
+    const farewell = () => Promise.all(this.#extensions.map((one) => one.beforeFinalAction?.()));
+    return this.#lastNotifications = ms > 0 ? atMost(ms, Promise.resolve().then(farewell)) : Promise.resolve();
   }
 
   #exit({ reason: why, final }: ExitCommand): () => void {
-    this.#farewell = this.#sendLastNotifications();
+    this.#lastNotifications = this.#sendLastNotifications();
     const reason = clause(why);
-    const ended = endedBy(reason, final === true || this.#retired, this.#again, this.#breakdown.reason);
+    const ended = agentExitOf(reason, final === true || this.#retired, this.#shouldRestart, this.#fatalErrors.reason);
     const unguarded = unguardedGroups(this.engine);
     const isSettled = (group: string) => unguarded.includes(group) || this.engine.queries.kept(group);
     if ([...this.#groups.orders.keys()].every(isSettled)) return () => this.#finish(ended);
@@ -596,16 +615,16 @@ export class Agent {
   }
 
   /** Shuts down within a deadline, because the dead man's switches do nothing while this process lives. */
-  async #close(ended: Ended): Promise<Ended> {
+  async #close(ended: AgentExit): Promise<AgentExit> {
     await Promise.all([
-      atMost(closeMs(ended, this.parts.config.timing.stopMs), this.#woundUp = this.#windUp()),
-      atMost(POWER_MS, this.#commands.power),
-      this.#farewell,
+      atMost(closeTimeoutMs(ended, this.parts.config.timing.stopMs), this.#componentsStopped = this.#stopComponents()),
+      atMost(POWER_ACTION_WAIT_MS, this.#commands.power),
+      this.#lastNotifications,
     ]);
     this.core.watchdog?.close();
-    await Promise.all(this.#extensions.map((one) => one.end?.(inOrder(ended))));
+    await Promise.all(this.#extensions.map((one) => one.end?.(isGracefulExit(ended))));
     this.#contexts.close();
-    this.#breakdown.close();
+    this.#fatalErrors.close();
     await this.core.state.close();
     return ended;
   }
@@ -614,7 +633,7 @@ export class Agent {
    * Stops all components. Groups that are neither down nor frozen keep their dead man's switch, which fires after the
    * exit.
    */
-  async #windUp(): Promise<void> {
+  async #stopComponents(): Promise<void> {
     const out = this.#driver.stop();
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     const unguarded = unguardedGroups(this.engine);
@@ -626,10 +645,10 @@ export class Agent {
       ...[...this.#groups.orders].map(async ([name, orders]) => {
         await orders.close();
         if (unguarded.includes(name)) await orders.disarm();
-        else if (this.engine.queries.kept(name)) await this.#groups.bequeath(name);
+        else if (this.engine.queries.kept(name)) await this.#groups.handOver(name);
       }),
     ]);
-    this.#onlineTimes.bequeath(this.#contexts.remembered);
+    this.#onlineTimes.handOver(this.#contexts.remembered);
     await this.#background.settled();
     await this.parts.dropIns?.close();
     await this.#interconnect?.close();
@@ -662,17 +681,17 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
   const { config: { stateDir, cluster }, server, os, version } = parts;
   const state = await StateFile.open(stateDir, { cluster, server }, (dir) => os.facts?.(dir) ?? {}, version);
   try {
-    const recalled = await state.recall();
+    const recalled = await state.load();
     await os.prepareSwitches?.(stateDir);
     const powerLog = await PowerLog.open(stateDir);
     const journal = new Journal(stateDir, server, parts.onJournal);
-    recalled.complaints.forEach(journal.warn);
+    recalled.warnings.forEach(journal.warn);
     const newResources = await NewResources.open(parts.config, recalled.state.voteRecords);
     const clock = new SystemClock();
-    const boot = await bootOf(parts);
+    const boot = await bootIdOf(parts);
     const marks = await ClusterMark.open(() => parts.config, () => parts.keys.accepted, recalled.remembers);
     const preexisting = await findPreexisting(parts.config, server, os, recalled.state.voteRecords);
-    const found = { boot, machine: await namesOf(parts), preexisting };
+    const found = { boot, machine: await machineIdsOf(parts), preexisting };
     const engine = newEngine(parts, recalled, found, clock.nowMs(), powerLog.count());
     await new FrozenDefinitions(stateDir, server).check(parts.config, (group) => engine.queries.adopts(group));
     const watchdog = await openWatchdog(parts, {
@@ -696,7 +715,7 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
  */
 function newEngine(
   { config, server, noPower = false }: AgentParts,
-  { state, remembers }: Recalled,
+  { state, remembers }: RecoveredState,
   { boot, ...found }: { boot: string | undefined } & Required<Pick<EngineStart, "machine" | "preexisting">>,
   nowMs: number,
   powerActions: number,
@@ -720,14 +739,14 @@ function newEngine(
  * Returns the machine's boot ID. Returns undefined if the system has none, or if a watchdog resets the machine whenever
  * no agent runs. Without a boot ID, no group can be frozen on this server.
  */
-async function bootOf({ config: { watchdog }, os, noPower }: AgentParts): Promise<string | undefined> {
+async function bootIdOf({ config: { watchdog }, os, noPower }: AgentParts): Promise<string | undefined> {
   const device = watchdog === undefined || noPower ? null : os.watchdog(watchdog.device);
   const facts = await device?.facts().catch(() => undefined);
   return facts?.noWayOut ? undefined : os.boot?.();
 }
 
 /** Returns the identifiers by which peers distinguish this machine from a replacement, the most reliable first. */
-async function namesOf({ config: { stateDir, servers }, server, os }: AgentParts): Promise<string[]> {
+async function machineIdsOf({ config: { stateDir, servers }, server, os }: AgentParts): Promise<string[]> {
   const { instance, uuid, installation } = await os.facts?.(stateDir) ?? {};
   const addresses = servers.find(({ name }) => name === server)!.interconnect.map(endpointText);
   return [

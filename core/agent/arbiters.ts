@@ -22,7 +22,7 @@ import { WitnessRunner } from "./votes/witness_runner.ts";
 import { WriteProbe } from "./votes/write_probe.ts";
 
 /** The parts of the agent that the arbiters use. */
-interface OutsidePorts {
+interface ArbiterPorts {
   contexts: Contexts;
   clock: Pick<Clock, "nowMs">;
   isolation: Isolation;
@@ -47,7 +47,7 @@ export class Arbiters {
 
   constructor(
     parts: { config: ClusterConfig; server: string; noPower?: boolean },
-    { contexts, clock, isolation, marks, timing, lastHeard, isOverloaded, handle, record }: OutsidePorts,
+    { contexts, clock, isolation, marks, timing, lastHeard, isOverloaded, handle, record }: ArbiterPorts,
   ) {
     const { config, server, noPower } = parts;
     const servers = config.servers.map(({ name }) => name);
@@ -58,9 +58,9 @@ export class Arbiters {
       {
         answer(startedMs, reached, message) {
           // A real network isolation would have blocked a probe that was sent at that time.
-          const cut = isolation.since(startedMs);
-          const text = cut ? "a failover drill has cut the local server off from the cluster" : message;
-          handle({ type: "tie-breaker", startedMs, reached: reached && !cut, message: text });
+          const wasIsolated = isolation.since(startedMs);
+          const text = wasIsolated ? "a failover drill has cut the local server off from the cluster" : message;
+          handle({ type: "tie-breaker", startedMs, reached: reached && !wasIsolated, message: text });
         },
         record,
       },
@@ -79,8 +79,8 @@ export class Arbiters {
     });
     const fenced = (answer: FenceAnswer) => handle({ type: "fenced", ...answer });
     // Right after an isolation every peer still looks unreachable, so fencing could hit a healthy server.
-    const deaf = () => isolation.since(clock.nowMs() - timing().detectionMs);
-    this.fencing = new FenceRunner(config.fence, others, contexts, { fenced, record }, noPower, deaf);
+    const wasRecentlyIsolated = () => isolation.since(clock.nowMs() - timing().detectionMs);
+    this.fencing = new FenceRunner(config.fence, others, contexts, { fenced, record }, noPower, wasRecentlyIsolated);
     const ports = { contexts, lastHeard, isolated: isolation.now, handle };
     this.instances = config.aws.watchInstances && new InstanceWatch(others, ports);
   }

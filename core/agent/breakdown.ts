@@ -12,10 +12,10 @@ import { error, type Reason } from "../cluster/reasons.ts";
 import { later } from "../base/callbacks.ts";
 
 /** The time allowed for leaving gracefully; after that the agent exits at once. */
-const LEAVE_MS = 60_000;
+const LEAVE_TIMEOUT_MS = 60_000;
 
 /** The agent's functions that the handler calls. */
-export interface BreakdownPorts {
+export interface FatalErrorPorts {
   record(reasons: readonly Reason[]): void;
   /** Leaves the cluster gracefully; may throw. */
   leave(): void;
@@ -24,16 +24,16 @@ export interface BreakdownPorts {
 }
 
 /** Handles the uncaught errors of one agent. */
-export class Breakdown {
+export class FatalErrorHandler {
   /** The first failure; undefined while there is none. */
   reason: string | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(private readonly ports: BreakdownPorts, private readonly leaveMs = LEAVE_MS) {}
+  constructor(private readonly ports: FatalErrorPorts, private readonly leaveMs = LEAVE_TIMEOUT_MS) {}
 
   /** Reports an uncaught error. Never throws. */
   report(thrown: unknown): void {
-    const what = `internal error in the agent: ${wordsOf(thrown)}`;
+    const what = `internal error in the agent: ${describeError(thrown)}`;
     const again = this.reason !== undefined;
     this.reason ??= what;
     try {
@@ -44,7 +44,7 @@ export class Breakdown {
       });
       this.ports.leave();
     } catch (second) {
-      this.ports.abandon(`${what}; the agent then failed to shut down gracefully: ${wordsOf(second)}`);
+      this.ports.abandon(`${what}; the agent then failed to shut down gracefully: ${describeError(second)}`);
     }
   }
 
@@ -55,7 +55,7 @@ export class Breakdown {
 }
 
 /** Describes an error with its location: the first stack frame that names a file. */
-function wordsOf(thrown: unknown): string {
+function describeError(thrown: unknown): string {
   if (!(thrown instanceof Error)) return String(thrown);
   const cause = thrown.cause instanceof Error ? thrown.cause : thrown;
   const frame = /^\s+at .*?([^/\\(]+:\d+:\d+)\)?$/m.exec(cause.stack ?? "")?.[1];

@@ -12,7 +12,7 @@ import type { Background } from "./background.ts";
 import type { Replicas } from "./groups/groups.ts";
 import type { FenceRunner } from "./power/fence_runner.ts";
 import type { GroupOrders } from "./groups/group_orders.ts";
-import type { MachineEnd } from "./power/machine_end.ts";
+import type { PowerActions } from "./power/machine_end.ts";
 import type { Monitors } from "./monitors/monitors.ts";
 import type { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import type { WitnessRunner } from "./votes/witness_runner.ts";
@@ -26,9 +26,9 @@ export interface CommandReceivers {
   monitors: Pick<Monitors, "run" | "repair">;
   mirrors: Pick<Replicas, "execute">;
   scripts: Pick<RecoveryScripts, "order" | "selfFence">;
-  witness: Pick<WitnessRunner, "ask"> | undefined;
+  witness: Pick<WitnessRunner, "submit"> | undefined;
   fencing: Pick<FenceRunner, "fenceServer">;
-  machineEnd: Pick<MachineEnd, "execute">;
+  machineEnd: Pick<PowerActions, "execute">;
   background: Pick<Background, "spawn">;
   startupCleanup(group: string): void;
   /** Accepts the command to exit. */
@@ -78,7 +78,7 @@ export class Commands {
       }
       case "witness-read":
       case "witness-write":
-        return () => witness?.ask(command);
+        return () => witness?.submit(command);
       case "fence":
         return () => background.spawn(fencing.fenceServer(command.server, command.request));
       case "power":

@@ -173,7 +173,7 @@ export class Contexts {
  * the detection time has passed.
  */
 export class CloudCalls {
-  #open: { group: string; sentMs: number }[] = [];
+  #pending: { group: string; sentMs: number }[] = [];
 
   /** Changes older than `detectionMs` are ignored: even without an early release, other servers wait no longer. */
   constructor(public detectionMs: number) {}
@@ -181,17 +181,17 @@ export class CloudCalls {
   /** Notes that a change is sent now. Returns what to call when it has succeeded. */
   sent(group: string): () => void {
     const call = { group, sentMs: performance.now() };
-    this.#open = [...this.#recent(), call];
-    return () => void (this.#open = this.#open.filter((other) => other !== call));
+    this.#pending = [...this.#recent(), call];
+    return () => void (this.#pending = this.#pending.filter((other) => other !== call));
   }
 
   /** Returns whether the group has no pending change. */
   isQuiet(group: string): boolean {
-    return this.#open.length === 0 || this.#recent().every((call) => call.group !== group);
+    return this.#pending.length === 0 || this.#recent().every((call) => call.group !== group);
   }
 
   #recent(): { group: string; sentMs: number }[] {
     const sinceMs = performance.now() - this.detectionMs;
-    return this.#open.filter(({ sentMs }) => sentMs > sinceMs);
+    return this.#pending.filter(({ sentMs }) => sentMs > sinceMs);
   }
 }

@@ -15,7 +15,7 @@ import type { ClusterConfig, PerServer } from "../config/config.ts";
 
 const FILE = "interfaces.json";
 /** The timeout for all requests to the metadata service together. */
-const FIND_MS = 5_000;
+const METADATA_TIMEOUT_MS = 5_000;
 
 /** The cache file. It records the addresses for which it is valid, because the disk may move to another server. */
 const STORED = z.object({
@@ -24,7 +24,7 @@ const STORED = z.object({
   interfaces: z.array(z.object({ id: z.string(), vpcId: z.string(), privateIps: z.array(z.string()) })),
 });
 
-interface Known {
+interface KnownInterfaces {
   addresses: readonly string[];
   interfaces: readonly OwnInterface[];
 }
@@ -33,7 +33,7 @@ type Options = Readonly<Record<string, unknown>>;
 
 /** The network interfaces of the servers, as far as this server knows them. */
 export class Discovery {
-  readonly #known = new Map<string, Known>();
+  readonly #known = new Map<string, KnownInterfaces>();
 
   constructor(private readonly server: string, private readonly imds: Imds) {}
 
@@ -41,10 +41,10 @@ export class Discovery {
    * Discovers and returns the IDs that the configuration omits for this server. Throws a {@linkcode Fault} if it can't.
    * `mayCache`: the caller owns the state directory.
    */
-  async find(config: ClusterConfig, keeps: boolean): Promise<string[]> {
-    const wanted = lacking(config, this.server);
+  async find(config: ClusterConfig, mayCache: boolean): Promise<string[]> {
+    const wanted = optionsLackingIds(config, this.server);
     if (wanted.length === 0) return [];
-    const known = this.#known.get(this.server) ?? await this.#ask(config, keeps);
+    const known = this.#known.get(this.server) ?? await this.#readOwnInterfaces(config, mayCache);
     const filled = wanted.map((options) => withIds(options, known.interfaces, known.addresses));
     this.#known.set(this.server, known);
     return [...new Set(filled.flatMap(({ eni, vpc }) => [eni, vpc]))].filter((id) => typeof id === "string");
@@ -52,7 +52,9 @@ export class Discovery {
 
   /** Queries EC2 for the other servers' interfaces, so that a preflight can distinguish them from unrelated ones. */
   async findOthers(config: ClusterConfig, ec2: () => Promise<Ec2Inspection>, signal: AbortSignal): Promise<void> {
-    const others = config.servers.filter(({ name }) => name !== this.server && lacking(config, name).length > 0);
+    const others = config.servers.filter(({ name }) =>
+      name !== this.server && optionsLackingIds(config, name).length > 0
+    );
     const vpcs = this.#known.get(this.server)?.interfaces.map(({ vpcId }) => vpcId);
     if (others.length === 0 || vpcs === undefined) return;
     const privateIps = others.flatMap(({ name }) => addressesOf(config, name));
@@ -74,11 +76,11 @@ export class Discovery {
   }
 
   /** Prefers the metadata service to the cache, because the instance may have been replaced. */
-  async #ask(config: ClusterConfig, keeps: boolean): Promise<Known> {
+  async #readOwnInterfaces(config: ClusterConfig, mayCache: boolean): Promise<KnownInterfaces> {
     const [path, addresses] = [join(config.stateDir, FILE), addressesOf(config, this.server)];
     let interfaces: OwnInterface[];
     try {
-      interfaces = await readInterfaces(this.imds, AbortSignal.timeout(FIND_MS));
+      interfaces = await readInterfaces(this.imds, AbortSignal.timeout(METADATA_TIMEOUT_MS));
     } catch (thrown) {
       const stored = STORED.safeParse(await Deno.readTextFile(path).then(JSON.parse).catch(() => undefined)).data;
       if (stored?.addresses.join() === addresses.join()) return stored;
@@ -92,7 +94,7 @@ export class Discovery {
         },
       );
     }
-    if (keeps) await replaceSynced(path, JSON.stringify({ format: 1, addresses, interfaces }));
+    if (mayCache) await replaceSynced(path, JSON.stringify({ format: 1, addresses, interfaces }));
     return { addresses, interfaces };
   }
 }
@@ -102,7 +104,7 @@ function addressesOf({ servers }: ClusterConfig, server: string): string[] {
 }
 
 /** Returns the options of a server that leave an id out. */
-function lacking({ groups, monitors }: ClusterConfig, server: string): Options[] {
+function optionsLackingIds({ groups, monitors }: ClusterConfig, server: string): Options[] {
   return [...groups.flatMap(({ resources }) => resources), ...monitors]
     .map(({ options }) => options.get(server) ?? {}).filter(lacksIds);
 }

@@ -57,7 +57,7 @@ export interface DriverPorts {
 }
 
 /** The delay between a step that failed and the next one. */
-const AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /** Drives one engine. */
 export class Driver {
@@ -109,7 +109,7 @@ export class Driver {
     const lateMs = clock.nowMs() - this.#dueMs;
     if (lateMs >= 0) this.lateness.add(lateMs);
     // The fallback if the step throws, because a failed step must not be the last one.
-    let wakeMs = clock.nowMs() + AGAIN_MS;
+    let wakeMs = clock.nowMs() + RETRY_DELAY_MS;
     try {
       this.#recordStep((recorder) => recorder.stepping(event, earlier));
       const forMs = clock.suspendedMs();
@@ -117,19 +117,19 @@ export class Driver {
         const suspended = { type: "suspended", forMs, ...(clock.wentBack ? { atLeast: true as const } : {}) } as const;
         // The engine must know that the machine slept before it counts any received message. Only the progress of
         // self-fencing goes first, because what is fenced stays fenced.
-        this.#put(this.engine.step(suspended, clock.nowMs(), [...earlier, event].filter(isFencingProgress)));
+        this.#applyOutput(this.engine.step(suspended, clock.nowMs(), [...earlier, event].filter(isFencingProgress)));
         earlier = earlier.filter((one) => !isFencingProgress(one));
         if (isFencingProgress(event)) event = { type: "tick" };
       }
       const output = this.engine.step(event, clock.nowMs(), earlier);
       wakeMs = output.wakeMs;
-      this.#put(output);
+      this.#applyOutput(output);
       this.ports.stepped();
       return output.refused;
     } finally {
       this.#recordStep((recorder) => recorder.stepped());
       this.#wakeAt(wakeMs);
-      this.inbox.worked(performance.now() - startedMs);
+      this.inbox.recordWork(performance.now() - startedMs);
     }
   }
 
@@ -141,7 +141,7 @@ export class Driver {
     await this.#write;
   }
 
-  #put({ reasons, persist, heartbeat, commands }: Output): void {
+  #applyOutput({ reasons, persist, heartbeat, commands }: Output): void {
     this.ports.record(reasons);
     if (persist && !this.#failed) this.#write = this.#save(persist);
     const actions = commands.flatMap((command) => {

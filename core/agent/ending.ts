@@ -17,7 +17,7 @@ export const EXIT_STATUS = {
   /** Something forced the agent to exit, or kept it from starting. The next start may succeed. */
   forced: 1,
   /** The arguments or the configuration are invalid. Every start fails in the same way until they are corrected. */
-  wrong: 2,
+  invalid: 2,
   /**
    * The final action `stop-service` has stopped the agent. It stays down until an operator has investigated and starts
    * it.
@@ -29,13 +29,13 @@ export const EXIT_STATUS = {
 type AgentExitStatus = Exclude<(typeof EXIT_STATUS)[keyof typeof EXIT_STATUS], 2>;
 
 /** The time limit of a graceful shutdown. */
-export const CLOSE_MS = 5_000;
+export const CLOSE_TIMEOUT_MS = 5_000;
 /** The time limit if a group may still be up: its dead man's switch stops it only once this process has exited. */
-const FORCED_CLOSE_MS = 300;
+const FORCED_CLOSE_TIMEOUT_MS = 300;
 /** The longest time that a final action waits for its notifications to be sent. */
-const FAREWELL_MS = 5_000;
+const MAX_NOTIFICATION_WAIT_MS = 5_000;
 /** How long the exit waits for a shutdown or reboot in progress, so as not to cut it short. */
-export const POWER_MS: number = FAREWELL_MS + MAX_POWER_MS + 6_000;
+export const POWER_ACTION_WAIT_MS: number = MAX_NOTIFICATION_WAIT_MS + MAX_POWER_MS + 6_000;
 
 /**
  * Returns how long a final action (stopping the agent or the machine) may wait for its notifications, in milliseconds.
@@ -44,7 +44,7 @@ export const POWER_MS: number = FAREWELL_MS + MAX_POWER_MS + 6_000;
  * wait is limited to a quarter of the remaining lease, so the action still begins before self-fencing would. In every
  * other case another server may depend on the action, so there is no wait.
  */
-export function farewellMs(
+export function notificationWaitMs(
   groups: Iterable<Pick<GroupState, "name" | "phase" | "lost" | "frozen">>,
   leaseLeftMs: (group: string) => number,
 ): number {
@@ -52,28 +52,33 @@ export function farewellMs(
     if (phase === "offline" || frozen) return Infinity;
     return !lost && LEASED.includes(phase) ? Math.max(0, leaseLeftMs(name) / 4) : 0;
   });
-  return Math.min(FAREWELL_MS, ...allowed);
+  return Math.min(MAX_NOTIFICATION_WAIT_MS, ...allowed);
 }
 
 const LEASED: readonly GroupState["phase"][] = ["activating", "online", "deactivating", "stuck"];
 
 /** Returns the time that an agent has to close everything, in milliseconds. */
-export function closeMs(ended: Ended, stopMs: number): number {
-  return inOrder(ended) ? CLOSE_MS : Math.min(FORCED_CLOSE_MS, endMs(stopMs));
+export function closeTimeoutMs(ended: AgentExit, stopMs: number): number {
+  return isGracefulExit(ended) ? CLOSE_TIMEOUT_MS : Math.min(FORCED_CLOSE_TIMEOUT_MS, endMs(stopMs));
 }
 
 /**
  * Returns the result of an exit that the engine ordered. `final`: a final action caused it. `again`: the agent is to
  * restart. `internalError`: an uncaught error of the agent, if there was one.
  */
-export function endedBy(reason: string, final: boolean, again: boolean, broken: string | undefined): Ended {
-  if (broken !== undefined) return { status: EXIT_STATUS.forced, reason: broken };
+export function agentExitOf(
+  reason: string,
+  final: boolean,
+  again: boolean,
+  internalError: string | undefined,
+): AgentExit {
+  if (internalError !== undefined) return { status: EXIT_STATUS.forced, reason: internalError };
   const status = final ? EXIT_STATUS.finalAction : EXIT_STATUS.stopped;
   return { status, reason, ...(again && !final ? { again: true } : {}) };
 }
 
 /** How and why an agent has stopped. */
-export interface Ended {
+export interface AgentExit {
   status: AgentExitStatus;
   /** A group may still be up. The dead man's switches stop it once the process has exited. */
   left?: true;
@@ -83,6 +88,6 @@ export interface Ended {
 }
 
 /** Returns true if nothing is up any more, so that the shutdown need not hurry. */
-export function inOrder({ status, left }: Ended): boolean {
+export function isGracefulExit({ status, left }: AgentExit): boolean {
   return status !== EXIT_STATUS.forced && !left;
 }

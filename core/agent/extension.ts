@@ -21,7 +21,7 @@ import type { Clock } from "./clock.ts";
 import type { Contexts } from "./contexts.ts";
 import type { StepRecorder } from "./driver.ts";
 import type { Groups } from "./groups/groups.ts";
-import type { Calm } from "./inbox.ts";
+import type { WaitForLowLoad } from "./inbox.ts";
 import type { Interconnect } from "./interconnect/interconnect.ts";
 import type { Isolation } from "./interconnect/isolation.ts";
 import type { Journal, JournalListener } from "./journal.ts";
@@ -60,7 +60,7 @@ export interface ExtensionHost {
   request(request: OperatorRequest): Why | undefined;
   view(): AgentView;
   /** Waits for an overload to pass. For work that no failover needs. */
-  calm: Calm;
+  waitForLowLoad: WaitForLowLoad;
   /** Returns what only this server knows about its running groups. */
   troubles(): Trouble[];
   /** Makes `config` the running configuration. */
@@ -83,7 +83,7 @@ export interface Extension {
   /** Returns its fields of the status. */
   view?(): Partial<AgentView>;
   /** Returns this server's configuration version, for the heartbeats. */
-  news?(): FileNews;
+  configVersion?(): FileNews;
   receive?(heartbeat: Heartbeat): void;
   /** The agent has switched to a new configuration. */
   reconfigured?(): void;
@@ -91,17 +91,17 @@ export interface Extension {
    * A final action is about to stop the agent: the last chance to send notifications. It has a time limit
    * (`ending.ts`).
    */
-  farewell?(): Promise<void>;
+  beforeFinalAction?(): Promise<void>;
   /** The engine has made its last step. RPCs to other servers still work. */
   close?(): Promise<void>;
   /** No more events follow. Writes any remaining data, unless the disk is slow. */
   flush?(): Promise<void>;
   /** Releases all resources. Only a graceful exit has time for a short wait. */
-  end?(inOrder: boolean): Promise<void> | void;
+  end?(isGraceful: boolean): Promise<void> | void;
 }
 
 /** Makes the extension for one agent, before its interconnect opens. */
-export type Extend = (host: ExtensionHost) => Extension | Promise<Extension>;
+export type ExtensionFactory = (host: ExtensionHost) => Extension | Promise<Extension>;
 
 /**
  * Loads and validates a configuration; throws a `ConfigError`. With `to run`, the drop-ins (users' plugins) live as
@@ -128,7 +128,7 @@ export interface AgentParts {
   /** Validates a `cluster.yaml` as at startup. If absent, the agent can't apply a new configuration. */
   load?: LoadConfig;
   /** The factories of the features' extensions. */
-  extensions?: readonly Extend[];
+  extensions?: readonly ExtensionFactory[];
   /** The status endpoint, once it is open. */
   url?: string;
   /** The servers of a configuration that is not committed yet. Their addresses serve only to reach each other. */

@@ -14,7 +14,7 @@ import { plainText } from "../base/plain_text.ts";
 import type { Verdict } from "../plugin/verdict.ts";
 
 /** Returns the numeric code of any error: that of a `Fault`, that for a timeout, or else that for an internal error. */
-export function numberOf(thrown: unknown): number {
+export function faultCodeOf(thrown: unknown): number {
   if (thrown instanceof Fault) return thrown.code;
   return isTimeout(thrown) ? FAULT_CODES.timeout : FAULT_CODES.internal;
 }
@@ -28,7 +28,7 @@ export function messageOf(thrown: unknown): string {
 
 /** Returns an error as data: its code, its symptom, and its message with the remedy. */
 export function failureDetailsOf(thrown: unknown): ReportedFailure & { code: number } {
-  return { code: numberOf(thrown), ...defined({ symptom: symptomOf(thrown) }), message: messageOf(thrown) };
+  return { code: faultCodeOf(thrown), ...defined({ symptom: symptomOf(thrown) }), message: messageOf(thrown) };
 }
 
 /** Returns a check result as data, with the code that is displayed for it. */
@@ -43,13 +43,13 @@ function symptomOf(thrown: unknown): string | undefined {
 
 /** Returns, for example, "(5 : the VPC does not exist; correct its id)". */
 export function faultText(thrown: unknown): string {
-  return numbered(numberOf(thrown), messageOf(thrown));
+  return numbered(faultCodeOf(thrown), messageOf(thrown));
 }
 
 /**
  * Returns the message of an error, with its remedy if it has one. It is neither sanitized nor prefixed for a timeout.
  */
-export function messageOf(error: unknown): string {
+export function rawMessageOf(error: unknown): string {
   if (error instanceof Fault) return error.remedy === "" ? error.message : `${error.message}; ${error.remedy}`;
   return error instanceof Error ? error.message : String(error);
 }

@@ -18,11 +18,11 @@ export class IdentityError extends Error {
 }
 
 /** Finds the server by `requested` (the `--server` option), else by the host name, else by an interconnect address. */
-export function identify(servers: readonly ServerConfig[], machine: Machine, asked?: string): string {
+export function identify(servers: readonly ServerConfig[], machine: Machine, requested?: string): string {
   const names = servers.map(({ name }) => name).join(", ");
-  if (asked !== undefined) {
-    if (servers.some(({ name }) => name === asked)) return asked;
-    throw new IdentityError(`--server ${asked}: cluster.yaml has no such server; its servers are ${names}`);
+  if (requested !== undefined) {
+    if (servers.some(({ name }) => name === requested)) return requested;
+    throw new IdentityError(`--server ${requested}: cluster.yaml has no such server; its servers are ${names}`);
   }
   const short = (name: string) => name.split(".")[0]!.toLowerCase();
   const byName = servers.filter((server) => {

@@ -23,42 +23,42 @@ import { type Event, isFencingProgress } from "../cluster/events.ts";
 import { type Heartbeat, ofOneLife } from "../cluster/protocol/message.ts";
 
 /** The share of the time that steps get in the long run. */
-const SHARE = 0.03;
+const STEP_TIME_SHARE = 0.03;
 /** The time that steps may take before the share applies, in milliseconds. A failover of a few groups needs less. */
 const BURST_MS = 100;
 /** The longest delay of an event: as a fraction of the heartbeat interval, and of the shortest remaining lease. */
-const [OF_INTERVAL, OF_LEASE] = [1 / 2, 1 / 8];
+const [MAX_DELAY_PER_INTERVAL, MAX_DELAY_PER_LEASE] = [1 / 2, 1 / 8];
 /** The full delay applies if the last step had this many additional events. A lone event gains nothing by waiting. */
-const CROWD = 8;
+const FULL_DELAY_BATCH_SIZE = 8;
 /** For this fraction of a heartbeat interval after a decision, heartbeats with unchanged state trigger no new one. */
-const DECISION = 1 / 4;
+const DECISION_REUSE_FRACTION = 1 / 4;
 /** A server counts as overloaded for this time after its share was used up, in milliseconds. */
-const CALM_MS = 2_000;
+const OVERLOAD_HOLD_MS = 2_000;
 /** The longest time that optional work is deferred during an overload. */
-const DEFER_MS = 60_000;
+const MAX_DEFER_MS = 60_000;
 /** A server counts as starved for this time after it was overloaded and its leases were confirmed late. */
-const STARVED_MS = 30_000;
+const STARVED_HOLD_MS = 30_000;
 /** The longest time that optional work is deferred while the server is starved. */
-const STARVED_DEFER_MS = 600_000;
+const MAX_STARVED_DEFER_MS = 600_000;
 
 /**
  * Waits while the server is overloaded, but at most `patienceMs` (a minute by default), and up to ten minutes while it
  * is starved. Never rejects.
  */
-export type Calm = (signal: AbortSignal, patienceMs?: number) => Promise<void>;
+export type WaitForLowLoad = (signal: AbortSignal, patienceMs?: number) => Promise<void>;
 
 /** The events that wait for one engine. */
 export class Inbox {
   /** The interval of the heartbeats, in milliseconds. */
   intervalMs = 0;
 
-  #answers: Event[] = [];
+  #results: Event[] = [];
   #heartbeats: Heartbeat[] = [];
   /** The last heartbeat of each server that was passed to the engine. */
   readonly #latest = new Map<string, Heartbeat>();
   #decidedMs = -Infinity;
   /** The time by which the steps so far will have used only their share. */
-  #restedMs = -Infinity;
+  #withinShareAtMs = -Infinity;
   #overloadedUntilMs = -Infinity;
   #starvedUntilMs = -Infinity;
   /** The number of events that were taken last. */
@@ -77,7 +77,7 @@ export class Inbox {
 
   /** Queues an event, at least until all packets that have arrived at the sockets are read. */
   put(event: Event): void {
-    if (event.type !== "heartbeat") this.#answers.push(event);
+    if (event.type !== "heartbeat") this.#results.push(event);
     else {
       const same = this.#heartbeats.findIndex((other) => ofOneLife(event.heartbeat, other));
       if (same === -1) this.#heartbeats.push(event.heartbeat);
@@ -88,7 +88,7 @@ export class Inbox {
   }
 
   /** Returns whether a heartbeat's state differs from that of its sender's previous heartbeat. */
-  hasNews(heartbeat: Heartbeat): boolean {
+  hasStateChanged(heartbeat: Heartbeat): boolean {
     const before = this.#latest.get(heartbeat.from);
     // Unchanged state is the same object as before (`interconnect/news.ts`).
     return before === undefined || !ofOneLife(before, heartbeat) || before.groups !== heartbeat.groups ||
@@ -99,28 +99,28 @@ export class Inbox {
   take(): Event[] {
     this.#cancel?.();
     this.#cancel = undefined;
-    const events = this.#answers;
-    const hasDecided = performance.now() - this.#decidedMs < this.intervalMs * DECISION;
+    const events = this.#results;
+    const hasDecided = performance.now() - this.#decidedMs < this.intervalMs * DECISION_REUSE_FRACTION;
     for (const heartbeat of this.#heartbeats) {
-      const isUnchanged = hasDecided && !this.hasNews(heartbeat);
+      const isUnchanged = hasDecided && !this.hasStateChanged(heartbeat);
       if (!isUnchanged) this.#decidedMs = performance.now();
       this.#latest.set(heartbeat.from, heartbeat);
       events.push({ type: "heartbeat", heartbeat, ...isUnchanged && { unchanged: true } });
     }
-    [this.#answers, this.#heartbeats] = [[], []];
+    [this.#results, this.#heartbeats] = [[], []];
     if (events.length > 0) this.#taken = events.length;
     return events;
   }
 
   /** Notes that a step, or the reading of a heartbeat, has just taken `ms`. */
-  worked(ms: number): void {
+  recordWork(ms: number): void {
     const nowMs = performance.now();
-    const restedMs = Math.max(this.#restedMs, nowMs - BURST_MS / SHARE) + ms / SHARE;
+    const withinShareAtMs = Math.max(this.#withinShareAtMs, nowMs - BURST_MS / STEP_TIME_SHARE) + ms / STEP_TIME_SHARE;
     // One stall must not slow the server down for long.
-    this.#restedMs = Math.min(restedMs, nowMs + this.intervalMs * OF_INTERVAL);
-    if (restedMs <= nowMs) return;
-    this.#overloadedUntilMs = nowMs + CALM_MS;
-    if (this.lags()) this.#starvedUntilMs = nowMs + STARVED_MS;
+    this.#withinShareAtMs = Math.min(withinShareAtMs, nowMs + this.intervalMs * MAX_DELAY_PER_INTERVAL);
+    if (withinShareAtMs <= nowMs) return;
+    this.#overloadedUntilMs = nowMs + OVERLOAD_HOLD_MS;
+    if (this.lags()) this.#starvedUntilMs = nowMs + STARVED_HOLD_MS;
   }
 
   /** True if the steps have lately taken more than their share. */
@@ -133,17 +133,18 @@ export class Inbox {
     return performance.now() < this.#starvedUntilMs;
   }
 
-  readonly calm: Calm = async (signal, patienceMs = DEFER_MS) => {
+  readonly waitForLowLoad: WaitForLowLoad = async (signal, patienceMs = MAX_DEFER_MS) => {
     const startedMs = performance.now();
-    const limitMs = () => this.isStarved ? STARVED_DEFER_MS : this.isOverloaded ? patienceMs : 0;
-    while (performance.now() - startedMs < limitMs() && await elapsed(CALM_MS, signal));
+    const limitMs = () => this.isStarved ? MAX_STARVED_DEFER_MS : this.isOverloaded ? patienceMs : 0;
+    while (performance.now() - startedMs < limitMs() && await elapsed(OVERLOAD_HOLD_MS, signal));
   };
 
   #schedule(): () => void {
-    let restMs = (this.#restedMs - performance.now()) * Math.min(1, Math.max(0, this.#taken - 1) / CROWD);
-    if (restMs >= 1) restMs = Math.min(restMs, this.leaseLeftMs() * OF_LEASE);
-    if (restMs >= 1) {
-      const timer = later("events that waited", restMs, this.due);
+    let delayMs = (this.#withinShareAtMs - performance.now()) *
+      Math.min(1, Math.max(0, this.#taken - 1) / FULL_DELAY_BATCH_SIZE);
+    if (delayMs >= 1) delayMs = Math.min(delayMs, this.leaseLeftMs() * MAX_DELAY_PER_LEASE);
+    if (delayMs >= 1) {
+      const timer = later("events that waited", delayMs, this.due);
       return () => clearTimeout(timer);
     }
     return afterIo("events that waited", this.due);

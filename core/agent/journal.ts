@@ -35,9 +35,9 @@ const MAX_JOURNAL_BYTES = 10 * 1024 * 1024;
 const MAX_WAITING = 10_000;
 const MAX_WAITING_LENGTH = 4 * 1024 * 1024;
 /** The number of lines kept in memory. */
-const RECENT = 200;
+const MAX_RECENT_LINES = 200;
 /** The number of lines kept about actions that `--no-power` withheld. They are rare, and must stay visible. */
-const WITHHELD = 20;
+const MAX_WITHHELD_LINES = 20;
 
 /** Gets journal lines in addition to the file. */
 export type JournalListener = (line: JournalLine) => void;
@@ -77,9 +77,9 @@ export class Journal {
       const text = messageOf(reason);
       const line = plainValue({ time: new Date().toISOString(), server: this.server, text, ...reason });
       this.#recent.push(line);
-      if (this.#recent.length > RECENT) this.#recent.shift();
+      if (this.#recent.length > MAX_RECENT_LINES) this.#recent.shift();
       if (line.code === "power-withheld") this.#withheld.push(line);
-      if (this.#withheld.length > WITHHELD) this.#withheld.shift();
+      if (this.#withheld.length > MAX_WITHHELD_LINES) this.#withheld.shift();
       this.#queue(JSON.stringify(line));
       for (const listener of this.#listeners) {
         try {
@@ -130,7 +130,7 @@ export class Journal {
   }
 
   /** Returns the latest lines, the oldest first. */
-  recent(count = RECENT): JournalLine[] {
+  recent(count = MAX_RECENT_LINES): JournalLine[] {
     return this.#recent.slice(-count);
   }
 

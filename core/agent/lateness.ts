@@ -73,7 +73,7 @@ export interface Gauges {
   longCallbacks: typeof longCallbacks;
 }
 
-const OWN: Gauges = {
+const PROCESS_GAUGES: Gauges = {
   nowMs: () => performance.now(),
   cpuMs() {
     const { user, system } = process.cpuUsage();
@@ -88,7 +88,7 @@ export class Lateness {
   readonly #sources = new Map<string, { histogram: Histogram; worstMs: number }>();
   #cpuMs: number;
 
-  constructor(private readonly gauges: Gauges = OWN) {
+  constructor(private readonly gauges: Gauges = PROCESS_GAUGES) {
     this.#cpuMs = gauges.cpuMs();
   }
 

@@ -15,7 +15,7 @@ import { traitsOf } from "../plugin/stop_plan.ts";
 import type { Watcher } from "./watchers/watcher.ts";
 
 /** The time until a new start is examined, and until a first finding is confirmed. */
-const ROUND_MS = 5_000;
+const ROUND_INTERVAL_MS = 5_000;
 /** The number of rounds until the next examination, while there is a problem and while there is none. */
 const ROUNDS = { problem: 2, healthy: 12 } as const;
 const TIMEOUT_MS = 10_000;
@@ -60,7 +60,7 @@ export class ListenWatch implements Watcher {
 
   /** Watches until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    for (let round = 0; await elapsed(ROUND_MS, signal); round++) {
+    for (let round = 0; await elapsed(ROUND_INTERVAL_MS, signal); round++) {
       for (const group of this.parts.config().groups) {
         const sinceMs = this.#onlineSinceMs(group.name);
         if (this.#results.get(group.name)?.sinceMs !== sinceMs) this.#results.delete(group.name);

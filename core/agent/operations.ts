@@ -16,11 +16,11 @@ import { OPERATIONS } from "../operations/table.ts";
 import { type AnyRpc, type Ask, type Handler, handler } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
 import type { Readiness } from "./readiness/readiness.ts";
-import { clockMs, name, reasonSchema, words } from "./schemas.ts";
+import { clockMs, name, operatorText, reasonSchema } from "./schemas.ts";
 import type { AgentView } from "./view.ts";
 
 /** The result of an operator's request. */
-export interface Operated {
+export interface OperationResult {
   /** The server that handled the request. */
   on: string;
   /** Why it refused; absent if it executes the request. */
@@ -28,12 +28,12 @@ export interface Operated {
 }
 
 /** The timeout of an RPC to another server. */
-const ANSWER_MS = 4_000;
+const RPC_TIMEOUT_MS = 4_000;
 
 /**
  * The time that the target of a move has to repeat its preflight. It must fit into the 5 s that a CLI command waits.
  */
-const RECHECK_MS = 3_000;
+const RECHECK_TIMEOUT_MS = 3_000;
 
 /** The interval between checks of whether a forwarded request has reached this server by heartbeat. */
 const POLL_INTERVAL_MS = 50;
@@ -42,13 +42,13 @@ const SCHEMAS: Readonly<Record<Field["kind"], z.ZodMiniType>> = {
   name,
   flag: z.boolean(),
   time: z.exactOptional(clockMs),
-  reason: z.exactOptional(words),
+  reason: z.exactOptional(operatorText),
 };
 /**
  * A request has the name and the fields of its operation. These are the exceptions, whose format earlier releases have
  * fixed.
  */
-const OTHER_FORMS: Readonly<Record<string, Readonly<Record<string, z.ZodMiniType>>>> = {
+const LEGACY_FORMS: Readonly<Record<string, Readonly<Record<string, z.ZodMiniType>>>> = {
   "move": { group: name, to: name, force: z.exactOptional(z.boolean()) },
   "freeze": { group: name, note: z.object({ reason: SCHEMAS.reason, forMs: SCHEMAS.time }) },
   "fail-monitor": { monitor: name, clear: z.boolean() },
@@ -58,7 +58,7 @@ const asked = z.discriminatedUnion(
   [...new Map(Object.values(OPERATIONS).map(({ request, fields }) => [request({}, "").op, fields]))].map(
     ([op, fields]) => {
       const own = Object.fromEntries(Object.entries(fields).map(([name, { kind }]) => [name, SCHEMAS[kind]]));
-      return z.object({ op: z.literal(op), ...OTHER_FORMS[op] ?? own, by: words });
+      return z.object({ op: z.literal(op), ...LEGACY_FORMS[op] ?? own, by: operatorText });
     },
   ) as never,
 ) as z.ZodMiniType<PassedRequest>;
@@ -88,7 +88,7 @@ const recheckRpc = {
 export type Took = z.output<typeof tookRpc.answered>;
 
 /** The result of a dry run. */
-export interface Rehearsed {
+export interface DryRunResult {
   /** Why the request would be refused; absent if it would be executed. */
   refused?: Why;
   /** The start and stop times of the request's group on its active server; absent if it concerns no group. */
@@ -98,27 +98,27 @@ export interface Rehearsed {
 /** The operations of one agent. */
 export class Operations {
   /** The views of all servers. */
-  readonly statuses: Statuses;
+  readonly statuses: StatusCollector;
   /** The RPC handlers for other servers. */
   readonly handlers: readonly Handler[];
 
   /**
-   * `here` hands a request to the engine of this server, and returns why it is refused. `status` returns the status of
+   * `handleLocally` hands a request to the engine of this server, and returns why it is refused. `status` returns the status of
    * this server.
    */
   constructor(
     private readonly server: string,
     private readonly engine: Pick<Engine, "view" | "fork">,
-    private readonly here: (request: PassedRequest) => Why | undefined,
+    private readonly handleLocally: (request: PassedRequest) => Why | undefined,
     private readonly ask: Ask,
     status: () => AgentStatus,
     private readonly clock: Pick<Clock, "nowMs">,
     private readonly readiness: Pick<Readiness, "recheck">,
   ) {
-    this.statuses = new Statuses(server, () => engine.view().servers.map(({ name }) => name), status, ask);
+    this.statuses = new StatusCollector(server, () => engine.view().servers.map(({ name }) => name), status, ask);
     this.handlers = [
-      handler(operateRpc, async (request) => this.here(await this.#rechecked(request)) ?? null),
-      handler(recheckRpc, ({ group }) => this.#isFit(group)),
+      handler(operateRpc, async (request) => this.handleLocally(await this.#rechecked(request)) ?? null),
+      handler(recheckRpc, ({ group }) => this.#recheckReadiness(group)),
       handler(tookRpc, ({ group }) => this.#took(group)),
       this.statuses.handler,
     ];
@@ -128,7 +128,7 @@ export class Operations {
    * Executes a request on the server `on`, by default on the one that must handle it. Rejects if that server does not
    * respond.
    */
-  async execute(request: PassedRequest, on?: string): Promise<Operated> {
+  async execute(request: PassedRequest, on?: string): Promise<OperationResult> {
     const { servers } = this.engine.view();
     const { server: me } = this;
     if (on !== undefined && !servers.some(({ name }) => name === on)) {
@@ -137,17 +137,17 @@ export class Operations {
     if (on !== undefined && on !== me) {
       const requests = this.#split(request);
       // Try the unsplit request first: only that shows the other server which suspension is meant.
-      const isDone = requests[0] !== request && (await this.#pass(on, request)).refused === undefined;
+      const isDone = requests[0] !== request && (await this.#forward(on, request)).refused === undefined;
       for (const one of isDone ? [] : requests) {
-        const operated = await this.#pass(on, one);
-        if (operated.refused !== undefined) return operated;
+        const result = await this.#forward(on, one);
+        if (result.refused !== undefined) return result;
       }
-      await Promise.all(requests.map((one) => this.#awaitHeard(one)));
+      await Promise.all(requests.map((one) => this.#awaitPropagation(one)));
       return { on };
     }
-    const refused = this.here(await this.#rechecked(request));
+    const refused = this.handleLocally(await this.#rechecked(request));
     if (refused === undefined) return { on: me };
-    if (refused.kind === "is-blocked" && on === undefined) return await this.#pass(refused.server, request);
+    if (refused.kind === "is-blocked" && on === undefined) return await this.#forward(refused.server, request);
     if (refused.kind === "not-online-here" && refused.server !== null && on === undefined) {
       return await this.execute(request, refused.server);
     }
@@ -155,19 +155,19 @@ export class Operations {
     if (on === me || !elsewhere) return { on: me, refused };
     // The monitor runs where its target is active.
     const others = servers.filter(({ name, status }) => name !== me && status === "online");
-    const answers = await Promise.all(others.map(({ name }) => this.#pass(name, request).catch(() => undefined)));
+    const answers = await Promise.all(others.map(({ name }) => this.#forward(name, request).catch(() => undefined)));
     return answers.find((answer) => answer !== undefined && answer.refused === undefined) ?? { on: me, refused };
   }
 
   /** Performs a dry run: returns what a request would do, and changes nothing. */
-  async rehearse(asked: PassedRequest): Promise<Rehearsed> {
+  async dryRun(asked: PassedRequest): Promise<DryRunResult> {
     const request = await this.#rechecked(asked);
     const { refused } = this.engine.fork().step({ type: "operator", request }, this.clock.nowMs());
     if (!("group" in request)) return refused === undefined ? {} : { refused };
     const activeServer = this.engine.view().groups.find(({ name }) => name === request.group)?.carrier ?? this.server;
     const took = activeServer === this.server
       ? this.#took(request.group)
-      : await this.ask(activeServer, tookRpc, { group: request.group }, AbortSignal.timeout(ANSWER_MS))
+      : await this.ask(activeServer, tookRpc, { group: request.group }, AbortSignal.timeout(RPC_TIMEOUT_MS))
         .catch(() => this.#took(request.group));
     return refused === undefined ? { took } : { refused, took };
   }
@@ -180,14 +180,14 @@ export class Operations {
     if (request.op !== "move" || request.force) return request;
     const { group, to } = request;
     if (this.#obstacle(to, group)?.kind !== "preflight") return request;
-    const isFit = to === this.server
-      ? await this.#isFit(group)
-      : await this.ask(to, recheckRpc, { group }, AbortSignal.timeout(RECHECK_MS)).catch(() => false);
-    return isFit ? { ...request, force: true } : request;
+    const isReady = to === this.server
+      ? await this.#recheckReadiness(group)
+      : await this.ask(to, recheckRpc, { group }, AbortSignal.timeout(RECHECK_TIMEOUT_MS)).catch(() => false);
+    return isReady ? { ...request, force: true } : request;
   }
 
-  async #isFit(group: string): Promise<boolean> {
-    await atMost(RECHECK_MS, this.readiness.recheck());
+  async #recheckReadiness(group: string): Promise<boolean> {
+    await atMost(RECHECK_TIMEOUT_MS, this.readiness.recheck());
     return this.#obstacle(this.server, group) === undefined;
   }
 
@@ -201,8 +201,8 @@ export class Operations {
   }
 
   /** Waits a moment until this server knows of a request too, so that its status does not contradict the response. */
-  async #awaitHeard(request: PassedRequest): Promise<void> {
-    const signal = AbortSignal.timeout(ANSWER_MS);
+  async #awaitPropagation(request: PassedRequest): Promise<void> {
+    const signal = AbortSignal.timeout(RPC_TIMEOUT_MS);
     const isHeard = () => OPERATIONS[request.op]?.isHeard?.(request as Values, this.engine.view()) ?? true;
     while (!signal.aborted && !isHeard()) await elapsed(POLL_INTERVAL_MS, signal);
   }
@@ -217,9 +217,9 @@ export class Operations {
     return meant.length > 0 ? meant.map(({ name }) => ({ ...request, monitor: name })) : [request];
   }
 
-  async #pass(on: string, request: PassedRequest): Promise<Operated> {
+  async #forward(on: string, request: PassedRequest): Promise<OperationResult> {
     try {
-      const refused = await this.ask(on, operateRpc, request, AbortSignal.timeout(ANSWER_MS));
+      const refused = await this.ask(on, operateRpc, request, AbortSignal.timeout(RPC_TIMEOUT_MS));
       return refused === null ? { on } : { on, refused };
     } catch (thrown) {
       throw new Error(`${on} did not confirm the request: ${(thrown as Error).message}`, { cause: thrown });
@@ -251,7 +251,7 @@ export const statusRpc = {
  * Collects the status of every server, and serves this server's status to the others. In a network partition each side
  * sees a different cluster, and troubleshooting needs both views.
  */
-export class Statuses {
+export class StatusCollector {
   readonly handler: Handler = handler(statusRpc, () => ({ ...this.own() }));
 
   /** `servers` returns the names of all servers, `own` the status of this one. */
@@ -270,7 +270,7 @@ export class Statuses {
     await Promise.all(
       this.servers().filter((server) => server !== me).map(async (server) => {
         try {
-          const status = await this.ask(server, statusRpc, null, AbortSignal.timeout(ANSWER_MS));
+          const status = await this.ask(server, statusRpc, null, AbortSignal.timeout(RPC_TIMEOUT_MS));
           statuses[server] = status as unknown as AgentStatus;
         } catch (thrown) {
           missing.push({ server, why: thrown instanceof Error ? thrown.message : String(thrown) });

@@ -18,7 +18,7 @@ import type { Asker, Condition } from "../cluster/reasons/why.ts";
 import { checkTiming } from "../cluster/timing.ts";
 import { type DurableState, FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { MachineFacts } from "../os/os.ts";
-import { MARK, MOST_MARKS } from "./votes/cluster_mark.ts";
+import { MARK, MAX_MARKS } from "./votes/cluster_mark.ts";
 import { schemaOf } from "./schema_of.ts";
 
 // A *reason* is a structured explanation of an event, `{ kind, ...facts }`. Another version of Baton may send kinds and
@@ -28,49 +28,49 @@ import { schemaOf } from "./schema_of.ts";
 /** The maximum length of a text in a reason, in characters. */
 export const MAX_REASON_LENGTH = 4_096;
 /** The maximum length of a text that an operator entered. Heartbeats contain many of them, and must stay small. */
-const MAX_WORDS_LENGTH = 1_024;
+const MAX_OPERATOR_TEXT_LENGTH = 1_024;
 /** The largest number of facts in a reason, and of parts in a list. */
 const MAX_FACTS = 64;
 /** The largest depth of reasons inside of reasons. */
 const MAX_DEPTH = 12;
 
 /** An operator's name or stated reason. Every server truncates it to the same length. */
-export const words = z.pipe(
+export const operatorText = z.pipe(
   z.string(),
-  z.transform((text) => cutText(text, MAX_WORDS_LENGTH)),
+  z.transform((text) => truncateText(text, MAX_OPERATOR_TEXT_LENGTH)),
 ) as unknown as z.ZodMiniType<string>;
 
 /** Returns the schema of a reason of any kind. */
 export function reasonSchema<Reason extends { kind: string }>(): z.ZodMiniType<Reason> {
   const shape = z.looseObject({ kind: z.string().check(z.minLength(1), z.maxLength(64)) });
-  return z.pipe(shape, z.transform((reason) => cutToSize(reason))) as unknown as z.ZodMiniType<Reason>;
+  return z.pipe(shape, z.transform((reason) => truncateReason(reason))) as unknown as z.ZodMiniType<Reason>;
 }
 
 /** Returns the same reason with its texts, numbers, lists and depth within bounds. */
-export function cutToSize<Reason>(reason: Reason): Reason {
-  return fits(reason, 0) ? reason : cut(reason, 0) as Reason;
+export function truncateReason<Reason>(reason: Reason): Reason {
+  return fits(reason, 0) ? reason : truncate(reason, 0) as Reason;
 }
 
 /** Nearly all reasons fit, and need no copy. */
 function fits(value: unknown, depth: number): boolean {
-  if (typeof value !== "object" || value === null) return cut(value, depth) === value;
+  if (typeof value !== "object" || value === null) return truncate(value, depth) === value;
   const parts = Object.values(value);
   return depth < MAX_DEPTH && parts.length <= MAX_FACTS && parts.every((part) => fits(part, depth + 1));
 }
 
-function cut(value: unknown, depth: number): unknown {
-  if (typeof value === "string") return cutText(value, MAX_REASON_LENGTH);
+function truncate(value: unknown, depth: number): unknown {
+  if (typeof value === "string") return truncateText(value, MAX_REASON_LENGTH);
   // Nothing is decided by a number in a reason. It is only shown.
   if (typeof value === "number") return Math.max(-MAX_COUNT, Math.min(value, MAX_COUNT));
   if (typeof value !== "object" || value === null) return value;
   if (depth >= MAX_DEPTH) return null;
-  if (Array.isArray(value)) return value.slice(0, MAX_FACTS).map((each) => cut(each, depth + 1));
+  if (Array.isArray(value)) return value.slice(0, MAX_FACTS).map((each) => truncate(each, depth + 1));
   return Object.fromEntries(
-    Object.entries(value).slice(0, MAX_FACTS).map(([key, each]) => [key, cut(each, depth + 1)]),
+    Object.entries(value).slice(0, MAX_FACTS).map(([key, each]) => [key, truncate(each, depth + 1)]),
   );
 }
 
-function cutText(text: string, longest: number): string {
+function truncateText(text: string, longest: number): string {
   return text.length > longest ? `${text.slice(0, longest - 3)}...` : text;
 }
 
@@ -117,17 +117,17 @@ const intent = z.object({
   to: z.exactOptional(name),
   recovery: z.exactOptional(z.literal(true)),
   frozen: z.exactOptional(z.object({
-    reason: z.exactOptional(words),
+    reason: z.exactOptional(operatorText),
     forMs: z.exactOptional(clockMs),
     lastedMs: z.exactOptional(clockMs),
   })),
-  by: z.union([words, reasonSchema<Exclude<Asker, string>>()]),
+  by: z.union([operatorText, reasonSchema<Exclude<Asker, string>>()]),
 });
 const standingRequest = z.object({
   version: count,
   on: z.boolean(),
-  by: words,
-  reason: z.exactOptional(words),
+  by: operatorText,
+  reason: z.exactOptional(operatorText),
   force: z.exactOptional(z.literal(true)),
   leftMs: z.exactOptional(clockMs),
 });
@@ -193,8 +193,8 @@ const trouble = schemaOf<Trouble>()(z.object({
   kept: z.exactOptional(z.enum(["refused", "unrecovered"])),
   optional: z.exactOptional(z.literal(true)),
   code: z.exactOptional(z.int()),
-  message: z.exactOptional(words),
-  is: z.exactOptional(z.object({ kind: z.enum(STRAY_KINDS), name: words })),
+  message: z.exactOptional(operatorText),
+  is: z.exactOptional(z.object({ kind: z.enum(STRAY_KINDS), name: operatorText })),
   port: z.exactOptional(z.int()),
 }));
 /**
@@ -208,10 +208,10 @@ const troubles = z.pipe(
 const obstacle = schemaOf<Obstacle>()(z.object({
   kind: z.enum(OBSTACLE_KINDS),
   group: z.exactOptional(name),
-  name: words,
+  name: operatorText,
   blocks: z.exactOptional(z.literal(true)),
   code: z.exactOptional(z.int()),
-  message: z.exactOptional(words),
+  message: z.exactOptional(operatorText),
 }));
 const obstacles = z.pipe(
   z.array(z.unknown()),
@@ -226,7 +226,7 @@ export const undoBar = z.catch(z.enum(["servers", "storage"]), "servers");
 export const failedChange = z.object({ group: name, server: name, name: z.string(), message: z.string() });
 
 /** The header of a heartbeat: the timestamps and acknowledgements, which change each time. */
-export const pulseSchema = schemaOf<Pulse>()(z.object({
+export const heartbeatHeaderSchema = schemaOf<Pulse>()(z.object({
   from: name,
   incarnation: name,
   sequence: count,
@@ -275,7 +275,7 @@ export const groupLineSchema = schemaOf<[string, GroupNews]>()(z.tuple([
 /**
  * The rest of a heartbeat: the state of the server itself. Among the standing requests, only a suspension has `via`.
  */
-export const serverNewsSchema = schemaOf<
+export const serverStateSchema = schemaOf<
   Omit<Heartbeat, keyof Pulse | "groups">,
   `.standing.${"drain" | "reset"}.*.via`
 >()(z.object({
@@ -307,7 +307,7 @@ export const serverNewsSchema = schemaOf<
   ),
   machine: z.exactOptional(machine),
   machines,
-  marks: z.exactOptional(z.array(z.string().check(z.regex(MARK))).check(z.maxLength(MOST_MARKS))),
+  marks: z.exactOptional(z.array(z.string().check(z.regex(MARK))).check(z.maxLength(MAX_MARKS))),
   keys: z.exactOptional(z.array(text(64)).check(z.maxLength(8))),
   file: z.exactOptional(z.object({
     generation: count,
@@ -370,39 +370,41 @@ export const factsSchema = schemaOf<MachineFacts>()(z.object({
  * concern. The rest of the state can be kept: no server's right to run a group depends on these requests, and the other
  * servers resend those that they know.
  */
-export function withoutBadWishes(state: unknown): { state: unknown; names: string[] } {
-  const { intents, served: dealt, standing: asked } = (state ?? {}) as Partial<DurableState>;
-  if (!intents || !dealt) return { state, names: [] };
-  const groups = [...new Set([...Object.keys(intents), ...Object.keys(dealt)])].filter((group) =>
+export function withoutInvalidRequests(state: unknown): { state: unknown; names: string[] } {
+  const { intents, served: handled, standing: storedStanding } = (state ?? {}) as Partial<DurableState>;
+  if (!intents || !handled) return { state, names: [] };
+  const groups = [...new Set([...Object.keys(intents), ...Object.keys(handled)])].filter((group) =>
     (group in intents && !intent.safeParse(intents[group]).success) ||
-    (group in dealt && !served.safeParse(dealt[group]).success) ||
+    (group in handled && !served.safeParse(handled[group]).success) ||
     // A server can't have handled a later request than the latest one.
-    (dealt[group] ?? -1) > (intents[group]?.version ?? 0)
+    (handled[group] ?? -1) > (intents[group]?.version ?? 0)
   );
   const rest = <T>(of: Record<string, T>) =>
     Object.fromEntries(Object.entries(of).filter(([group]) => !groups.includes(group)));
-  const others = withoutBadRequests(asked);
+  const others = withoutInvalidStanding(storedStanding);
   return {
-    state: { ...state as DurableState, intents: rest(intents), served: rest(dealt), ...others.sound },
+    state: { ...state as DurableState, intents: rest(intents), served: rest(handled), ...others.valid },
     names: [...groups, ...others.names],
   };
 }
 
-function withoutBadRequests(asked: Standing | undefined): { sound: { standing?: Standing }; names: string[] } {
-  if (asked === undefined) return { sound: {}, names: [] };
-  const sound: Standing = {};
+function withoutInvalidStanding(
+  storedStanding: Standing | undefined,
+): { valid: { standing?: Standing }; names: string[] } {
+  if (storedStanding === undefined) return { valid: {}, names: [] };
+  const valid: Standing = {};
   const names: string[] = [];
   for (const kind of STANDING_KINDS) {
-    for (const [name, request] of Object.entries(asked[kind] ?? {})) {
-      if (standingRequest.safeParse(request).success) sound[kind] = { ...sound[kind], [name]: request };
+    for (const [name, request] of Object.entries(storedStanding[kind] ?? {})) {
+      if (standingRequest.safeParse(request).success) valid[kind] = { ...valid[kind], [name]: request };
       else names.push(name);
     }
   }
-  return { sound: { standing: sound }, names };
+  return { valid: { standing: valid }, names };
 }
 
 /** Returns whether all validation errors are about impossible numbers. No version of Baton writes these. */
-export function isOfNumbers({ issues }: z.core.$ZodError): boolean {
+export function hasOnlyNumberErrors({ issues }: z.core.$ZodError): boolean {
   return issues.every((issue) =>
     issue.code === "too_big" || issue.code === "too_small" ||
     (issue.code === "invalid_type" && issue.expected === "int")

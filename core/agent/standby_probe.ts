@@ -21,16 +21,16 @@ import { traitsOf } from "../plugin/stop_plan.ts";
 import type { Watcher } from "./watchers/watcher.ts";
 
 /** The delay between two rounds, and the time for which a group must have been offline. */
-const ROUND_MS = 5_000;
-const QUIET_MS = 2_000;
+const ROUND_INTERVAL_MS = 5_000;
+const MIN_OFFLINE_MS = 2_000;
 /** The delay before a finding is confirmed, and the timeout of a probe. */
-const AGAIN_MS = 1_000;
+const CONFIRM_DELAY_MS = 1_000;
 const PROBE_TIMEOUT_MS = 20_000;
 /** A resource is probed once in this many rounds: if the probe queries the system, and if it runs a program. */
 const SYSTEM_ROUNDS = 3;
 const PROGRAM_ROUNDS = 12;
 /** The delay after a round is at least this multiple of the time that its probes took. */
-const REST = 20;
+const ROUND_DELAY_FACTOR = 20;
 
 /** The parts of the agent that the probe uses. */
 export interface StandbyProbeParts {
@@ -55,7 +55,7 @@ interface ProbeMethod {
 }
 
 /** The knowledge of a resource since its group became offline. */
-interface Known {
+interface ProbeState {
   group: string;
   dueRound: number;
   stray?: Trouble;
@@ -63,9 +63,9 @@ interface Known {
 
 /** The probes of one agent. */
 export class StandbyProbe implements Watcher {
-  readonly #known = new Map<string, Known>();
+  readonly #known = new Map<string, ProbeState>();
   /** The resources whose program has at some time reported "not running". */
-  readonly #believed = new Set<string>();
+  readonly #trusted = new Set<string>();
   #inFlight: { group: string; stop: AbortController } | undefined;
   #spentMs = 0;
 
@@ -83,10 +83,14 @@ export class StandbyProbe implements Watcher {
 
   /** Probes until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    for (let round = 0; await elapsed(Math.max(ROUND_MS, REST * this.#spentMs), signal); round++) {
+    for (
+      let round = 0;
+      await elapsed(Math.max(ROUND_INTERVAL_MS, ROUND_DELAY_FACTOR * this.#spentMs), signal);
+      round++
+    ) {
       this.#spentMs = 0;
       const resources = this.parts.config().groups
-        .filter(({ name, servers }) => servers.includes(this.parts.contexts.server) && this.#isQuiet(name))
+        .filter(({ name, servers }) => servers.includes(this.parts.contexts.server) && this.#mayProbe(name))
         .flatMap(({ resources }) => resources);
       const names = new Set(resources.map(({ name }) => name));
       for (const name of this.#known.keys()) if (!names.has(name)) this.#known.delete(name);
@@ -101,10 +105,12 @@ export class StandbyProbe implements Watcher {
     if (round < known.dueRound) return;
     const method = this.#methodFor(resource);
     known.dueRound = round + (method?.rounds ?? PROGRAM_ROUNDS);
-    let runs = method && await this.#ask(group, method, signal);
-    if (runs === false) this.#believed.add(name);
-    if (!method || !runs || (method.is === undefined && !this.#believed.has(name))) return void delete known.stray;
-    if (known.stray === undefined) runs = await elapsed(AGAIN_MS, signal) && await this.#ask(group, method, signal);
+    let runs = method && await this.#runProbe(group, method, signal);
+    if (runs === false) this.#trusted.add(name);
+    if (!method || !runs || (method.is === undefined && !this.#trusted.has(name))) return void delete known.stray;
+    if (known.stray === undefined) {
+      runs = await elapsed(CONFIRM_DELAY_MS, signal) && await this.#runProbe(group, method, signal);
+    }
     if (!runs) return;
     // Probe in every round now, so that the status clears soon after an operator stops the resource.
     known.dueRound = round + 1;
@@ -114,8 +120,8 @@ export class StandbyProbe implements Watcher {
     this.parts.record([error({ kind: "stray", group, resource: name, me: this.parts.contexts.server, ...is })]);
   }
 
-  async #ask(group: string, method: ProbeMethod, signal: AbortSignal): Promise<boolean | undefined> {
-    if (!this.#isQuiet(group)) return undefined;
+  async #runProbe(group: string, method: ProbeMethod, signal: AbortSignal): Promise<boolean | undefined> {
+    if (!this.#mayProbe(group)) return undefined;
     const { stop } = this.#inFlight = { group, stop: new AbortController() };
     const startedMs = this.parts.nowMs();
     const runs = await bounded(AbortSignal.any([signal, stop.signal]), PROBE_TIMEOUT_MS, method.runs).catch(() =>
@@ -123,7 +129,7 @@ export class StandbyProbe implements Watcher {
     );
     this.#inFlight = undefined;
     // A program that hangs costs no processor.
-    this.#spentMs += Math.min(AGAIN_MS, this.parts.nowMs() - startedMs);
+    this.#spentMs += Math.min(CONFIRM_DELAY_MS, this.parts.nowMs() - startedMs);
     return stop.signal.aborted ? undefined : runs;
   }
 
@@ -131,7 +137,7 @@ export class StandbyProbe implements Watcher {
     const { contexts } = this.parts;
     const { type, plugin, group } = resource;
     const options = resource.options.get(contexts.server) ?? {};
-    const asked = (subject: ResourceConfig | MonitorConfig) => async (signal: AbortSignal) => {
+    const checkWith = (subject: ResourceConfig | MonitorConfig) => async (signal: AbortSignal) => {
       const verdict = await subject.plugin.check?.(contexts.of({ ...subject, group }, signal));
       return verdict === undefined || verdict.status === "unknown" ? undefined : verdict.status !== "error";
     };
@@ -139,10 +145,14 @@ export class StandbyProbe implements Watcher {
     switch (kind) {
       case "service": {
         const is: Stray = { kind: Deno.build.os === "windows" ? "service" : "unit", name };
-        return { is, rounds: SYSTEM_ROUNDS, runs: asked(resource) };
+        return { is, rounds: SYSTEM_ROUNDS, runs: checkWith(resource) };
       }
       case "mount":
-        return { is: { kind, name }, rounds: plugin.mirrored ? PROGRAM_ROUNDS : SYSTEM_ROUNDS, runs: asked(resource) };
+        return {
+          is: { kind, name },
+          rounds: plugin.mirrored ? PROGRAM_ROUNDS : SYSTEM_ROUNDS,
+          runs: checkWith(resource),
+        };
       case "address": {
         const runs = async (signal: AbortSignal) =>
           (await contexts.os.nics(signal)).some(({ addresses }) => addresses.some(({ ip }) => ip === name));
@@ -155,15 +165,15 @@ export class StandbyProbe implements Watcher {
       return monitor.type === type && !this.parts.suspended(monitor.name) &&
         Object.entries(options).every(([key, value]) => JSON.stringify(theirs[key]) === JSON.stringify(value));
     });
-    return own && { rounds: PROGRAM_ROUNDS, runs: asked(own) };
+    return own && { rounds: PROGRAM_ROUNDS, runs: checkWith(own) };
   }
 
   #isOffline(group: string): boolean {
     return this.parts.group(group)?.phase === "offline";
   }
 
-  #isQuiet(group: string): boolean {
+  #mayProbe(group: string): boolean {
     const { phase, sinceMs = 0 } = this.parts.group(group) ?? {};
-    return phase === "offline" && this.parts.nowMs() - sinceMs >= QUIET_MS && !this.parts.frozenHere(group);
+    return phase === "offline" && this.parts.nowMs() - sinceMs >= MIN_OFFLINE_MS && !this.parts.frozenHere(group);
   }
 }

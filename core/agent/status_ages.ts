@@ -42,7 +42,7 @@ const MAX_POLL_INTERVAL_MS = 5_000;
  * This long after the latest change, only the passing of time can cause a problem. It is also the polling interval from
  * then on.
  */
-const REST_MS = 15_000;
+const IDLE_INTERVAL_MS = 15_000;
 
 interface Since {
   ms: number;
@@ -57,7 +57,7 @@ export class StatusAges<View extends Seen> {
   /** The estimated duration of a poll. It grows slowly, because a single poll may have waited for a CPU. */
   #costMs = 1;
   #changedMs = performance.now();
-  #rests = false;
+  #isIdle = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
@@ -72,9 +72,11 @@ export class StatusAges<View extends Seen> {
       const startedMs = performance.now();
       this.view();
       this.#costMs = Math.min(1.5 * this.#costMs, performance.now() - startedMs);
-      this.#rests = startedMs - this.#changedMs > REST_MS;
+      this.#isIdle = startedMs - this.#changedMs > IDLE_INTERVAL_MS;
       this.start(
-        this.#rests ? REST_MS : Math.min(MAX_POLL_INTERVAL_MS, Math.max(POLL_INTERVAL_MS, this.#costMs / MAX_SHARE)),
+        this.#isIdle
+          ? IDLE_INTERVAL_MS
+          : Math.min(MAX_POLL_INTERVAL_MS, Math.max(POLL_INTERVAL_MS, this.#costMs / MAX_SHARE)),
       );
     });
   }
@@ -82,13 +84,13 @@ export class StatusAges<View extends Seen> {
   /** Notes that something has changed, and returns to the short interval. */
   changed(): void {
     this.#changedMs = performance.now();
-    if (!this.#rests) return;
+    if (!this.#isIdle) return;
     this.close();
     this.start(POLL_INTERVAL_MS / 2);
   }
 
   close(): void {
-    this.#rests = false;
+    this.#isIdle = false;
     clearTimeout(this.#timer);
   }
 
@@ -113,10 +115,10 @@ export class StatusAges<View extends Seen> {
     const is = verdictOf(problems);
     if (this.#verdict?.is !== is) this.#verdict = { is, ms: nowMs, seen: this.#verdict !== null };
     this.#problems = new Map(problems.map(keyOf).map((key) => [key, this.#problems.get(key) ?? nowMs]));
-    for (const group of view.view.groups) this.#follow(group.name, placeOf(group), nowMs);
+    for (const group of view.view.groups) this.#updateGroup(group.name, placeOf(group), nowMs);
   }
 
-  #follow(group: string, place: Place, nowMs: number): void {
+  #updateGroup(group: string, place: Place, nowMs: number): void {
     const before = this.#groups.get(group);
     if (before?.place.state === place.state && before.place.servers.join() === place.servers.join()) return;
     this.#groups.set(group, { place, ms: nowMs, seen: before !== undefined });

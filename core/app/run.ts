@@ -6,8 +6,8 @@
  * @module
  */
 import { getLogger } from "@logtape/logtape";
-import { Agent, type AgentView, type Ended } from "../agent/agent.ts";
-import { inOrder } from "../agent/ending.ts";
+import { Agent, type AgentExit, type AgentView } from "../agent/agent.ts";
+import { isGracefulExit } from "../agent/ending.ts";
 import type { AgentParts } from "../agent/extension.ts";
 import { identify } from "../agent/identity.ts";
 import type { JournalLine } from "../agent/journal.ts";
@@ -130,7 +130,7 @@ class Stop {
 
   /** Reports an uncaught error to the agent. Returns false if there is no running agent to shut down gracefully. */
   broken(thrown: unknown): boolean {
-    this.agent?.broken(thrown);
+    this.agent?.reportUncaught(thrown);
     return this.agent !== null;
   }
 
@@ -147,7 +147,7 @@ class Stop {
     if (!agent || !manager?.isRestarting) return void agent?.request({ op: "leave", by });
     const restarts = manager.isRestarting();
     const end = async () => await restarts ? await agent.restart(by) : agent.request({ op: "leave", by });
-    end().catch(agent.broken);
+    end().catch(agent.reportUncaught);
   }
 }
 
@@ -157,7 +157,7 @@ async function runOnce(
   options: Options,
   stop: Stop,
   attempt: Attempt,
-): Promise<Ended & { path: string }> {
+): Promise<AgentExit & { path: string }> {
   const dropIns = new DropInsOnDemand({ log: pluginLog, trust: trustDropIn });
   try {
     return await runAgent(path, dropIns, options, stop, attempt);
@@ -174,7 +174,7 @@ async function runAgent(
   options: Options,
   stop: Stop,
   { source = {}, adjust, parts: more, fetchesFile, started }: Attempt,
-): Promise<Ended & { path: string }> {
+): Promise<AgentExit & { path: string }> {
   if (source.text === undefined) await trustFile(path);
   const read = await openConfig(path, dropIns, source);
   const config = adjust?.(read) ?? read;
@@ -241,7 +241,7 @@ async function runAgent(
   stop.agent = null;
   // If a resource may still be active, don't delay the exit: the dead man's switch (a separate process that stops
   // groups when the agent dies) acts only once this process is gone.
-  if (inOrder(ended)) await status.close();
+  if (isGracefulExit(ended)) await status.close();
   return { ...ended, path: config.path };
 }
 

@@ -8,7 +8,7 @@ import { IdentityError } from "../agent/identity.ts";
 import { InterconnectError } from "../agent/interconnect/interconnect.ts";
 import { KeyError } from "../agent/keys/key.ts";
 import { StateError } from "../agent/state/state_folder.ts";
-import { messageOf, numberOf } from "../agent/fault_text.ts";
+import { faultCodeOf, messageOf } from "../agent/fault_text.ts";
 import { WatchdogError } from "../agent/power/watchdog.ts";
 import { ConfigError } from "../config/problem.ts";
 import { explained, Fault, FAULT_CODES, type FaultCode, referenceOf } from "../base/fault.ts";
@@ -53,7 +53,7 @@ export function describeFailure(error: unknown): DescribedFailure {
   if (error instanceof ConfigError) {
     return { text: error.toString(), status: 2, located: true, details: { problems: error.problems } };
   }
-  if (error instanceof Fault) return { text: explained(messageOf(error), numberOf(error)), status: 1 };
+  if (error instanceof Fault) return { text: explained(messageOf(error), faultCodeOf(error)), status: 1 };
   if (error instanceof UsageError) return { text: explained(error.message, error.code), status: 2 };
   if (error instanceof WorkError) {
     return { text: explained(error.message, error.code), status: 1, details: error.details };
@@ -62,5 +62,5 @@ export function describeFailure(error: unknown): DescribedFailure {
   if (kind !== undefined) return { text: explained((error as Error).message, kind[1]), status: kind[2] };
   // An unexpected error: a bug report needs the stack.
   const text = error instanceof Error ? error.stack ?? error.message : String(error);
-  return { text: explained(text, numberOf(error)), status: 1 };
+  return { text: explained(text, faultCodeOf(error)), status: 1 };
 }

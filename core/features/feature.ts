@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Ended } from "../agent/ending.ts";
-import type { AgentParts, Extend } from "../agent/extension.ts";
+import type { AgentExit } from "../agent/ending.ts";
+import type { AgentParts, ExtensionFactory } from "../agent/extension.ts";
 import type { ListedCommand, TaskName } from "../cli/command.ts";
 import type { Options } from "../cli/options.ts";
 import type { ClusterConfig } from "../config/config.ts";
@@ -21,7 +21,7 @@ export interface Feature extends HttpFeature {
   /** Internal commands that only programs call, by name. Each returns its exit status. */
   hidden?: Readonly<Record<string, (args: string[]) => Promise<number>>>;
   /** Creates the feature's extension of a running agent. */
-  agent?: Extend;
+  agent?: ExtensionFactory;
   /** Returns the function that starts each agent of a `baton run` process. Only one feature may provide it. */
   launcher?(): Promise<Launch>;
 }
@@ -56,5 +56,5 @@ export interface Attempt {
     waits: () => void,
   ): Promise<boolean>;
   /** Called once the agent runs. */
-  started?(ended: Promise<Ended>): Promise<void>;
+  started?(ended: Promise<AgentExit>): Promise<void>;
 }

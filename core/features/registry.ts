@@ -1,4 +1,4 @@
-import type { Extend } from "../agent/extension.ts";
+import type { ExtensionFactory } from "../agent/extension.ts";
 import type { Feature } from "./feature.ts";
 import * as registered from "./mod.ts";
 
@@ -6,4 +6,4 @@ import * as registered from "./mod.ts";
 export const FEATURES: readonly Feature[] = Object.values(registered);
 
 /** The agent extensions of all features. */
-export const EXTENSIONS: readonly Extend[] = FEATURES.flatMap(({ agent }) => agent ?? []);
+export const EXTENSIONS: readonly ExtensionFactory[] = FEATURES.flatMap(({ agent }) => agent ?? []);

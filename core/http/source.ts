@@ -1,7 +1,7 @@
 import type { AgentApi } from "../agent/extension.ts";
 import type { AgentView } from "../agent/agent.ts";
 import type { Journal } from "../agent/journal.ts";
-import type { Operations, Statuses } from "../agent/operations.ts";
+import type { Operations, StatusCollector } from "../agent/operations.ts";
 import type { Layout } from "../status/layout.ts";
 
 /** The part of the agent that the HTTP API needs. */
@@ -10,7 +10,7 @@ export interface StatusSource extends AgentApi {
   view(): AgentView;
   layout(): Layout;
   /** Executes operators' requests, here or on other servers. `rehearse` is a dry run. */
-  readonly operations: Pick<Operations, "execute" | "rehearse"> & { readonly statuses: Pick<Statuses, "read"> };
+  readonly operations: Pick<Operations, "execute" | "dryRun"> & { readonly statuses: Pick<StatusCollector, "read"> };
   /** Returns the complete state of the agent's engine, as plain data. */
   engineState(): unknown;
 }

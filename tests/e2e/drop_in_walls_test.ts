@@ -58,7 +58,7 @@ Deno.test("the agent receives the last output of a program that a drop-in runs d
     const plugin = await agent.load("starts", "resource", { allow: { run: [SHELL] } });
     const subject = { name: "app1", options: new Map([["server1", {}]]), group: "g" };
     const context = agent.contexts.of(subject, AbortSignal.timeout(20_000));
-    await plugin.activate(activateContext(agent.contexts.starts.watching("app1", context), "start", 1));
+    await plugin.activate(activateContext(agent.contexts.starts.capturing("app1", context), "start", 1));
     const { program, status, lines } = agent.contexts.starts.view.app1!;
     assert.deepEqual([program, status, lines], [SHELL, 3, ["5", "6", "7", "8", "9", "no licence"]]);
   });

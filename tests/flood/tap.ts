@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { HEAD_BYTES } from "../../core/agent/interconnect/packet_filter.ts";
+import { HEADER_BYTES } from "../../core/agent/interconnect/packet_filter.ts";
 
 const MAX_RECORDED = 2_000;
 
@@ -40,7 +40,7 @@ export class Tap {
     try {
       for await (const [packet] of this.socket) {
         await this.socket.send(packet, to);
-        const body = new TextDecoder("latin1").decode(packet.subarray(HEAD_BYTES));
+        const body = new TextDecoder("latin1").decode(packet.subarray(HEADER_BYTES));
         if (body.startsWith("BTN1") && this.count < MAX_RECORDED) this.#heartbeats.push(packet.slice());
       }
     } catch {

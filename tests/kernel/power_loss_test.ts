@@ -64,7 +64,7 @@ Deno.test("power loss: after every prefix of the writes, the state is the latest
     const content = await contentOf(directory);
     if (!known.has(content)) {
       const file = await StateFile.open(directory, WRITER);
-      const { state, remembers } = await file.recall();
+      const { state, remembers } = await file.load();
       await file.close();
       const number = numberOf(state);
       if (number > 0) assert.deepEqual(state, savedState(number));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as z from "zod/mini";
 import { durableSchema } from "../../core/agent/schemas.ts";
-import { stateIn, textOf } from "../../core/agent/state/envelope.ts";
+import { parseStateFile, serializeState } from "../../core/agent/state/envelope.ts";
 import { emptyDurableState } from "../../core/cluster/votes/durable.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
 import { RELEASES, unpack } from "./releases.ts";
@@ -20,8 +20,8 @@ Deno.test("releases: the stored state has the layout of 0.2.0, also with a suspe
     const owner = { cluster: "c", server: "a" };
     const request = { version: 1, on: true, by: "alice" };
     const state = { ...emptyDurableState(), standing: { suspend: { dbw: { ...request, via: ["db"] } } } };
-    const text = textOf(state, 1, { owner, machine: {}, version: "0.3.0" });
-    for (const read of [stateIn, (await former("state/envelope.ts")).stateIn]) {
+    const text = serializeState(state, 1, { owner, machine: {}, version: "0.3.0" });
+    for (const read of [parseStateFile, (await former("state/envelope.ts")).stateIn]) {
       assert.deepEqual(read(text, "state.json", owner).state.standing, { suspend: { dbw: request } });
     }
   }));

@@ -45,7 +45,7 @@ Deno.test("a heartbeat of the preview with another key, or for another cluster o
 
 Deno.test("a replayed heartbeat of the preview is ignored once its server has sent a later format", () => {
   const { signs, told } = receiver();
-  signs.heard(heartbeatOf("server2", 1), THERE, undefined);
+  signs.noteHeartbeat(heartbeatOf("server2", 1), THERE, undefined);
   signs.otherVersion(PACKET, THERE);
   assert.deepEqual(told, [{ server: "server2", blind: false }]);
 });

@@ -44,10 +44,10 @@ const jsonOf = (...path: string[]) => JSON.parse(textOf(...path));
 
 /** Returns the state that an agent begins with, and checks that it is still the same after the agent has written it. */
 async function memoryIn(dir: string) {
-  const { state, remembers, complaints } = await recall(dir);
-  assert.deepEqual([remembers, complaints], [true, []]);
+  const { state, remembers, warnings } = await recall(dir);
+  assert.deepEqual([remembers, warnings], [true, []]);
   await using(dir, (file) => file.save(state));
-  assert.deepEqual(await recall(dir), { state, remembers, complaints });
+  assert.deepEqual(await recall(dir), { state, remembers, warnings });
   return state;
 }
 
@@ -211,7 +211,7 @@ for (const release of RELEASES) {
       // Without vote records, only the file says that a resource is not new.
       const resources = await NewResources.open(config, {});
       await resources.saved();
-      return resources.spared;
+      return resources.exemptFromPowerAction;
     };
     assert.deepEqual(await spared(), []);
     await Deno.remove(join(dir, "resources.json"));
@@ -260,7 +260,7 @@ for (const release of RELEASES) {
   stored(`${name}-transient`, "the note of a dead man's switch that waits for the next agent", async (_, dir) => {
     // The note counts only while its process exists, in a session of its own.
     await using process = new Deno.Command("sleep", { args: ["600"], detached: true }).spawn();
-    const switches = Object.assign(new SwitchPidFiles(dir), { working: () => Promise.resolve(process.pid) });
+    const switches = Object.assign(new SwitchPidFiles(dir), { runningPid: () => Promise.resolve(process.pid) });
     const path = join(dir, "switch.running.restart");
     const { boot, digest, pid, fencedMs } = jsonOf(path);
     await Deno.writeTextFile(path, textOf(path).replace(`"pid":${pid}`, `"pid":${process.pid}`));

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { Engine } from "../../core/cluster/engine.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";
-import { writeNews } from "../../core/agent/interconnect/news.ts";
+import { encodeState } from "../../core/agent/interconnect/news.ts";
 
 const SEEDS = Number(Deno.env.get("BATON_SEEDS") ?? 8);
 
@@ -19,7 +19,7 @@ for (const kind of KINDS) {
       if (event.type !== "heartbeat") return step.call(this, event, ...rest);
       const { from, incarnation, signs } = event.heartbeat;
       const texts = latest.get(this) ?? new Map<string, string>();
-      const text = incarnation + writeNews(event.heartbeat).text;
+      const text = incarnation + encodeState(event.heartbeat).text;
       const isUnchanged = texts.get(from) === text && Object.keys(signs ?? {}).length === 0;
       latest.set(this, texts.set(from, text));
       if (isUnchanged) putOff += 1;

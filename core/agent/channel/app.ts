@@ -23,7 +23,7 @@ export const STATUS = {
   /** The message is not sealed with a key that is accepted here. */
   key: 401,
   /** The sender is not in this server's configuration. */
-  stranger: 403,
+  unauthenticated: 403,
   /** The ticket was already used or has expired. The request may have been executed. */
   ticket: 409,
 } as const;
@@ -65,33 +65,33 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
     refused({ kind: "traffic-refused", what: "question", why }, context.env.from);
     return new Response(null, { status });
   };
-  const opened = async (purpose: "hello" | "question", belongsTo: string[], message: Uint8Array<ArrayBuffer>) => {
+  const opened = async (purpose: "hello" | "question", associatedData: string[], message: Uint8Array<ArrayBuffer>) => {
     for (const key of keys.accepted) {
-      const content = await sealer.open(key, purpose, belongsTo, message);
+      const content = await sealer.open(key, purpose, associatedData, message);
       if (content !== undefined) return { key, content };
     }
     return undefined;
   };
-  const sealed = async (key: Uint8Array, purpose: "greeting" | "answer", belongsTo: string[], content: unknown) =>
-    new Response(await sealer.seal(key, purpose, belongsTo, content));
+  const sealed = async (key: Uint8Array, purpose: "greeting" | "answer", associatedData: string[], content: unknown) =>
+    new Response(await sealer.seal(key, purpose, associatedData, content));
 
   app.get("/", async (context) => {
     const message = Uint8Array.from(Buffer.from(context.req.header("Authorization") ?? "", "base64url"));
     const hello = await opened("hello", [cluster, me], message);
     if (!hello) return refuse(context, STATUS.key, { kind: "no-key" });
     const { from } = hello.content as { from: string };
-    if (!peers.has(from)) return refuse(context, STATUS.stranger, { kind: "no-peer", peer: from });
+    if (!peers.has(from)) return refuse(context, STATUS.unauthenticated, { kind: "no-peer", peer: from });
     return await sealed(hello.key, "greeting", [cluster, me, from, digest(message)], await tickets.issue(from));
   });
 
   app.post("/", async (context) => {
-    const written = context.req.header("Authorization") ?? "";
-    const ticket = await tickets.read(written);
+    const ticketText = context.req.header("Authorization") ?? "";
+    const ticket = await tickets.read(ticketText);
     if (!ticket) return new Response(null, { status: STATUS.ticket });
     const { from } = ticket;
     const message = await context.env.body();
     if (!message) return new Response(null, { status: 413 });
-    const rpc = await opened("question", [cluster, from, me, written], message);
+    const rpc = await opened("question", [cluster, from, me, ticketText], message);
     if (!rpc) return refuse(context, STATUS.key, { kind: "not-sealed" });
     if (!tickets.use(ticket)) return new Response(null, { status: STATUS.ticket });
     try {
@@ -128,9 +128,9 @@ export function digest(message: Uint8Array): string {
 // process has. The server remembers used tickets until they expire; only a holder of the cluster key can use one.
 
 /** The time allowed from issuing a ticket to receiving the last byte of the request. */
-export const TICKET_MS = 30_000;
+export const TICKET_TTL_MS = 30_000;
 /** The maximum number of used, unexpired tickets. Further requests are refused. */
-export const MAX_USED = 10_000;
+export const MAX_USED_TICKETS = 10_000;
 
 /** The content of a ticket. */
 interface Ticket {
@@ -157,21 +157,21 @@ export class Tickets {
   /** Decodes a ticket. Returns undefined if this process did not issue it, or if it has expired. */
   async read(text: string): Promise<Ticket | undefined> {
     const ticket = await this.sealer.open(this.#secret, "ticket", [], Uint8Array.from(Buffer.from(text, "base64url")));
-    return ticket !== undefined && this.#isGood(ticket as Ticket) ? ticket as Ticket : undefined;
+    return ticket !== undefined && this.#isUnexpired(ticket as Ticket) ? ticket as Ticket : undefined;
   }
 
   /** Uses a ticket. Returns false if it was used before, has become too old, or too many were used lately. */
   use(ticket: Ticket): boolean {
     for (const [id, issuedMs] of this.#used) {
-      if (this.nowMs() - issuedMs <= TICKET_MS) break;
+      if (this.nowMs() - issuedMs <= TICKET_TTL_MS) break;
       this.#used.delete(id);
     }
-    if (!this.#isGood(ticket) || this.#used.has(ticket.id) || this.#used.size >= MAX_USED) return false;
+    if (!this.#isUnexpired(ticket) || this.#used.has(ticket.id) || this.#used.size >= MAX_USED_TICKETS) return false;
     this.#used.set(ticket.id, ticket.issuedMs);
     return true;
   }
 
-  #isGood({ issuedMs }: Ticket): boolean {
-    return this.nowMs() - issuedMs <= TICKET_MS;
+  #isUnexpired({ issuedMs }: Ticket): boolean {
+    return this.nowMs() - issuedMs <= TICKET_TTL_MS;
   }
 }

@@ -46,7 +46,7 @@ const LIMITS: HttpLimits = {
 };
 
 /** The maximum number of allowed source addresses that are not in the configuration. */
-const MOST_GUESTS = 4;
+const MAX_EXTRA_HOSTS = 4;
 
 /** The channel of one agent. */
 export class Channel {
@@ -54,12 +54,12 @@ export class Channel {
     private readonly client: Client,
     private readonly server: HttpServer,
     private readonly stop: AbortController,
-    private readonly guests: string[],
+    private readonly extraHosts: string[],
   ) {}
 
   /** Accepts connections from an address that is not in the configuration. Its requests still need the cluster key. */
-  invite(host: string): void {
-    if (!this.guests.includes(host) && this.guests.push(host) > MOST_GUESTS) this.guests.shift();
+  allowHost(host: string): void {
+    if (!this.extraHosts.includes(host) && this.extraHosts.push(host) > MAX_EXTRA_HOSTS) this.extraHosts.shift();
   }
 
   /** Listens on all local addresses. Throws a `BindError` for the first one that can't be bound. */
@@ -67,7 +67,7 @@ export class Channel {
     const stop = new AbortController();
     const sealer = new Sealer();
     const app = createChannelApp({ ...settings, sealer, signal: stop.signal });
-    const guests: string[] = [];
+    const extraHosts: string[] = [];
     const isPeer = (from: string) => [...settings.peers.values()].some((all) => all.some(({ host }) => host === from));
     const server = await HttpServer.open({
       at: settings.own,
@@ -77,7 +77,7 @@ export class Channel {
       // address can be rejected at once.
       admits: (from) => {
         if (settings.isolated?.()) return false;
-        if (isPeer(from) || guests.includes(from)) return true;
+        if (isPeer(from) || extraHosts.includes(from)) return true;
         settings.refused({ kind: "traffic-refused", what: "connection", why: { kind: "no-peer-address" } }, from);
         return false;
       },
@@ -92,19 +92,19 @@ export class Channel {
         });
       },
     });
-    return new Channel(new Client({ ...settings, sealer }), server, stop, guests);
+    return new Channel(new Client({ ...settings, sealer }), server, stop, extraHosts);
   }
 
   /**
    * Sends an RPC to another server, and retries until `signal` aborts. Rejects with the server's refusal, or with the
    * reason why it can't be reached. The other server executes the request at most once.
    */
-  ask<Asked, Answered>(
+  ask<Req, Res>(
     server: string,
-    rpc: Rpc<Asked, Answered>,
-    asked: Asked,
+    rpc: Rpc<Req, Res>,
+    asked: Req,
     signal: AbortSignal,
-  ): Promise<Answered> {
+  ): Promise<Res> {
     return this.client.ask(server, rpc, asked, AbortSignal.any([signal, this.stop.signal]));
   }
 

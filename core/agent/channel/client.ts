@@ -30,21 +30,21 @@ export interface ClientParts {
 }
 
 /** How long the client waits for a ticket before it tries the next address. The timeout grows with each round. */
-const PATIENCE_MS = 500;
+const TICKET_TIMEOUT_MS = 500;
 /** The same for a held connection. No caller waits for it, and a new attempt only adds load to a slow server. */
-const HOLD_PATIENCE_MS = 10_000;
+const HOLD_TICKET_TIMEOUT_MS = 10_000;
 /** The delay between two rounds. */
-const AGAIN_MS = 200;
+const RETRY_DELAY_MS = 200;
 /** The maximum size of a sealed request. */
 export const MAX_REQUEST_BYTES: number = 2 * 1024 * 1024;
 /** The maximum size of a sealed response. Larger results are requested in parts. */
-const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
 
 /** The outcome of a held connection. `unreached`: no connection was made, or the time ran out. */
 export type HeldConnection = "answered" | "closed" | "unreached";
 
 /** A failure that a retry would not change. */
-class Answered extends Error {}
+class PermanentError extends Error {}
 
 /** Sends the RPCs of one server. */
 export class Client {
@@ -54,12 +54,12 @@ export class Client {
    * Sends an RPC to `server`; `asked` is its payload. Rejects with a {@linkcode Declined} if the server refuses, with
    * the reason why it can't be reached if `signal` times out, or with the reason of `signal` if that aborts otherwise.
    */
-  async ask<Asked, Answered>(
+  async ask<Req, Res>(
     server: string,
-    rpc: Rpc<Asked, Answered>,
-    asked: Asked,
+    rpc: Rpc<Req, Res>,
+    asked: Req,
     signal: AbortSignal,
-  ): Promise<Answered> {
+  ): Promise<Res> {
     const { name } = rpc;
     const reply = await this.#send(server, { name, asked }, signal);
     if (!reply.ok) throw new Declined(reply.error);
@@ -79,20 +79,25 @@ export class Client {
   async hold(server: string, { name }: Rpc<null, null>, signal: AbortSignal): Promise<HeldConnection> {
     const key = this.parts.keys.for(server);
     for (const [path, endpoint] of (this.parts.peers.get(server) ?? []).entries()) {
-      const to = { server, endpoint, from: this.#ownFor(endpoint, path), greetingMs: HOLD_PATIENCE_MS };
-      let letter: Letter;
+      const to = {
+        server,
+        endpoint,
+        from: this.#sourceAddressFor(endpoint, path),
+        ticketTimeoutMs: HOLD_TICKET_TIMEOUT_MS,
+      };
+      let sealedRequest: SealedRequest;
       try {
-        letter = await this.#write(to, key, { name, asked: null }, signal);
+        sealedRequest = await this.#sealRequest(to, key, { name, asked: null }, signal);
       } catch {
         if (signal.aborted) break;
         continue;
       }
       try {
-        await this.#post(to, key, letter, signal);
+        await this.#post(to, key, sealedRequest, signal);
         return "answered";
       } catch (error) {
         if (signal.aborted) break;
-        return error instanceof Answered ? "answered" : "closed";
+        return error instanceof PermanentError ? "answered" : "closed";
       }
     }
     return "unreached";
@@ -102,38 +107,43 @@ export class Client {
     const endpoints = this.parts.peers.get(server);
     if (!endpoints) throw new Error(`${server} is not one of the other servers in ${this.parts.me}'s cluster.yaml`);
     const key = this.parts.keys.for(server);
-    let letter: Letter | undefined;
-    let trouble: string | undefined;
+    let sealedRequest: SealedRequest | undefined;
+    let lastFailure: string | undefined;
     for (let round = 1; !signal.aborted; round++) {
       for (const [path, endpoint] of endpoints.entries()) {
-        const to = { server, endpoint, from: this.#ownFor(endpoint, path), greetingMs: PATIENCE_MS * round };
+        const to = {
+          server,
+          endpoint,
+          from: this.#sourceAddressFor(endpoint, path),
+          ticketTimeoutMs: TICKET_TIMEOUT_MS * round,
+        };
         try {
-          if (letter) await this.#reach(to, key, signal);
-          else letter = await this.#write(to, key, content, signal);
-          return await this.#post(to, key, letter, signal);
+          if (sealedRequest) await this.#checkReachable(to, key, signal);
+          else sealedRequest = await this.#sealRequest(to, key, content, signal);
+          return await this.#post(to, key, sealedRequest, signal);
         } catch (error) {
-          if (error instanceof Answered) throw error;
+          if (error instanceof PermanentError) throw error;
           if (signal.aborted) break;
-          trouble = `${server} can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${
+          lastFailure = `${server} can't be reached over TCP at ${endpoint.host}, port ${endpoint.port}: ${
             describeError(error)
           }`;
         }
       }
-      await elapsed(AGAIN_MS, signal);
+      await elapsed(RETRY_DELAY_MS, signal);
     }
-    throw trouble !== undefined && signal.reason?.name === "TimeoutError" ? new Error(trouble) : signal.reason;
+    throw lastFailure !== undefined && signal.reason?.name === "TimeoutError" ? new Error(lastFailure) : signal.reason;
   }
 
   /** Returns a new ticket. */
-  async #greet(to: Destination, key: Uint8Array, signal: AbortSignal): Promise<string> {
+  async #fetchTicket(to: Destination, key: Uint8Array, signal: AbortSignal): Promise<string> {
     const { cluster, me, sealer } = this.parts;
     const { server } = to;
     const hello = await sealer.seal(key, "hello", [cluster, server], { from: me });
     const authorization = Buffer.from(hello).toString("base64url");
-    const soon = AbortSignal.any([signal, AbortSignal.timeout(to.greetingMs)]);
-    const greeting = await request(me, to, "GET", authorization, null, soon);
+    const timeout = AbortSignal.any([signal, AbortSignal.timeout(to.ticketTimeoutMs)]);
+    const greeting = await request(me, to, "GET", authorization, null, timeout);
     const ticket = await sealer.open(key, "greeting", [cluster, server, me, digest(hello)], greeting);
-    if (typeof ticket !== "string") throw new Answered(FORGED);
+    if (typeof ticket !== "string") throw new PermanentError(FORGED);
     return ticket;
   }
 
@@ -141,30 +151,37 @@ export class Client {
    * Rejects if the address does not respond in time. The RPC itself can't test that, because its response may take
    * long. A refusal counts as a response: only resending the RPC can show whether it was executed before.
    */
-  async #reach(to: Destination, key: Uint8Array, signal: AbortSignal): Promise<void> {
+  async #checkReachable(to: Destination, key: Uint8Array, signal: AbortSignal): Promise<void> {
     try {
-      await this.#greet(to, key, signal);
+      await this.#fetchTicket(to, key, signal);
     } catch (error) {
-      if (!(error instanceof Answered)) throw error;
+      if (!(error instanceof PermanentError)) throw error;
     }
   }
 
   /** Gets a ticket, and seals the request with it. */
-  async #write(to: Destination, key: Uint8Array, content: unknown, signal: AbortSignal): Promise<Letter> {
+  async #sealRequest(to: Destination, key: Uint8Array, content: unknown, signal: AbortSignal): Promise<SealedRequest> {
     const { cluster, me, sealer } = this.parts;
-    const ticket = await this.#greet(to, key, signal);
+    const ticket = await this.#fetchTicket(to, key, signal);
     const sealed = await sealer.seal(key, "question", [cluster, me, to.server, ticket], content);
     if (sealed.length > MAX_REQUEST_BYTES) {
-      throw new Answered(`the request has ${sealed.length} bytes; the limit between servers is ${MAX_REQUEST_BYTES}`);
+      throw new PermanentError(
+        `the request has ${sealed.length} bytes; the limit between servers is ${MAX_REQUEST_BYTES}`,
+      );
     }
     return { ticket, sealed };
   }
 
-  async #post(to: Destination, key: Uint8Array, { ticket, sealed }: Letter, signal: AbortSignal): Promise<Reply> {
+  async #post(
+    to: Destination,
+    key: Uint8Array,
+    { ticket, sealed }: SealedRequest,
+    signal: AbortSignal,
+  ): Promise<Reply> {
     const { cluster, me, sealer } = this.parts;
     const answer = await request(me, to, "POST", ticket, sealed, signal);
     const reply = await sealer.open(key, "answer", [cluster, to.server, me, digest(sealed)], answer);
-    if (reply === undefined) throw new Answered(FORGED);
+    if (reply === undefined) throw new PermanentError(FORGED);
     return reply as Reply;
   }
 
@@ -172,15 +189,15 @@ export class Client {
    * Returns the local address with the same path index, or else the last one of the same IP family. The other server
    * accepts connections from no other address.
    */
-  #ownFor({ host }: Endpoint, path: number): string | undefined {
-    const alike = this.parts.own.map((own, rank) => ({ host: own.host, rank }))
+  #sourceAddressFor({ host }: Endpoint, path: number): string | undefined {
+    const sameFamily = this.parts.own.map((own, rank) => ({ host: own.host, rank }))
       .filter((own) => own.host.includes(":") === host.includes(":"));
-    return (alike.find(({ rank }) => rank === path) ?? alike.at(-1))?.host;
+    return (sameFamily.find(({ rank }) => rank === path) ?? sameFamily.at(-1))?.host;
   }
 }
 
 /** A request in the form in which it is sent. */
-interface Letter {
+interface SealedRequest {
   ticket: string;
   sealed: Uint8Array<ArrayBuffer>;
 }
@@ -189,13 +206,13 @@ interface Destination {
   server: string;
   endpoint: Endpoint;
   from: string | undefined;
-  greetingMs: number;
+  ticketTimeoutMs: number;
 }
 
 const FORGED = "the response was not encrypted with this cluster's key, or was modified in transit";
 const refusals = (me: string, server: string): Readonly<Record<number, string>> => ({
   [STATUS.key]: `${server} rejects the cluster key of ${me}: the key files differ`,
-  [STATUS.stranger]: `${server} rejects the request, because its cluster.yaml does not list ${me}`,
+  [STATUS.unauthenticated]: `${server} rejects the request, because its cluster.yaml does not list ${me}`,
   [STATUS.ticket]: "the connection broke before a response arrived, so the request may or may not have been executed",
 });
 
@@ -209,12 +226,14 @@ async function request(
   signal: AbortSignal,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const asked = { method, headers: { Authorization: authorization }, body, signal };
-  const { status, bytes } = await directFetch(endpoint, "/", { ...asked, from, maxBytes: MAX_ANSWER_BYTES })
+  const { status, bytes } = await directFetch(endpoint, "/", { ...asked, from, maxBytes: MAX_RESPONSE_BYTES })
     .catch((error) =>
-      Promise.reject(error instanceof TooLarge ? new Answered(`the response exceeds ${MAX_ANSWER_BYTES} bytes`) : error)
+      Promise.reject(
+        error instanceof TooLarge ? new PermanentError(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`) : error,
+      )
     );
   if (status !== 200) {
-    throw new Answered(refusals(me, server)[status] ?? `${server} responded with HTTP status ${status}`);
+    throw new PermanentError(refusals(me, server)[status] ?? `${server} responded with HTTP status ${status}`);
   }
   return bytes;
 }

@@ -31,11 +31,11 @@ export class Sealer {
   async seal(
     secret: Uint8Array,
     purpose: Purpose,
-    belongsTo: readonly string[],
+    associatedData: readonly string[],
     content: unknown,
   ): Promise<Uint8Array<ArrayBuffer>> {
     const iv = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
-    const algorithm = { name: "AES-GCM", iv, additionalData: TEXT.encode(JSON.stringify(belongsTo)) };
+    const algorithm = { name: "AES-GCM", iv, additionalData: TEXT.encode(JSON.stringify(associatedData)) };
     const key = await this.#key(secret, purpose);
     const sealed = await crypto.subtle.encrypt(algorithm, key, TEXT.encode(JSON.stringify(content)));
     const message = new Uint8Array(NONCE_BYTES + sealed.byteLength);
@@ -48,12 +48,12 @@ export class Sealer {
   async open(
     secret: Uint8Array,
     purpose: Purpose,
-    belongsTo: readonly string[],
+    associatedData: readonly string[],
     message: Uint8Array<ArrayBuffer>,
   ): Promise<unknown> {
     const iv = message.subarray(0, NONCE_BYTES);
     if (iv.length < NONCE_BYTES) return undefined;
-    const algorithm = { name: "AES-GCM", iv, additionalData: TEXT.encode(JSON.stringify(belongsTo)) };
+    const algorithm = { name: "AES-GCM", iv, additionalData: TEXT.encode(JSON.stringify(associatedData)) };
     const key = await this.#key(secret, purpose);
     let opened: ArrayBuffer;
     try {

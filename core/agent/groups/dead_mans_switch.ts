@@ -93,13 +93,13 @@ import { TICK_MS } from "../../os/switch_lines.ts";
 /** The least time that is worth starting a stop command for. */
 const MIN_COMMAND_MS = 40;
 /** The delay before the next attempt, if a switch was killed and could not be restarted. */
-const AGAIN_MS = 250;
+const REARM_DELAY_MS = 250;
 /** During self-fencing, the switch gets this many keep-alives per tolerated stall. */
-const HOLDS = 3;
+const KEEPALIVES_PER_STALL = 3;
 /** The longest wait for a full pipe. A switch that does not read its pipe has missed its time, and sends no release. */
-const PIPE_MS = 1_000;
+const PIPE_TIMEOUT_MS = 1_000;
 /** The interval between checks of whether the switch's release is still valid. */
-const RESEAL_MS = 1_000;
+const RELEASE_CHECK_INTERVAL_MS = 1_000;
 
 /** The optional dependencies and settings of a switch. */
 export interface SwitchExtras {
@@ -110,7 +110,7 @@ export interface SwitchExtras {
   /** The action to take if self-fencing leaves something up; default: `shutdown`. */
   emergencyStop?: SelfFencingAction;
   /** True if the switch may take that action too. */
-  mayEndMachine?: boolean;
+  mayTakePowerAction?: boolean;
   /** Returns the stop time of a group without a long lease (which a group gets if it can be killed at once). */
   usualStopMs?(): number;
   /** Reports something that an operator should know. */
@@ -125,9 +125,9 @@ export interface SwitchExtras {
 export class GroupSwitch {
   #armed: DeadMansSwitch | null = null;
   /** The fingerprint of the armed switch's release, and when it was last compared; null if it has no release. */
-  #sealed: { fingerprint: string | undefined; checkedMs: number } | null = null;
+  #release: { fingerprint: string | undefined; checkedMs: number } | null = null;
   /** The fingerprint of the release in the latest plan. */
-  #planned: string | undefined;
+  #plannedFingerprint: string | undefined;
   /** True while the switch may send its release. */
   #settled = false;
   #settleSent: Promise<unknown> = Promise.resolve();
@@ -155,20 +155,20 @@ export class GroupSwitch {
    * The resources whose stop the switch can't verify: because of their type (this map), or because of the processes
    * that their latest start left (the next one).
    */
-  #unseen = new Map<string, TrackingGap>();
-  readonly #unseenNow = new Map<string, TrackingGap>();
+  #staticGaps = new Map<string, TrackingGap>();
+  readonly #runtimeGaps = new Map<string, TrackingGap>();
   /** True if the other servers would accept a release. The next field holds what the journal last reported about it. */
-  #releases = false;
+  #isReleaseAccepted = false;
   #reportedTracking: string | undefined;
   /** The time at which the switch fires unless it gets an update, on the clock of `performance.now()`. */
   #firesMs = -Infinity;
   /** The stall that is tolerated beyond `pauseMs` while the switch is held off. */
-  #patienceMs = 0;
+  #extraStallMs = 0;
   /**
    * The operation in flight. The next one waits for it, so that no switch is ever started alongside another and then
    * forgotten.
    */
-  #doing: Promise<void> = Promise.resolve();
+  #operation: Promise<void> = Promise.resolve();
 
   constructor(
     private group: GroupConfig,
@@ -200,31 +200,31 @@ export class GroupSwitch {
 
   /** Arms the switch unless it is armed. */
   arm(signal: AbortSignal): Promise<void> {
-    return this.#next(async () => {
+    return this.#enqueue(async () => {
       // A start follows, so earlier self-fencing is over.
-      if (this.#isHurried || this.#isFenced) this.#calm();
+      if (this.#isHurried || this.#isFenced) this.#clearSelfFencing();
       if (!this.#armed || this.#armed instanceof InheritedSwitch) await this.#replace(signal);
     });
   }
 
   /** Makes the switch follow the lease again after self-fencing. Replaces one that has fired. */
   confirm(signal: AbortSignal): Promise<void> {
-    this.#calm();
-    return this.#next(async () => {
+    this.#clearSelfFencing();
+    return this.#enqueue(async () => {
       if (this.#armed === null || this.#armed === this.#fired) await this.#replace(signal);
     });
   }
 
   /** Replaces an armed switch by one with the current timing and servers. The group is never without one. */
   renew(signal: AbortSignal): Promise<void> {
-    return this.#next(async () => {
+    return this.#enqueue(async () => {
       if (this.#armed !== null && this.#armed !== this.#fired) await this.#replace(signal);
     });
   }
 
   /** Hands the switch over to the next agent. Returns undefined if the switch can't wait for that agent. */
-  async bequeath(): Promise<WaitingSwitch | undefined> {
-    await this.#doing;
+  async handOver(): Promise<WaitingSwitch | undefined> {
+    await this.#operation;
     const armed = this.#armed;
     if (!armed?.detach) return undefined;
     this.#needed.abort();
@@ -241,25 +241,25 @@ export class GroupSwitch {
   inherit(armed: InheritedSwitch): void {
     this.#armed = armed;
     this.#noticeFiring(armed).catch(() => {});
-    this.live();
+    this.updateLease();
   }
 
   async #replace(signal: AbortSignal): Promise<void> {
     const before = this.#armed;
     try {
-      await this.#armAnew(signal);
+      await this.#armNew(signal);
     } finally {
       if (this.#armed !== before) await before?.disarm();
     }
   }
 
-  async #armAnew(signal: AbortSignal): Promise<void> {
+  async #armNew(signal: AbortSignal): Promise<void> {
     this.#timing = this.timing();
     const plan = await this.#plan(signal);
     signal.throwIfAborted();
     this.#needed.abort();
     this.#needed = new AbortController();
-    if (plan.resources.some(({ stop }) => stop.length > 0)) await this.#set(plan);
+    if (plan.resources.some(({ stop }) => stop.length > 0)) await this.#spawn(plan);
   }
 
   /**
@@ -268,22 +268,27 @@ export class GroupSwitch {
    */
   async hasStopped(signal: AbortSignal): Promise<boolean> {
     const { group: { name, mirrored }, extras: { switches } } = this;
-    return switches !== undefined && this.#unseen.size === 0 && !mirrored && await switches.outlived(name, 0, signal);
+    return switches !== undefined && this.#staticGaps.size === 0 && !mirrored &&
+      await switches.waitUntilStopped(name, 0, signal);
   }
 
   /** Sends the switch the remaining time of the lease. */
-  live(): void {
+  updateLease(): void {
     const { pauseMs } = this.#timing;
-    const [armed, leftMs, newsMs] = [this.#armed, this.contexts.leaseLeftMs(this.group.name), pauseMs * SWITCH_NEWS];
+    const [armed, leftMs, minChangeMs] = [
+      this.#armed,
+      this.contexts.leaseLeftMs(this.group.name),
+      pauseMs * SWITCH_NEWS,
+    ];
     const ms = this.#deadlineOf(armed, leftMs);
-    const isNews = leftMs > 0 && leftMs < Infinity && performance.now() + ms > this.#deadlineMs + newsMs;
-    if (armed && isNews) {
+    const isExtended = leftMs > 0 && leftMs < Infinity && performance.now() + ms > this.#deadlineMs + minChangeMs;
+    if (armed && isExtended) {
       this.#deadlineMs = performance.now() + ms;
       if (armed === this.#fired) void this.extras.switches?.postpone(this.group.name, armed.pid, ms);
       else armed.deadline?.(ms);
     }
     // A new deadline is always accompanied by the lease from which it derives.
-    this.#sendLease(leftMs + pauseMs, isNews ? 0 : newsMs);
+    this.#sendLease(leftMs + pauseMs, isExtended ? 0 : minChangeMs);
   }
 
   #deadlineOf(armed: DeadMansSwitch | null, leaseLeftMs: number): number {
@@ -296,7 +301,7 @@ export class GroupSwitch {
    * Notes that the agent is shutting down or rebooting the machine. The last resort must not turn a reboot into a
    * shutdown, or the reverse.
    */
-  async machineEnds(action: "shutdown" | "reboot"): Promise<void> {
+  async notePowerAction(action: "shutdown" | "reboot"): Promise<void> {
     if (action !== (this.extras.emergencyStop ?? "shutdown")) await this.#armed?.yieldWays?.();
   }
 
@@ -305,12 +310,14 @@ export class GroupSwitch {
     if (isDown === this.#down.has(resource)) return;
     if (isDown) this.#down.add(resource);
     else this.#down.delete(resource);
-    await this.#excuse(resource);
+    await this.#sendDownState(resource);
   }
 
-  async #excuse(resource: string): Promise<void> {
+  async #sendDownState(resource: string): Promise<void> {
     const index = this.#resources.indexOf(resource);
-    if (index >= 0 && this.#armed?.excuse) await atMost(PIPE_MS, this.#armed.excuse(index, this.#down.has(resource)));
+    if (index >= 0 && this.#armed?.excuse) {
+      await atMost(PIPE_TIMEOUT_MS, this.#armed.excuse(index, this.#down.has(resource)));
+    }
   }
 
   /**
@@ -319,20 +326,20 @@ export class GroupSwitch {
    */
   needsProcessScan(resource: ResourceConfig): boolean {
     const { programs, probed } = traitsOf(resource, this.contexts.server);
-    return this.#releases && this.#unseen.size === 0 && programs === true && !probed;
+    return this.#isReleaseAccepted && this.#staticGaps.size === 0 && programs === true && !probed;
   }
 
   /** Notes why Baton can't track the processes that a resource's start has left, or (undefined) that it can. */
   started({ name }: ResourceConfig, trackingGap: TrackingGap | undefined): void {
-    if (trackingGap) this.#unseenNow.set(name, trackingGap);
-    else this.#unseenNow.delete(name);
+    if (trackingGap) this.#runtimeGaps.set(name, trackingGap);
+    else this.#runtimeGaps.delete(name);
   }
 
   /** Logs whether the switch would send a release for the running group, unless that was already logged. */
   reportTracking(): void {
-    const [resource, why] = [...this.#unseen, ...this.#unseenNow][0] ?? [];
+    const [resource, why] = [...this.#staticGaps, ...this.#runtimeGaps][0] ?? [];
     const tracking = `${resource} ${why?.kind}`;
-    if (!this.#releases || tracking === this.#reportedTracking) return;
+    if (!this.#isReleaseAccepted || tracking === this.#reportedTracking) return;
     this.#reportedTracking = tracking;
     const { name: group } = this.group;
     this.extras.report?.(
@@ -345,18 +352,18 @@ export class GroupSwitch {
    * switch will know that.
    */
   settle(isQuiet: boolean): Promise<unknown> {
-    const settled = isQuiet && this.#unseenNow.size === 0;
-    if (!this.#armed || !this.#sealed || settled === this.#settled) return this.#settleSent;
+    const settled = isQuiet && this.#runtimeGaps.size === 0;
+    if (!this.#armed || !this.#release || settled === this.#settled) return this.#settleSent;
     this.#settled = settled;
-    return this.#settleSent = atMost(PIPE_MS, this.#armed.settle(settled));
+    return this.#settleSent = atMost(PIPE_TIMEOUT_MS, this.#armed.settle(settled));
   }
 
   /** Gives the switch a new release if the other servers would no longer accept the old one. */
   reseal(): void {
-    const [sealed, { releases, mark }] = [this.#sealed, this.extras];
-    if (!sealed || !releases || !mark || performance.now() - sealed.checkedMs < RESEAL_MS) return;
+    const [sealed, { releases, mark }] = [this.#release, this.extras];
+    if (!sealed || !releases || !mark || performance.now() - sealed.checkedMs < RELEASE_CHECK_INTERVAL_MS) return;
     const fingerprint = releases.fingerprint(this.group.name);
-    this.#sealed = { fingerprint, checkedMs: performance.now() };
+    this.#release = { fingerprint, checkedMs: performance.now() };
     if (fingerprint === sealed.fingerprint) return;
     const release = releaseOf(this.group, { server: this.contexts.server, mark }, releases);
     if (release) this.#armed?.reseal(release.input);
@@ -367,14 +374,14 @@ export class GroupSwitch {
    */
   hold(): () => void {
     const { pauseMs } = this.#timing;
-    this.#patienceMs = 0;
-    const sendLease = () => this.#sendLease(pauseMs + this.#patienceMs, 0);
+    this.#extraStallMs = 0;
+    const sendLease = () => this.#sendLease(pauseMs + this.#extraStallMs, 0);
     this.#isHurried = this.extras.emergencyStop !== "stop-service";
     if (this.#isHurried) this.#armed?.hurry();
     sendLease();
     const timer = every(
       "the lease update for a dead man's switch",
-      Math.max(1, Math.floor(pauseMs / HOLDS)),
+      Math.max(1, Math.floor(pauseMs / KEEPALIVES_PER_STALL)),
       sendLease,
     );
     this.#holds.add(timer);
@@ -395,8 +402,8 @@ export class GroupSwitch {
    * service.
    */
   paused(): void {
-    this.#patienceMs = this.#timing.leaseMs ?? 0;
-    this.#sendLease(this.#timing.pauseMs + this.#patienceMs, 0);
+    this.#extraStallMs = this.#timing.leaseMs ?? 0;
+    this.#sendLease(this.#timing.pauseMs + this.#extraStallMs, 0);
   }
 
   /**
@@ -407,20 +414,20 @@ export class GroupSwitch {
     if (this.hasFired || (Number.isFinite(this.#firesMs) && performance.now() >= this.#firesMs)) return false;
     // The lease may expire earlier than the extended hold of the pause would.
     this.#firesMs = -Infinity;
-    this.#calm();
+    this.#clearSelfFencing();
     return true;
   }
 
-  #calm(): void {
+  #clearSelfFencing(): void {
     // The new deadline comes first: the old one may be long past.
-    this.live();
+    this.updateLease();
     this.#isHurried = this.#isFenced = false;
     this.#armed?.calm?.();
   }
 
   /** Disarms the switch, including one that an operation in flight is still arming. */
   disarm(): Promise<void> {
-    return this.#next(async () => {
+    return this.#enqueue(async () => {
       this.#needed.abort();
       const armed = this.#armed;
       this.#armed = null;
@@ -429,10 +436,10 @@ export class GroupSwitch {
     });
   }
 
-  async #set(plan: SwitchPlan): Promise<void> {
+  async #spawn(plan: SwitchPlan): Promise<void> {
     const before = this.#armed;
     const armed = this.#armed = await this.contexts.os.deadMansSwitch(plan);
-    this.#sealed = plan.release ? { fingerprint: this.#planned, checkedMs: performance.now() } : null;
+    this.#release = plan.release ? { fingerprint: this.#plannedFingerprint, checkedMs: performance.now() } : null;
     this.#settled = false;
     if (armed.tied !== undefined && !this.#hasReportedTied) {
       this.#hasReportedTied = true;
@@ -443,12 +450,12 @@ export class GroupSwitch {
     this.#resources = plan.resources.map(({ name }) => name);
     if (this.#isHurried) armed.hurry();
     if (this.#isFenced) armed.fenced?.();
-    this.live();
+    this.updateLease();
     if (before instanceof InheritedSwitch && !before.dismiss()) this.extras.fired?.();
     this.#watch(armed, plan, this.#needed.signal).catch(() => {});
     // If this fails, the switch still stays armed.
     await Promise.all([
-      ...[...this.#down].map((name) => this.#excuse(name)),
+      ...[...this.#down].map((name) => this.#sendDownState(name)),
       this.extras.switches?.add(this.group.name, armed.pid),
     ]);
   }
@@ -460,7 +467,7 @@ export class GroupSwitch {
       this.#fired = armed;
       // It may not have read the latest deadline.
       this.#deadlineMs = -Infinity;
-      this.live();
+      this.updateLease();
       this.extras.fired?.();
     }
     return fired;
@@ -470,7 +477,7 @@ export class GroupSwitch {
   async #watch(armed: DeadMansSwitch, plan: SwitchPlan, needed: AbortSignal): Promise<void> {
     const fired = await this.#noticeFiring(armed);
     await armed.ended;
-    await this.#next(() => {
+    await this.#enqueue(() => {
       if (this.#armed === armed) this.#armed = null;
       return Promise.resolve();
     });
@@ -478,31 +485,31 @@ export class GroupSwitch {
     // The cause, such as too little memory, may keep another switch from being started for a while.
     for (let isReported = false;;) {
       try {
-        return await this.#next(async () => {
+        return await this.#enqueue(async () => {
           // Without a lease, the next step takes the group down, unless it is paused.
           const staysUp = this.contexts.leaseLeftMs(this.group.name) > 0 || this.#holds.size > 0;
           if (needed.aborted || this.#armed || !staysUp) return;
-          await this.#set(plan);
+          await this.#spawn(plan);
         });
       } catch (error) {
         const message = error instanceof Error ? error.message : String(error);
         if (!isReported) this.extras.report?.({ kind: "switch-lost", group: this.group.name, message });
         isReported = true;
       }
-      if (!await elapsed(AGAIN_MS, needed)) return;
+      if (!await elapsed(REARM_DELAY_MS, needed)) return;
     }
   }
 
-  #sendLease(ms: number, newsMs: number): void {
+  #sendLease(ms: number, minChangeMs: number): void {
     const firesMs = performance.now() + ms;
-    if (!this.#armed || !Number.isFinite(ms) || ms <= 0 || firesMs <= this.#firesMs + newsMs) return;
+    if (!this.#armed || !Number.isFinite(ms) || ms <= 0 || firesMs <= this.#firesMs + minChangeMs) return;
     this.#firesMs = firesMs;
     this.#armed.alive(ms);
   }
 
-  #next(work: () => Promise<void>): Promise<void> {
-    const done = this.#doing.then(work);
-    this.#doing = done.catch(() => {});
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const done = this.#operation.then(work);
+    this.#operation = done.catch(() => {});
     return done;
   }
 
@@ -521,15 +528,15 @@ export class GroupSwitch {
       planned.push(own);
       probes.unshift(...probe);
     }
-    this.#unseen = new Map(resources.flatMap(({ name, plugin }) => {
+    this.#staticGaps = new Map(resources.flatMap(({ name, plugin }) => {
       const hasCommand = planned.some((one) => one.name === name && one.stop.length > 0);
       const trackingGap = trackingGapOf({ isDropIn: isDropIn(plugin), hasCommand });
       return trackingGap ? [[name, trackingGap]] : [];
     }));
     const sealed = releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
-    const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, probes) : undefined;
-    this.#releases = sealed !== undefined;
-    this.#planned = releases?.fingerprint(name);
+    const release = sealed && this.#staticGaps.size === 0 ? withChecks(sealed, probes) : undefined;
+    this.#isReleaseAccepted = sealed !== undefined;
+    this.#plannedFingerprint = releases?.fingerprint(name);
     // The stop command of a drop-in without `guard` (the one with `input`) is not counted, because earlier releases
     // started its group with this timing.
     const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
@@ -577,9 +584,9 @@ export class GroupSwitch {
 
   /** Returns the last resort of the switch. A group that no other server can run needs none. */
   #lastResort(): SwitchPlan["lastResort"] {
-    const { emergencyStop: action = "shutdown", mayEndMachine, switches } = this.extras;
+    const { emergencyStop: action = "shutdown", mayTakePowerAction, switches } = this.extras;
     const { name, servers } = this.group;
-    if (!mayEndMachine || action === "stop-service" || servers.length < 2) return undefined;
+    if (!mayTakePowerAction || action === "stop-service" || servers.length < 2) return undefined;
     const reason = `the agent died or hung, and ${name} did not stop in time`;
     const ways = this.contexts.os.powerCommands?.(action, reason);
     const otherWays = this.contexts.os.powerCommands?.(action === "reboot" ? "shutdown" : "reboot", reason);

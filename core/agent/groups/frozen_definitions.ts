@@ -22,7 +22,7 @@ import { digestOf, replaceSynced } from "../../base/synced_files.ts";
 import { StateError } from "../state/state_folder.ts";
 
 /** The longest wait for a disk that hangs, in milliseconds. */
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 
 const definitionSchema = z.object({
   format: z.literal(2),
@@ -50,14 +50,14 @@ export class FrozenDefinitions {
 
   /** Records the group's definition. Rejects if the write does not finish in time. */
   async save(group: GroupConfig): Promise<void> {
-    const written = this.#next(async () => {
+    const written = this.#enqueue(async () => {
       const definition = await definitionOf(group, this.server);
       // The digest comes first: it is enough by itself if the agent dies in between.
       await replaceSynced(this.#path(group, "digest"), definition.digest);
       await replaceSynced(this.#path(group, "json"), JSON.stringify(definition));
     });
-    if (!await atMost(DISK_MS, written)) {
-      throw new Error(`${this.#path(group, "json")} was not written within ${duration(DISK_MS)}`);
+    if (!await atMost(DISK_TIMEOUT_MS, written)) {
+      throw new Error(`${this.#path(group, "json")} was not written within ${duration(DISK_TIMEOUT_MS)}`);
     }
     await written;
   }
@@ -65,7 +65,7 @@ export class FrozenDefinitions {
   /** Removes the record of a group that is no longer frozen here. Never rejects. */
   async forget(group: Pick<GroupConfig, "name">): Promise<void> {
     const paths = [this.#path(group, "digest"), this.#path(group, "json")];
-    await atMost(DISK_MS, this.#next(() => Promise.allSettled(paths.map((path) => Deno.remove(path)))));
+    await atMost(DISK_TIMEOUT_MS, this.#enqueue(() => Promise.allSettled(paths.map((path) => Deno.remove(path)))));
   }
 
   /**
@@ -80,7 +80,7 @@ export class FrozenDefinitions {
       if (digest === now.digest) continue;
       const noted = await Deno.readTextFile(this.#path(group, "json"))
         .then((text) => definitionSchema.parse(JSON.parse(text))).catch(() => undefined);
-      if (noted?.digest === digest && isWrittenAlike(noted, now)) continue;
+      if (noted?.digest === digest && hasSameExplicitOptions(noted, now)) continue;
       throw new StateError(
         `${group.name} is running on this server with failover turned off by baton freeze, but its resources in ` +
           "cluster.yaml have changed since the freeze",
@@ -89,7 +89,7 @@ export class FrozenDefinitions {
     }
   }
 
-  #next(change: () => Promise<unknown>): Promise<unknown> {
+  #enqueue(change: () => Promise<unknown>): Promise<unknown> {
     const done = this.#changed.then(change);
     this.#changed = done.catch(() => {});
     return done;
@@ -122,7 +122,7 @@ async function digestsOf(options: Readonly<Record<string, unknown>>): Promise<Re
 }
 
 /** Returns whether both have the same resources, and the same value for each option that either sets explicitly. */
-function isWrittenAlike(before: Definition, after: Definition): boolean {
+function hasSameExplicitOptions(before: Definition, after: Definition): boolean {
   return before.resources.length === after.resources.length && before.resources.every((was, index) => {
     const is = after.resources[index]!;
     return was.name === is.name && was.type === is.type && (was.options === null) === (is.options === null) &&

@@ -14,7 +14,7 @@ import { later } from "../../base/callbacks.ts";
 const WAIT_PER_CLEANUP_MS = 30;
 
 /** The barrier that all startup cleanups of one agent share. */
-export class Gathering {
+export class ScanBarrier {
   #running = 0;
   readonly #waiting: (() => void)[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;

@@ -16,13 +16,13 @@ import type { DroppedAddress, ServiceFence } from "../../os/fencing.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
-import { messageOf } from "../fault_text.ts";
+import { rawMessageOf } from "../fault_text.ts";
 
 /** A restored address is announced this many times, at this interval: a neighbor may miss one announcement. */
-const [ANNOUNCEMENTS, ANNOUNCE_MS] = [3, 200];
+const [ANNOUNCEMENTS, ANNOUNCE_INTERVAL_MS] = [3, 200];
 
 /** A reason not to pause a unit that lasts this long has been observed twice: a healthy unit is examined every 30 s. */
-const LASTING_MS = 40_000;
+const UNPAUSABLE_CONFIRM_MS = 40_000;
 
 const UNTRACKED = "Baton can't track all of the resource's processes";
 
@@ -88,11 +88,11 @@ export class GroupFences {
    * Returns a resource that could be paused after its start, but has been unpausable for some time now. Returns each
    * only once.
    */
-  lateObstacle(): { resource: ResourceConfig; why: string } | undefined {
+  takeNewlyUnpausable(): { resource: ResourceConfig; why: string } | undefined {
     for (const [resource, watch] of this.#watched) {
       const { unpausable: why, isSteady } = watch.fence;
       watch.sinceMs = why !== undefined && isSteady ? Math.min(watch.sinceMs, performance.now()) : Infinity;
-      if (why === undefined || !(performance.now() - watch.sinceMs > LASTING_MS)) continue;
+      if (why === undefined || !(performance.now() - watch.sinceMs > UNPAUSABLE_CONFIRM_MS)) continue;
       this.#watched.delete(resource);
       return { resource, why };
     }
@@ -100,7 +100,7 @@ export class GroupFences {
   }
 
   /** Returns whether a resource has started, and Baton tracks all of its processes. */
-  sees({ name }: Pick<ResourceConfig, "name">): boolean {
+  isFullyTracked({ name }: Pick<ResourceConfig, "name">): boolean {
     return this.#trackingGap.has(name) && this.#trackingGap.get(name) === undefined;
   }
 
@@ -122,7 +122,7 @@ export class GroupFences {
     return resources.flatMap((resource): Trouble[] => {
       const { name } = resource;
       const fence = this.#trackingGap.has(name) ? this.of(resource) : undefined;
-      const message = fence && (fence.unpausable ?? (this.sees(resource) ? undefined : UNTRACKED));
+      const message = fence && (fence.unpausable ?? (this.isFullyTracked(resource) ? undefined : UNTRACKED));
       return message === undefined ? [] : [{ kind: "unpausable", group, name, message }];
     });
   }
@@ -148,7 +148,7 @@ export class GroupFences {
       fence.freeze();
       return undefined;
     } catch (error) {
-      return messageOf(error);
+      return rawMessageOf(error);
     }
   }
 
@@ -180,7 +180,7 @@ export class GroupFences {
     this.#paused.clear();
     return async (signal) => {
       for (let round = 0; round < ANNOUNCEMENTS && dropped.length > 0; round++) {
-        if (round > 0) await delay(ANNOUNCE_MS, signal);
+        if (round > 0) await delay(ANNOUNCE_INTERVAL_MS, signal);
         await Promise.allSettled(
           dropped.flatMap(([ip, { nics }]) => nics.map((nic) => this.os.announceAddress(nic, ip, signal))),
         );

@@ -27,20 +27,20 @@ import type { ListenerWatch } from "../../os/service_control.ts";
 import { activateContext } from "../../plugin/context.ts";
 import type { ActivateContext, PluginContext } from "../../plugin/contract.ts";
 import type { Contexts } from "../contexts.ts";
-import { failureDetailsOf, messageOf } from "../fault_text.ts";
+import { failureDetailsOf, rawMessageOf } from "../fault_text.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
-import { Gathering } from "./gathering.ts";
+import { ScanBarrier } from "./gathering.ts";
 import { CleanupQueue } from "./sweep_queue.ts";
 import { GroupFences } from "./group_fences.ts";
 import { GroupStops } from "./group_stops.ts";
-import { InFlight, RunningStops } from "./in_flight.ts";
+import { InFlightStarts, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupProcesses } from "./members.ts";
 import { Overlaps, type UnfinishedStart } from "./overlaps.ts";
 import { StartPolicies } from "./start_policies.ts";
-import { evaluateCleanup, STARTUP_CLEANUP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
+import { type CleanupFailure, evaluateCleanup, STARTUP_CLEANUP_TIMEOUT_MS } from "./sweep.ts";
 import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
 
 /** An order that concerns one group. */
@@ -51,13 +51,13 @@ type Deactivation = Extract<GroupOrder, { do: "deactivate" }>;
 /** The timeout for listing the processes of a resource that has started. */
 const PROCESS_SCAN_TIMEOUT_MS = 15_000;
 /** The timeout for preparing to pause or kill a service, which may include a reload of systemd. */
-const REFRESH_MS = 30_000;
+const FENCE_REFRESH_TIMEOUT_MS = 30_000;
 
 /** The timeout for arming or disarming the dead man's switch of a group that is up. */
-const GUARD_TIMEOUT_MS = 10_000;
+const SWITCH_TIMEOUT_MS = 10_000;
 
 /** The delay before the next attempt to replace the previous agent's switch. */
-const REPLACE_AGAIN_MS = 1_000;
+const REPLACE_RETRY_DELAY_MS = 1_000;
 
 /** The optional dependencies of {@linkcode GroupOrders}. */
 export interface GroupOrdersExtras extends SwitchExtras {
@@ -74,14 +74,14 @@ export interface GroupOrdersExtras extends SwitchExtras {
   /** Returns the port of a resource's check, if that check may pass before the start has ended. */
   readyPort?(resource: ResourceConfig): number | undefined;
   /** Lets the startup cleanups of all groups share one process scan. */
-  scanBarrier?: Gathering;
+  scanBarrier?: ScanBarrier;
   startupCleanupQueue?: CleanupQueue;
 }
 
 /** Executes the orders of one group. */
 export class GroupOrders {
-  readonly #guard: GroupSwitch;
-  readonly #inFlight = new InFlight();
+  readonly #switch: GroupSwitch;
+  readonly #inFlight = new InFlightStarts();
   readonly #overlaps = new Overlaps(() => this.contexts.cloudCalls.isQuiet(this.group.name));
   readonly #processes: GroupProcesses;
   readonly #running = new RunningStops();
@@ -91,18 +91,18 @@ export class GroupOrders {
   /** The resources that are known to be down. */
   readonly #down = new Set<string>();
   /** Stops holding the switch off. The hold lasts while the group is being fenced or is fenced. */
-  #letGo = (): void => {};
+  #releaseHold = (): void => {};
   /** The resources whose stop command fails when nothing is running, once that has been logged. */
-  readonly #excused = new Set<string>();
+  readonly #ignoredStopFailures = new Set<string>();
   /** The resources whose starts this agent has watched. */
   readonly #started = new Set<string>();
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #up = false;
   /** The same, but a start may be unfinished. */
-  #isRaised = false;
+  #isAllStarted = false;
   /** Aborts at the next order that is not a start. */
-  #rising = new AbortController();
+  #startSequence = new AbortController();
   /** True if the group came up while its lease lasted, and so before its switch could fire; until the next start. */
   #upInTime = false;
   #current = new AbortController();
@@ -122,7 +122,7 @@ export class GroupOrders {
     private readonly answer: (event: Event) => void,
     private readonly extras: GroupOrdersExtras = {},
   ) {
-    this.#guard = new GroupSwitch(group, contexts, timing, extras);
+    this.#switch = new GroupSwitch(group, contexts, timing, extras);
     this.#processes = new GroupProcesses(() => this.group, {
       os: contexts.os,
       server: contexts.server,
@@ -142,22 +142,24 @@ export class GroupOrders {
       starts: this.#inFlight,
       running: this.#running,
       hasRecoveryScripts: () => extras.hasRecoveryScripts?.() ?? false,
-      switchFiring: () => this.#guard.firing,
+      switchFiring: () => this.#switch.firing,
     });
   }
 
   /** Sends the dead man's switch the remaining time of the lease. This is cheap, and called after every step. */
-  live(): void {
-    if (!this.#guard.isArmed) return;
-    this.#guard.live();
+  updateSwitch(): void {
+    if (!this.#switch.isArmed) return;
+    this.#switch.updateLease();
     const isQuiet = this.#up && this.#inFlight.isEmpty && this.#repairs.size === 0 &&
       this.contexts.cloudCalls.isQuiet(this.group.name);
-    void this.#guard.settle(isQuiet);
+    void this.#switch.settle(isQuiet);
     if (!isQuiet) return;
-    this.#guard.reseal();
-    const late = this.#fences.lateObstacle();
+    this.#switch.reseal();
+    const late = this.#fences.takeNewlyUnpausable();
     // The engine may be in the middle of a step.
-    if (late) soon("a shorter lease", () => this.#keepStopTime(late.resource, { kind: "unpausable", why: late.why }));
+    if (late) {
+      soon("a shorter lease", () => this.#shortenLeaseIfNeeded(late.resource, { kind: "unpausable", why: late.why }));
+    }
   }
 
   /**
@@ -171,43 +173,43 @@ export class GroupOrders {
   }
 
   /** Informs the dead man's switch that the agent is about to shut down or reboot the machine. */
-  machineEnds(action: "shutdown" | "reboot"): Promise<void> {
-    return this.#guard.machineEnds(action);
+  notePowerAction(action: "shutdown" | "reboot"): Promise<void> {
+    return this.#switch.notePowerAction(action);
   }
 
   /** Applies new options to the same resources. Only for a group that is down. */
   change(group: GroupConfig): void {
     this.group = group;
     if (group.resources.every(({ name }) => this.#down.has(name))) this.#policies.renew();
-    this.#guard.change(group);
+    this.#switch.change(group);
   }
 
   /**
    * Returns a ticket that marks a new order as the latest. Called when the order is issued, before anything is awaited.
    */
   ticket(): number {
-    this.#up = this.#isRaised = false;
+    this.#up = this.#isAllStarted = false;
     return ++this.#ticket;
   }
 
   /** Executes the order, unless a later one has been issued meanwhile. */
   async execute(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
-    const later = new DOMException("superseded by a newer operation on the group", "AbortError");
+    const superseded = new DOMException("superseded by a newer operation on the group", "AbortError");
     if (order.do === "activate") this.#upInTime = false;
-    if (order.do !== "deactivate") this.#running.clear(later);
+    if (order.do !== "deactivate") this.#running.clear(superseded);
     else if (order.confirmed) {
       this.#running.spare();
       this.extras.watchdog?.confirmed(order.group);
     }
-    this.#current.abort(later);
+    this.#current.abort(superseded);
     if (order.do !== "activate") {
-      this.#rising.abort();
-      this.#rising = new AbortController();
+      this.#startSequence.abort();
+      this.#startSequence = new AbortController();
     }
     if (order.do === "emergency-stop") {
-      this.#repairs.forEach((repair) => repair.abort(later));
-      this.#overlaps.abort(later);
+      this.#repairs.forEach((repair) => repair.abort(superseded));
+      this.#overlaps.abort(superseded);
     }
     const current = this.#current = new AbortController();
     const before = this.#idle;
@@ -215,21 +217,21 @@ export class GroupOrders {
     this.#idle = Promise.all([before, new Promise<void>((resolve) => done = resolve)]);
     try {
       // The switch must not release the group while an order may have a cloud change in flight.
-      const unsettled = this.#guard.settle(false);
+      const unsettled = this.#switch.settle(false);
       // Self-fencing waits neither for the aborted order nor for the switch: in the cloud, it only releases resources.
       if (order.do !== "emergency-stop") await Promise.all([before, unsettled]);
       if (ticket !== this.#ticket) return;
-      const rising = this.#rising.signal;
+      const startSequence = this.#startSequence.signal;
       const { event, finished } = await this.#run(order, current.signal);
       if (ticket !== this.#ticket) return;
       const isLast = event.type === "activated" && event.resource === this.group.resources.at(-1)?.name;
-      this.#isRaised = (isLast || event.type === "resumed") && !event.failure;
+      this.#isAllStarted = (isLast || event.type === "resumed") && !event.failure;
       this.#noteUp();
       this.answer(event);
       if (!finished || order.do !== "activate") return;
       done();
       const failure = await finished;
-      if (rising.aborted) return;
+      if (startSequence.aborted) return;
       if (!failure) this.#noteUp();
       const { group, resource, epoch } = order;
       this.answer({ type: "start-finished", group, resource, epoch, ...defined({ failure }) });
@@ -239,7 +241,7 @@ export class GroupOrders {
   }
 
   #noteUp(): void {
-    this.#up = this.#isRaised && !this.#overlaps.hasUnfinishedStart;
+    this.#up = this.#isAllStarted && !this.#overlaps.hasUnfinishedStart;
     if (this.#up) this.#cameUp();
   }
 
@@ -247,29 +249,29 @@ export class GroupOrders {
    * Runs the startup cleanup, which stops what a previous agent may have left running. `mayBeUp`: there is no evidence
    * that the group has been down here since it was last up.
    */
-  async startupCleanup(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
+  async startupCleanup(signal: AbortSignal, mayBeUp = true): Promise<CleanupFailure | undefined> {
     if (!this.#mayRunHere) return undefined;
     const resources = this.#plan().map((one) => ({
       ...one,
       timeoutMs: Math.min(one.timeoutMs, STARTUP_CLEANUP_TIMEOUT_MS),
     }));
-    const { scanBarrier = new Gathering(), startupCleanupQueue = new CleanupQueue() } = this.extras;
-    const order = { mode: "sweep", reason: "sweep", resources, together: () => scanBarrier.arrive() } as const;
+    const { scanBarrier = new ScanBarrier(), startupCleanupQueue = new CleanupQueue() } = this.extras;
+    const order = { mode: "sweep", reason: "sweep", resources, awaitSharedScan: () => scanBarrier.arrive() } as const;
     const left = await startupCleanupQueue.run(() => scanBarrier.during(() => this.#stops.run(order, signal)), mayBeUp);
-    const unswept = await evaluateCleanup(left, {
+    const cleanupFailure = await evaluateCleanup(left, {
       resources: this.group.resources,
       server: this.contexts.server,
       processes: this.#processes,
       mayBeUp,
       context: (resource, within) => this.#context(resource, within),
-      excuse: ({ name: resource }, message) => {
+      reportIgnored: ({ name: resource }, message) => {
         const journalEvent = { kind: "stop-excused", group: this.group.name, resource, message } as const;
-        if (!this.#excused.has(resource)) this.extras.report?.(journalEvent);
-        this.#excused.add(resource);
+        if (!this.#ignoredStopFailures.has(resource)) this.extras.report?.(journalEvent);
+        this.#ignoredStopFailures.add(resource);
       },
     }, signal);
-    if (unswept) return unswept;
-    await this.#noteAll(true);
+    if (cleanupFailure) return cleanupFailure;
+    await this.#setAllDown(true);
     this.#searchForLeftovers(AbortSignal.any([signal, this.#current.signal]));
     await this.extras.frozen?.forget(this.group);
     return undefined;
@@ -279,11 +281,11 @@ export class GroupOrders {
   async repair(name: string, timeoutMs: number): Promise<boolean> {
     const resource = this.group.resources.find((one) => one.name === name);
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
-    if (!resource?.plugin.repair || !this.#up || !isLeased || this.#guard.hasFired) return false;
+    if (!resource?.plugin.repair || !this.#up || !isLeased || this.#switch.hasFired) return false;
     const repair = new AbortController();
     this.#repairs.add(repair);
     const work = bounded(repair.signal, timeoutMs, async (within) => {
-      await this.#guard.settle(false);
+      await this.#switch.settle(false);
       within.throwIfAborted();
       await resource.plugin.repair!.run(this.#context(resource, within));
     }).finally(() => this.#repairs.delete(repair));
@@ -296,18 +298,18 @@ export class GroupOrders {
 
   #cameUp(): void {
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
-    this.#upInTime = isLeased && this.#inFlight.isEmpty && !this.#guard.hasFired;
-    this.#guard.reportTracking();
+    this.#upInTime = isLeased && this.#inFlight.isEmpty && !this.#switch.hasFired;
+    this.#switch.reportTracking();
   }
 
-  #note(resource: string, isDown: boolean): Promise<void> {
+  #setDown(resource: string, isDown: boolean): Promise<void> {
     if (isDown) this.#down.add(resource);
     else this.#down.delete(resource);
-    return this.#guard.note(resource, isDown);
+    return this.#switch.note(resource, isDown);
   }
 
-  async #noteAll(isDown: boolean): Promise<void> {
-    await Promise.all(this.group.resources.map(({ name }) => this.#note(name, isDown)));
+  async #setAllDown(isDown: boolean): Promise<void> {
+    await Promise.all(this.group.resources.map(({ name }) => this.#setDown(name, isDown)));
   }
 
   /** Loads what the resources need, so that a failover need not wait for it. Failures are only reported. */
@@ -334,12 +336,12 @@ export class GroupOrders {
     const reason = new DOMException("the agent is stopping", "AbortError");
     this.#running.clear(reason);
     this.#current.abort(reason);
-    this.#rising.abort();
+    this.#startSequence.abort();
     this.#repairs.forEach((repair) => repair.abort(reason));
     this.#overlaps.abort(reason);
     await this.#idle;
     await this.#overlaps.ended();
-    this.#letGo();
+    this.#releaseHold();
     await this.#afterwards;
     await this.#leftoverSearch;
   }
@@ -358,15 +360,15 @@ export class GroupOrders {
     const { signal } = this.#current;
     let failure: Failure | undefined;
     try {
-      await bounded(signal, GUARD_TIMEOUT_MS, async (within) => {
-        await this.#guard.arm(within);
+      await bounded(signal, SWITCH_TIMEOUT_MS, async (within) => {
+        await this.#switch.arm(within);
         await this.extras.watchdog?.hold(name, within);
         await this.#watchRunning(within);
       });
     } catch (error) {
       failure = failureOf(error);
       // The group stays frozen, and a switch that was armed too late, or without the watchdog, would stop it.
-      if (!signal.aborted) await atMost(GUARD_TIMEOUT_MS, this.disarm());
+      if (!signal.aborted) await atMost(SWITCH_TIMEOUT_MS, this.disarm());
     }
     if (!failure && !signal.aborted) {
       this.#up = true;
@@ -392,17 +394,17 @@ export class GroupOrders {
 
   /** Returns whether the latest start of a resource left processes, and none that Baton can't track. */
   tracks(resource: string): boolean {
-    return this.#fences.sees({ name: resource });
+    return this.#fences.isFullyTracked({ name: resource });
   }
 
   /** True while a dead man's switch guards the group. */
   get isGuarded(): boolean {
-    return this.#guard.isArmed;
+    return this.#switch.isArmed;
   }
 
   /** Hands the running group over to the next agent. */
-  bequeath(): Promise<WaitingSwitch | undefined> {
-    return this.#guard.bequeath();
+  handOver(): Promise<WaitingSwitch | undefined> {
+    return this.#switch.handOver();
   }
 
   /**
@@ -411,13 +413,13 @@ export class GroupOrders {
    */
   async inherit(previous: InheritedSwitch, signal: AbortSignal): Promise<void> {
     const current = this.#current.signal;
-    this.#guard.inherit(previous);
+    this.#switch.inherit(previous);
     let failure = await this.renew(signal);
     if (signal.aborted) return;
     if (failure) this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: failure.message });
     await this.#watchRunning(current);
     // The old switch guards the group meanwhile.
-    while (failure && await elapsed(REPLACE_AGAIN_MS, current)) failure = await this.renew(signal);
+    while (failure && await elapsed(REPLACE_RETRY_DELAY_MS, current)) failure = await this.renew(signal);
     // Any order since the start of the agent has changed the group.
     if (this.#ticket > 0) return;
     this.#up = true;
@@ -427,7 +429,7 @@ export class GroupOrders {
   /** Replaces the dead man's switch by one with the current timing and servers. Returns the failure, if any. */
   async renew(signal = this.#current.signal): Promise<Failure | undefined> {
     try {
-      await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.renew(within));
+      await bounded(signal, SWITCH_TIMEOUT_MS, (within) => this.#switch.renew(within));
       return undefined;
     } catch (error) {
       return failureOf(error);
@@ -444,14 +446,14 @@ export class GroupOrders {
     try {
       await this.extras.frozen?.save(this.group);
     } catch (error) {
-      this.extras.report?.({ kind: "freeze-not-noted", group: this.group.name, message: messageOf(error) });
+      this.extras.report?.({ kind: "freeze-not-noted", group: this.group.name, message: rawMessageOf(error) });
     }
   }
 
   /** Disarms the dead man's switch, and the watchdog, of a group that is down or frozen. */
   disarm(): Promise<void> {
     this.extras.watchdog?.release(this.group.name);
-    return this.#guard.disarm();
+    return this.#switch.disarm();
   }
 
   async #run(order: GroupOrder, signal: AbortSignal): Promise<{ event: Event } & Partial<UnfinishedStart>> {
@@ -464,7 +466,7 @@ export class GroupOrders {
       const failure = await this.#resume(signal).then(() => undefined, failureOf);
       return { event: { type: "resumed", group, epoch, ...defined({ failure }) } };
     }
-    this.#letGo();
+    this.#releaseHold();
     const { resource } = order;
     const config = this.#resource(resource);
     if (order.do === "deactivate" && order.confirmed) await this.#confirm(signal);
@@ -488,10 +490,10 @@ export class GroupOrders {
    */
   async #confirm(signal: AbortSignal): Promise<void> {
     try {
-      await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.confirm(within));
+      await bounded(signal, SWITCH_TIMEOUT_MS, (within) => this.#switch.confirm(within));
     } catch (error) {
       if (!signal.aborted) {
-        this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: messageOf(error) });
+        this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: rawMessageOf(error) });
       }
     }
   }
@@ -508,11 +510,11 @@ export class GroupOrders {
     const fence = this.#fences.of(resource);
     // A failed refresh is reported when the fence is used.
     const refresh = (stage: "starting" | "running") =>
-      fence && bounded(signal, REFRESH_MS, (within) => fence.refresh(stage, within), 0).catch(() => {});
+      fence && bounded(signal, FENCE_REFRESH_TIMEOUT_MS, (within) => fence.refresh(stage, within), 0).catch(() => {});
     const isUnit = this.#processes.isUnit(resource);
-    const informsSwitch = isUnit || this.#guard.needsProcessScan(resource);
+    const informsSwitch = isUnit || this.#switch.needsProcessScan(resource);
     const unknown = { all: [], clients: [], outside: undefined };
-    if (informsSwitch) this.#guard.started(resource, trackingGapAfter(unknown));
+    if (informsSwitch) this.#switch.started(resource, trackingGapAfter(unknown));
     if (!isUp) await refresh("starting");
     const inspectProcesses = isUnit || programs
       ? await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, () => this.#processes.watchStart(resource, signal, isUp), 0)
@@ -525,10 +527,10 @@ export class GroupOrders {
         trackingGapAfter(await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, inspectProcesses, 0).catch(() => unknown));
       const isIdle = found?.kind === "no-member" && fence?.startsOnDemand && fence.unpausable === undefined;
       const trackingGap = isIdle ? undefined : found;
-      if (informsSwitch) this.#guard.started(resource, trackingGap);
+      if (informsSwitch) this.#switch.started(resource, trackingGap);
       if (signal.aborted) return;
       this.#fences.started(resource, trackingGap);
-      if (fencedBy === "processes") this.#keepStopTime(resource, trackingGap);
+      if (fencedBy === "processes") this.#shortenLeaseIfNeeded(resource, trackingGap);
     };
   }
 
@@ -536,14 +538,14 @@ export class GroupOrders {
    * A group that can be killed or paused at once gets a longer lease in place of stop time. Gives that lease up if a
    * service turns out to need the stop time after all.
    */
-  #keepStopTime(resource: ResourceConfig, unseen: TrackingGap | undefined): void {
+  #shortenLeaseIfNeeded(resource: ResourceConfig, knownGap: TrackingGap | undefined): void {
     const { killsFirst, stopTimeMs } = this.timing();
     // Only addresses and services have commands that kill them at once. Other groups must be pausable to keep the long
     // lease.
     const why = this.#plan().every((one) => isKilledAtOnce(one) && !one.programs)
       ? undefined
       : this.#fences.unpausable(resource);
-    const trackingGap = unseen ?? (why === undefined ? undefined : { kind: "unpausable", why } as const);
+    const trackingGap = knownGap ?? (why === undefined ? undefined : { kind: "unpausable", why } as const);
     if (!trackingGap || !killsFirst || stopTimeMs) return;
     this.extras.report?.({
       kind: "lease-shortened",
@@ -568,13 +570,13 @@ export class GroupOrders {
       }
       const inspectProcesses = await bounded(signal, resource.activateTimeoutMs, async (within) => {
         await this.#inFlight.ended(resource.name, within);
-        await this.#guard.arm(within);
+        await this.#switch.arm(within);
         await this.extras.watchdog?.hold(this.group.name, within);
         const inspectProcesses = await this.#watchStart(resource, signal);
-        await this.#note(resource.name, false);
+        await this.#setDown(resource.name, false);
         // An order that came too late must not begin.
         within.throwIfAborted();
-        const context = this.contexts.starts.watching(resource.name, this.#context(resource, within));
+        const context = this.contexts.starts.capturing(resource.name, this.#context(resource, within));
         const reason = cause === "stop" || cause === "emergency-stop" ? "start" : cause;
         const own: ActivateContext = {
           ...activateContext(context, reason, granted, lost, discards),
@@ -610,7 +612,7 @@ export class GroupOrders {
       if (!failure) took();
       else if (isTimeout(failure.cause) && !signal.aborted && this.#killHung(resource, order)) [failure] = await stop();
       if (failure) return failureOf(failure.cause);
-      await this.#note(resource.name, true);
+      await this.#setDown(resource.name, true);
       if (resource !== this.group.resources[0]) return undefined;
       // The group is released next, and a late cloud change from this server must not override one from the next active
       // server.
@@ -655,8 +657,10 @@ export class GroupOrders {
     if (mark === undefined) return;
     const released = { group: this.group.name, server: this.contexts.server, mark };
     this.#leftoverSearch = this.#leftoverSearch.then(async () => {
-      await this.#processes.tidy();
-      if (this.group.resources.some((resource) => resource.keepsLeftovers || this.#processes.canHave(resource))) return;
+      await this.#processes.removeCgroups();
+      if (
+        this.group.resources.some((resource) => resource.keepsLeftovers || this.#processes.canHaveProcesses(resource))
+      ) return;
       const leftovers = await leftoversOf(released, this.contexts.os, signal);
       if (leftovers !== null) report?.(leftovers);
     });
@@ -677,14 +681,14 @@ export class GroupOrders {
     const { watchdog, emergencyStop: action = "shutdown" } = this.extras;
     if (order.again) watchdog?.confirmed(group);
     else watchdog?.selfFence(group);
-    this.#letGo();
-    const letGo = this.#letGo = this.#guard.hold();
+    this.#releaseHold();
+    const releaseHold = this.#releaseHold = this.#switch.hold();
     let isFenced = false;
     let answered = Promise.resolve();
     const report = (progress: StopProgress) => {
       isFenced = progress.kind !== "pause-failed";
-      if (progress.kind === "fenced") this.#guard.fenced();
-      if (progress.kind === "paused") this.#guard.paused();
+      if (progress.kind === "fenced") this.#switch.fenced();
+      if (progress.kind === "paused") this.#switch.paused();
       watchdog?.fenced(group, isFenced);
       // The engine may still be in the step that gave the order.
       answered = answered.then(() => signal.aborted ? undefined : this.answer(eventOf(progress, group, epoch)));
@@ -701,7 +705,7 @@ export class GroupOrders {
       report,
       stopped: (resource) => stopped.push(resource),
     }, signal);
-    const isDown = this.#upInTime && await Promise.race([this.#guard.hasStopped(signal), stopping.then(() => false)]);
+    const isDown = this.#upInTime && await Promise.race([this.#switch.hasStopped(signal), stopping.then(() => false)]);
     if (isDown && !signal.aborted) this.answer({ type: "emergency-stopped", group, epoch });
     const left = await stopping;
     await answered;
@@ -709,14 +713,19 @@ export class GroupOrders {
     if (left.length > 0 && !isDown) {
       // The next attempt must not fail merely because a resource that has already stopped has nothing left to stop.
       for (const resource of stopped) this.#down.add(resource);
-      if (!isFenced) letGo();
+      if (!isFenced) releaseHold();
       const messages = left.map(({ resource, message = "the stop did not complete within the time limit" }) =>
         resource === undefined ? message : `${resource}: ${message}`
       );
       return { code: FAULT_CODES.internal, message: messages.join("; ") };
     }
-    letGo();
-    const rest = [this.disarm(), this.extras.frozen?.forget(this.group), this.#noteAll(true), this.#processes.tidy()];
+    releaseHold();
+    const rest = [
+      this.disarm(),
+      this.extras.frozen?.forget(this.group),
+      this.#setAllDown(true),
+      this.#processes.removeCgroups(),
+    ];
     this.#afterwards = Promise.all(rest).then(() => {}, () => {});
     return undefined;
   }
@@ -725,20 +734,20 @@ export class GroupOrders {
   async #resume(signal: AbortSignal): Promise<void> {
     const { name } = this.group;
     // The switch may have been killed during the pause.
-    if (!this.#guard.hasFired) await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.arm(within));
+    if (!this.#switch.hasFired) await bounded(signal, SWITCH_TIMEOUT_MS, (within) => this.#switch.arm(within));
     signal.throwIfAborted();
     if (!(this.contexts.leaseLeftMs(name) > 0)) {
       throw new Error(
         `${this.contexts.server} regained quorum only briefly, and lost it before the group could resume`,
       );
     }
-    if (!this.#guard.resume()) {
+    if (!this.#switch.resume()) {
       throw new Error("the group is already being stopped by Baton's helper process, which acts when the agent hangs");
     }
-    this.#letGo();
+    this.#releaseHold();
     this.extras.watchdog?.fenced(name, false);
     const announce = this.#fences.resume();
-    this.#afterwards = bounded(signal, GUARD_TIMEOUT_MS, announce).catch(() => {});
+    this.#afterwards = bounded(signal, SWITCH_TIMEOUT_MS, announce).catch(() => {});
   }
 
   /**
@@ -775,7 +784,7 @@ export class GroupOrders {
     const { mark } = this.extras;
     return mark === undefined
       ? context
-      : withMark(context, mark, this.#processes.canHave(resource) ? resource.name : undefined);
+      : withMark(context, mark, this.#processes.canHaveProcesses(resource) ? resource.name : undefined);
   }
 }
 

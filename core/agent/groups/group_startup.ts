@@ -27,7 +27,7 @@ import type { SwitchPidFiles } from "./switch_pid_files.ts";
 /** The time that the previous agent's switch gets in addition to what the timing allows. */
 const SWITCH_MARGIN_MS = 1_000;
 /** The interval between checks of whether new votes allow that switch a later deadline. */
-const POSTPONE_MS = 50;
+const POSTPONE_INTERVAL_MS = 50;
 /** The delay before a failed startup cleanup is retried. */
 const CLEANUP_RETRY_DELAY_MS = 5_000;
 
@@ -43,7 +43,7 @@ export interface GroupStartupParts {
   /** Returns whether the persisted vote names this server as the group's holder, and the group is not released. */
   holds(): boolean;
   /** Returns whether an operator has called off the startup cleanup. */
-  excused?(): boolean;
+  isCleanupCancelled?(): boolean;
   /** Resolves with whether the machine has booted since the agent before this one. */
   booted: Promise<boolean>;
   /** The stop time of a group without a long lease (which a group gets if it can be killed at once). */
@@ -67,16 +67,16 @@ export interface GroupStartupParts {
 /** Prepares one group. Ends with the signal. */
 export async function startUpGroup(group: string, orders: GroupOrders, parts: GroupStartupParts): Promise<void> {
   const { signal } = parts;
-  const [isDown, booted] = await Promise.all([outliveSwitch(group, parts), parts.booted]);
+  const [isDown, booted] = await Promise.all([waitForPreviousSwitch(group, parts), parts.booted]);
   const adopted = parts.frozen !== undefined && await adopt(group, parts.frozen, parts);
   while (!signal.aborted && !adopted) {
-    const unswept = await orders.startupCleanup(
+    const cleanupFailure = await orders.startupCleanup(
       signal,
       (parts.holds() || parts.frozen !== undefined) && !booted && !isDown,
     );
     if (signal.aborted) return;
-    parts.handle({ type: "swept", group, ...unswept });
-    if (!unswept || parts.excused?.()) break;
+    parts.handle({ type: "swept", group, ...cleanupFailure });
+    if (!cleanupFailure || parts.isCleanupCancelled?.()) break;
     if (!await elapsed(CLEANUP_RETRY_DELAY_MS, signal)) return;
   }
   await orders.prepare(signal, (failed) => parts.reportUnprepared(group, failed));
@@ -87,7 +87,7 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
  * group down. Meanwhile, postpones that switch's deadline as far as the votes allow: no other server starts the group
  * until the tolerated stall and the stop time have passed after the lease expires (`core/cluster/timing.ts`).
  */
-async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<boolean> {
+async function waitForPreviousSwitch(group: string, parts: GroupStartupParts): Promise<boolean> {
   const { switches, signal, resources } = parts;
   const startedMs = performance.now();
   // The previous agent may have had its whole lease left, and a `stopTime` for which this agent has no votes.
@@ -96,10 +96,10 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
   const ownMs = deadlineMs(leaseMs, timing) + overtimeMs(timing) * (2 + resources.length) + SWITCH_MARGIN_MS;
   const usualMs = resources.reduce((sum, { deactivateTimeoutMs }) => sum + deactivateTimeoutMs, 0);
   let [deadlineAtMs, failsAtMs] = [startedMs, startedMs + Math.max(ownMs, usualMs)];
-  for (let pid; !signal.aborted && (pid = await switches.working(group)) !== undefined;) {
+  for (let pid; !signal.aborted && (pid = await switches.runningPid(group)) !== undefined;) {
     const [nowMs, leftMs] = [performance.now(), parts.leaseLeftMs()];
     const ms = inheritedDeadlineMs(leftMs, parts.timing(), parts.usualStopMs ?? 0);
-    if (leftMs > 0 && leftMs < Infinity && nowMs + ms > deadlineAtMs + POSTPONE_MS) {
+    if (leftMs > 0 && leftMs < Infinity && nowMs + ms > deadlineAtMs + POSTPONE_INTERVAL_MS) {
       deadlineAtMs = nowMs + ms;
       await switches.postpone(group, pid, ms);
     }
@@ -110,9 +110,9 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
       const message = "the previous agent left a helper process to stop the group, and that process has not finished";
       parts.handle({ type: "swept", group, failure: { code: FAULT_CODES.timeout, message } });
     }
-    await switches.outlived(group, POSTPONE_MS, signal);
+    await switches.waitUntilStopped(group, POSTPONE_INTERVAL_MS, signal);
   }
-  const isDown = await switches.outlived(group, 0, signal);
+  const isDown = await switches.waitUntilStopped(group, 0, signal);
   // Keep the switch's record that the group is down for the next agent, in case this one never releases the group.
   if (!isDown && !signal.aborted) await switches.forget(group);
   return isDown;
@@ -141,11 +141,11 @@ async function adopt(
 // resource then counts as missing, and the group is stopped and started again.
 
 /** The number of inconclusive checks before a warning is logged, and before a thawed group counts as missing. */
-const UNKNOWNS = 10;
+const MAX_INCONCLUSIVE_CHECKS = 10;
 /** The number of consecutive failed checks after which a resource counts as missing. */
 const FAILURES_UNTIL_MISSING = 3;
 /** The delay between two checks of one resource. */
-const AGAIN_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 
 /** The parts of the agent that an inspection uses. */
 interface InspectionParts {
@@ -155,7 +155,7 @@ interface InspectionParts {
   /** Returns whether an operator has thawed the group. */
   thawed(): boolean;
   /** Reports that it can't be determined whether a resource is running. */
-  reportUnseen(resource: string, failure: Failure): void;
+  reportInconclusive(resource: string, failure: Failure): void;
 }
 
 /**
@@ -163,31 +163,31 @@ interface InspectionParts {
  * only when the signal aborts.
  */
 export async function inspect(group: GroupConfig, parts: InspectionParts): Promise<Failure | undefined> {
-  const found = await Promise.all(group.resources.map((resource) => see(resource, parts)));
+  const found = await Promise.all(group.resources.map((resource) => inspectResource(resource, parts)));
   return found.find((failure) => failure !== undefined);
 }
 
-async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Failure | undefined> {
-  const { signal, reportUnseen, thawed } = parts;
+async function inspectResource(resource: ResourceConfig, parts: InspectionParts): Promise<Failure | undefined> {
+  const { signal, reportInconclusive, thawed } = parts;
   for (let missing = 0, unknown = 0;;) {
     const verdicts = await runChecks(resource, parts);
     signal.throwIfAborted();
     const bad = verdicts.find(({ status }) => status === "error");
-    const silent = verdicts.find(({ status }) => status === "unknown");
-    if (!bad && !silent) return undefined;
+    const inconclusive = verdicts.find(({ status }) => status === "unknown");
+    if (!bad && !inconclusive) return undefined;
     missing = bad ? missing + 1 : 0;
     if (bad && missing >= FAILURES_UNTIL_MISSING) return failureOf(bad, `${resource.name}: `);
-    if (!bad && silent) {
-      if (++unknown === UNKNOWNS) reportUnseen(resource.name, failureOf(silent));
-      if (unknown >= UNKNOWNS && thawed()) {
+    if (!bad && inconclusive) {
+      if (++unknown === MAX_INCONCLUSIVE_CHECKS) reportInconclusive(resource.name, failureOf(inconclusive));
+      if (unknown >= MAX_INCONCLUSIVE_CHECKS && thawed()) {
         return failureOf(
-          silent,
+          inconclusive,
           `The resource "${resource.name}" may still be running, but Baton can't verify that and assumes ` +
             "that the resource has stopped. Cause: ",
         );
       }
     }
-    if (!await elapsed(AGAIN_MS, signal)) signal.throwIfAborted();
+    if (!await elapsed(CHECK_INTERVAL_MS, signal)) signal.throwIfAborted();
   }
 }
 
@@ -227,19 +227,19 @@ function failureOf({ code = FAULT_CODES.internal, symptom, message }: Verdict, p
 // The file `boot` holds the boot ID under which an agent last managed the groups. No process survives a reboot.
 
 /** The longest wait for a disk that hangs. */
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 
 /** Returns whether the machine has booted since the agent before this one, and notes `boot` for the next. */
 export async function hasBooted(stateDir: string, boot: string | undefined): Promise<boolean> {
   if (boot === undefined) return false;
   const path = join(stateDir, "boot");
   let booted = false;
-  const noted = async () => {
+  const compareAndStore = async () => {
     const last = await Deno.readTextFile(path).catch(() => "");
     // A stale file would make the next agent assume a reboot that has not happened.
     if (last !== boot) await replaceSynced(path, boot).catch(() => Deno.remove(path));
     booted = last !== "" && last !== boot;
   };
-  await atMost(DISK_MS, noted());
+  await atMost(DISK_TIMEOUT_MS, compareAndStore());
   return booted;
 }

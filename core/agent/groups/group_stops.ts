@@ -26,19 +26,19 @@ import { deactivateContext } from "../../plugin/context.ts";
 import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { Contexts } from "../contexts.ts";
-import { messageOf } from "../fault_text.ts";
+import { rawMessageOf } from "../fault_text.ts";
 import type { GroupFences } from "./group_fences.ts";
-import type { InFlight, RunningStops } from "./in_flight.ts";
-import { named } from "./leftover_processes.ts";
+import type { InFlightStarts, RunningStops } from "./in_flight.ts";
+import { formatProcesses } from "./leftover_processes.ts";
 import type { GroupProcesses } from "./members.ts";
 import type { StartPolicies } from "./start_policies.ts";
 
 /** The interval between checks of whether the group may stay paused, and the timeout of one check. */
-const [CHECK_EVERY_MS, CHECK_MS] = [500, 3_000];
+const [PAUSE_CHECK_INTERVAL_MS, PAUSE_CHECK_TIMEOUT_MS] = [500, 3_000];
 /** The timeout of a process search that does not wait for exits. */
-const SEARCH_MS = 5_000;
+const SEARCH_TIMEOUT_MS = 5_000;
 /** The delay between two attempts to kill processes that have not exited. */
-const REAP_AGAIN_MS = 250;
+const REAP_RETRY_DELAY_MS = 250;
 const EXIT_POLL_MS = 5;
 
 export interface GroupStopsParts {
@@ -49,7 +49,7 @@ export interface GroupStopsParts {
   processes: GroupProcesses;
   fences: GroupFences;
   policies: StartPolicies;
-  starts: InFlight;
+  starts: InFlightStarts;
   running: RunningStops;
   /** If the dead man's switch has fired, returns a promise that resolves when it exits. */
   switchFiring(): Promise<void> | undefined;
@@ -67,7 +67,7 @@ export interface StopOrder extends StopRequest {
   /** Is called when the stop of a resource has succeeded. */
   stopped?(resource: string): void;
   /** Waits for other groups before each process search, so that they can share one scan. */
-  together?(): Promise<void>;
+  awaitSharedScan?(): Promise<void>;
 }
 
 export class GroupStops {
@@ -85,7 +85,7 @@ export class GroupStops {
 
   /** Runs a plan. Once all of its steps have ended, resolves with what could not be stopped. */
   async run(order: StopOrder, signal: AbortSignal): Promise<StopFailure[]> {
-    const aborted = () => [{ message: messageOf(signal.reason), cause: signal.reason }];
+    const aborted = () => [{ message: rawMessageOf(signal.reason), cause: signal.reason }];
     if (signal.aborted) return aborted();
     const { promise, resolve, reject } = Promise.withResolvers<StopFailure[]>();
     const steps: Promise<void>[] = [];
@@ -100,7 +100,7 @@ export class GroupStops {
           ? "this resource is still starting, so it can't be paused"
           : this.parts.fences.fence(this.#resource(name), how),
       run: (step, limit, done) => {
-        const failed = (cause: unknown) => done({ message: messageOf(cause), cause });
+        const failed = (cause: unknown) => done({ message: rawMessageOf(cause), cause });
         steps.push(this.#step(step, order, limit, signal).then(() => done(), failed).catch(reject));
       },
       report: (progress) => order.report?.(progress),
@@ -124,7 +124,7 @@ export class GroupStops {
     const { processes, fences } = this.parts;
     const within = <T>(work: (signal: AbortSignal) => Promise<T>) => bounded(signal, timeoutMs, work, graceMs);
     const searches = step.do === "await-members" || step.do === "end-members";
-    if (searches && order.together) await until(order.together(), signal);
+    if (searches && order.awaitSharedScan) await until(order.awaitSharedScan(), signal);
     switch (step.do) {
       case "stop":
         await within((own) => this.#stop(this.#resource(step.resource), order, own));
@@ -132,17 +132,19 @@ export class GroupStops {
       case "kill":
         return await within((own) => this.#kill(this.#resource(step.resource), own));
       case "await-members": {
-        const wait = (own: AbortSignal) => processes.awaited(this.#resource(step.resource), timeoutMs, own);
-        const left = await bounded(signal, timeoutMs || SEARCH_MS, wait, 0);
-        if (left.length > 0) throw new Error(`processes are still running: ${named(left)}`);
+        const wait = (own: AbortSignal) => processes.waitForExit(this.#resource(step.resource), timeoutMs, own);
+        const left = await bounded(signal, timeoutMs || SEARCH_TIMEOUT_MS, wait, 0);
+        if (left.length > 0) throw new Error(`processes are still running: ${formatProcesses(left)}`);
         return;
       }
       case "end-members":
-        return await within((own) => processes.end(this.#resource(step.resource), performance.now() + timeoutMs, own));
+        return await within((own) =>
+          processes.terminate(this.#resource(step.resource), performance.now() + timeoutMs, own)
+        );
       case "kill-members":
         if (!this.#killCgroups()) return void await within((own) => this.#killMarked(own));
         // They are fenced already. But a stop command is more likely to succeed once they are gone.
-        return await within((own) => this.#emptied(own)).catch(() => {});
+        return await within((own) => this.#waitForEmptyCgroups(own)).catch(() => {});
       case "reap-members":
         return await within((own) => this.#reap(own));
       case "confirm-freeze":
@@ -161,14 +163,14 @@ export class GroupStops {
     } else if (this.planned(resource).storage) {
       // It may use force, so it must not outlive the self-fencing that started it.
       await stop(signal);
-    } else await this.#besideSwitch(resource, signal, () => running.run(resource.name, signal, stop));
+    } else await this.#stopDespiteSwitch(resource, signal, () => running.run(resource.name, signal, stop));
   }
 
   /**
    * Runs a stop. A dead man's switch that has fired kills all of the group's programs, including the agent's stop
    * command. That is not a failure, so the stop is repeated.
    */
-  async #besideSwitch(resource: ResourceConfig, signal: AbortSignal, stop: () => Promise<void>): Promise<void> {
+  async #stopDespiteSwitch(resource: ResourceConfig, signal: AbortSignal, stop: () => Promise<void>): Promise<void> {
     try {
       await stop();
     } catch (error) {
@@ -189,9 +191,9 @@ export class GroupStops {
       const own = { ...deactivateContext(context(resource, signal), reason), disconnects, isKept };
       await startingFor(mark, () => resource.plugin.deactivate(own));
     };
-    const again = starts.has(resource.name);
+    const isStartInFlight = starts.has(resource.name);
     await down();
-    if (!again) return;
+    if (!isStartInFlight) return;
     // A start that was aborted and still runs may have brought the resource up again.
     await starts.ended(resource.name, signal);
     signal.throwIfAborted();
@@ -211,7 +213,7 @@ export class GroupStops {
       if (result && result.status !== 0) failures.push(commandFault(command, result));
     }
     if (failures.length > 0) throw failures[0];
-    if (fencedBy === "processes" && !fences.sees(resource)) {
+    if (fencedBy === "processes" && !fences.isFullyTracked(resource)) {
       throw new Error("Baton can't track all of the resource's processes");
     }
   }
@@ -222,7 +224,7 @@ export class GroupStops {
     return mark !== undefined && os.cgroups?.kill(mark) === true && !fences.mayHaveEscaped && !hasRecoveryScripts();
   }
 
-  async #emptied(signal: AbortSignal): Promise<void> {
+  async #waitForEmptyCgroups(signal: AbortSignal): Promise<void> {
     while (inCgroup(this.parts.mark!).length > 0) await delay(EXIT_POLL_MS, signal);
   }
 
@@ -233,9 +235,9 @@ export class GroupStops {
   }
 
   async #reap(signal: AbortSignal): Promise<void> {
-    for (let left; (left = await this.#killMarked(signal)).length > 0; await delay(REAP_AGAIN_MS, signal)) {
-      if ((remainingMs(signal) ?? 0) <= 2 * REAP_AGAIN_MS) {
-        throw new Error(`processes were killed but have not exited: ${named(left)}`);
+    for (let left; (left = await this.#killMarked(signal)).length > 0; await delay(REAP_RETRY_DELAY_MS, signal)) {
+      if ((remainingMs(signal) ?? 0) <= 2 * REAP_RETRY_DELAY_MS) {
+        throw new Error(`processes were killed but have not exited: ${formatProcesses(left)}`);
       }
     }
   }
@@ -245,27 +247,30 @@ export class GroupStops {
     const over = new AbortController();
     const own = AbortSignal.any([signal, over.signal]);
     try {
-      return await Promise.race([...this.parts.fences.paused.map((fence) => fence.hold(own)), this.#obstruction(own)]);
+      return await Promise.race([
+        ...this.parts.fences.paused.map((fence) => fence.hold(own)),
+        this.#watchForPauseBlocker(own),
+      ]);
     } finally {
       over.abort();
     }
   }
 
-  async #obstruction(signal: AbortSignal): Promise<string> {
+  async #watchForPauseBlocker(signal: AbortSignal): Promise<string> {
     const { group, context, contexts: { os }, mark, switchFiring, hasRecoveryScripts } = this.parts;
     const unpaused = async (own: AbortSignal): Promise<string[]> => {
       const all = await os.marked(mark!, own);
       const paused = group().resources.flatMap(({ name }) => inCgroup(resourceMark(mark!, name)));
       return all.filter((one) => !paused.includes(pidOf(one)));
     };
-    const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, unpaused, 0) : [];
+    const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_TIMEOUT_MS, unpaused, 0) : [];
     if (left.length > 0) {
-      return `a recovery script started processes that Baton can't pause: ${named(left)}`;
+      return `a recovery script started processes that Baton can't pause: ${formatProcesses(left)}`;
     }
-    for (; switchFiring() === undefined; await delay(CHECK_EVERY_MS, signal)) {
+    for (; switchFiring() === undefined; await delay(PAUSE_CHECK_INTERVAL_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
         const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
-        const why = await bounded(signal, CHECK_MS, ask, 0).catch(messageOf);
+        const why = await bounded(signal, PAUSE_CHECK_TIMEOUT_MS, ask, 0).catch(rawMessageOf);
         if (why !== undefined) return `resource "${resource.name}": ${why}`;
       }
     }

@@ -19,7 +19,7 @@ import { readyPort } from "../../config/checked_ports.ts";
 import type { Contexts } from "../contexts.ts";
 import { hasBooted, inspect, startUpGroup } from "./group_startup.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
-import { Gathering } from "./gathering.ts";
+import { ScanBarrier } from "./gathering.ts";
 import { GroupOrders } from "./group_orders.ts";
 import { markOf } from "./leftover_processes.ts";
 import { CleanupQueue } from "./sweep_queue.ts";
@@ -94,10 +94,10 @@ export class Groups {
    */
   readonly #blocked = new Set<string>();
   /** The switches that guard the groups which the previous agent left running, until each group's startup. */
-  readonly #waiting = new Map<string, InheritedSwitch>();
+  readonly #inheritedSwitches = new Map<string, InheritedSwitch>();
   /** The groups whose startup cleanup waits for an order from the engine. Each is removed at its startup. */
   readonly #deferred: Set<string>;
-  readonly #scanBarrier = new Gathering();
+  readonly #scanBarrier = new ScanBarrier();
   readonly #startupCleanupQueue = new CleanupQueue(() => this.parts.isOverloaded?.() ?? false);
   #booted: Promise<boolean> | undefined;
   #expected: readonly string[] = [];
@@ -142,7 +142,7 @@ export class Groups {
         hasStandby: () => this.parts.hasStandby(group.name),
         scanBarrier: this.#scanBarrier,
         startupCleanupQueue: this.#startupCleanupQueue,
-        mayEndMachine: !this.parts.noPower,
+        mayTakePowerAction: !this.parts.noPower,
         report: (journalEvent) => record([(isRoutine(journalEvent) ? info : warning)(journalEvent)]),
         ...(watchdog === undefined ? {} : { watchdog }),
       }),
@@ -152,7 +152,7 @@ export class Groups {
 
   /** Called after each step of the engine. `expected`: the groups that another server is handing over to this one. */
   stepped(expected: readonly string[]): void {
-    this.orders.forEach((orders) => orders.live());
+    this.orders.forEach((orders) => orders.updateSwitch());
     for (const name of expected) if (!this.#expected.includes(name)) this.orders.get(name)?.probeEarly();
     this.#expected = expected;
   }
@@ -173,8 +173,8 @@ export class Groups {
   }
 
   /** Hands a running group over to the next agent. */
-  async bequeath(name: string): Promise<void> {
-    const waiting = await this.orders.get(name)!.bequeath();
+  async handOver(name: string): Promise<void> {
+    const waiting = await this.orders.get(name)!.handOver();
     if (waiting) await noteWaitingSwitch(this.#switches, name, { ...waiting, ...this.#identity });
   }
 
@@ -183,7 +183,7 @@ export class Groups {
     const held = [...this.orders.keys()].filter((name) => this.parts.holds(name));
     await Promise.all(held.map(async (name) => {
       const waiting = await InheritedSwitch.find(this.#switches, name, this.#identity, succeeds);
-      if (waiting) this.#waiting.set(name, waiting);
+      if (waiting) this.#inheritedSwitches.set(name, waiting);
     }));
   }
 
@@ -194,8 +194,8 @@ export class Groups {
   /** Inherits a group that has kept running. Returns false if there is none, or if the engine declines it. */
   #inherit(group: string): boolean {
     const { handle, record, background, signal } = this.parts;
-    const waiting = this.#waiting.get(group);
-    this.#waiting.delete(group);
+    const waiting = this.#inheritedSwitches.get(group);
+    this.#inheritedSwitches.delete(group);
     const [sinceMs, leftMs] = [this.parts.nowMs(), waiting?.fencedInMs];
     if (!waiting || leftMs === undefined) return false;
     handle({ type: "inherited", group, extension: { sinceMs, fencedMs: sinceMs + leftMs } });
@@ -232,12 +232,13 @@ export class Groups {
     }
     const reportUnprepared = (group: string, failed: Unprepared) =>
       record([warning({ kind: "not-prepared", about: "started", group, ...failed })]);
-    const file = config.groups.find((one) => one.name === name);
-    const group = this.parts.adopts(name) ? file : undefined;
-    const reportUnseen = (resource: string, failure: Failure) =>
+    const configured = config.groups.find((one) => one.name === name);
+    const group = this.parts.adopts(name) ? configured : undefined;
+    const reportInconclusive = (resource: string, failure: Failure) =>
       record([warning({ kind: "adoption-waits", group: name, resource, failure })]);
     const frozen = group && {
-      inspect: () => inspect(group, { config, contexts, signal, thawed: () => this.parts.thawed(name), reportUnseen }),
+      inspect: () =>
+        inspect(group, { config, contexts, signal, thawed: () => this.parts.thawed(name), reportInconclusive }),
       awaited: () => this.parts.adopts(name),
     };
     background.spawn(
@@ -246,11 +247,11 @@ export class Groups {
         timing: () => this.parts.timing(name),
         leaseLeftMs: () => contexts.leaseLeftMs(name),
         holds: () => this.parts.holds(name),
-        excused: () => !this.parts.sweeps(name),
+        isCleanupCancelled: () => !this.parts.sweeps(name),
         booted: this.#blocked.has(name) ? Promise.resolve(false) : this.#booted,
         usualStopMs: config.timing.stopMs,
-        stopTimeMs: file?.stopTimeMs,
-        resources: file?.resources ?? [],
+        stopTimeMs: configured?.stopTimeMs,
+        resources: configured?.resources ?? [],
         signal,
         handle,
         reportUnprepared,

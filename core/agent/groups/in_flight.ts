@@ -73,7 +73,7 @@ export class RunningStops {
  * A plugin that ignores its abort signal is abandoned, but its work may still take effect: it could bring up what has
  * just been stopped. So a resource does not count as down before its start has really ended.
  */
-export class InFlight {
+export class InFlightStarts {
   readonly #running = new Map<string, Promise<void>>();
 
   /** Tracks a start for as long as it runs. */

@@ -20,9 +20,9 @@ import { LINES, successorPipe, TICK_MS } from "../../os/switch_lines.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
 /** The longest wait for a disk that hangs, or for the end of a killed switch. In milliseconds. */
-const WAIT_MS = 2_000;
+const WAIT_TIMEOUT_MS = 2_000;
 /** The least time that is worth an attempt to replace the switch, in milliseconds. */
-const REPLACE_MS = 500;
+const MIN_REPLACE_MS = 500;
 
 const noteSchema = z.object({
   format: z.literal(1),
@@ -51,7 +51,7 @@ export async function noteWaitingSwitch(
   note: WaitingSwitch & RestartIdentity,
 ): Promise<void> {
   const text = JSON.stringify({ format: 1, ...note });
-  await atMost(WAIT_MS, Deno.writeTextFile(switches.filesOf(group).restart, text, { mode: 0o600 }));
+  await atMost(WAIT_TIMEOUT_MS, Deno.writeTextFile(switches.filesOf(group).restart, text, { mode: 0o600 }));
 }
 
 /** A switch that the previous agent has left waiting. */
@@ -89,12 +89,12 @@ export class InheritedSwitch implements DeadMansSwitch {
       await Deno.remove(path);
       const note = noteSchema.parse(JSON.parse(text));
       if (note.boot !== own.boot || ![own.digest, succeeds].includes(note.digest)) return;
-      if (await switches.working(group) !== note.pid) return;
+      if (await switches.runningPid(group) !== note.pid) return;
       const stat = await Deno.readTextFile(`/proc/${note.pid}/stat`);
       const session = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[3]);
       if (session > 1) found = new InheritedSwitch(note, session);
     };
-    await atMost(WAIT_MS, read());
+    await atMost(WAIT_TIMEOUT_MS, read());
     return found;
   }
 
@@ -105,15 +105,15 @@ export class InheritedSwitch implements DeadMansSwitch {
   /** The time until the group must be fenced; undefined if the switch has fired or is about to. */
   get fencedInMs(): number | undefined {
     const nowMs = uptimeMs();
-    return this.note.firesMs - nowMs > REPLACE_MS ? this.note.fencedMs - nowMs : undefined;
+    return this.note.firesMs - nowMs > MIN_REPLACE_MS ? this.note.fencedMs - nowMs : undefined;
   }
 
   get fired(): Promise<boolean> {
-    if (this.#timer === undefined) this.#firesAt(this.#firesMs);
+    if (this.#timer === undefined) this.#setFiringTime(this.#firesMs);
     return this.#fired.promise;
   }
 
-  #firesAt(firesMs: number): void {
+  #setFiringTime(firesMs: number): void {
     this.#firesMs = firesMs;
     clearTimeout(this.#timer);
     if (this.#isOver) return;
@@ -126,7 +126,7 @@ export class InheritedSwitch implements DeadMansSwitch {
 
   alive(ms: number): void {
     const firesMs = this.#unsent.firesMs = uptimeMs() + ms;
-    if (firesMs < this.#firesMs) this.#firesAt(firesMs);
+    if (firesMs < this.#firesMs) this.#setFiringTime(firesMs);
     this.#queueLine("");
   }
 
@@ -166,7 +166,7 @@ export class InheritedSwitch implements DeadMansSwitch {
         // The switch rounds down, and must not fire before the time that this agent counts on.
         await pipe.write(new TextEncoder().encode(lines + (firesMs === undefined ? "" : LINES.at(firesMs + TICK_MS))));
         if (firesMs !== undefined && this.#mayListen) {
-          this.#firesAt(Math.min(firesMs, this.#unsent.firesMs ?? Infinity));
+          this.#setFiringTime(Math.min(firesMs, this.#unsent.firesMs ?? Infinity));
         }
       }
     } catch {
@@ -190,7 +190,7 @@ export class InheritedSwitch implements DeadMansSwitch {
   async disarm(): Promise<void> {
     clearTimeout(this.#timer);
     this.#isOver = true;
-    await atMost(WAIT_MS, Promise.all([killSession(this.session), this.#sending]));
+    await atMost(WAIT_TIMEOUT_MS, Promise.all([killSession(this.session), this.#sending]));
     this.#fired.resolve(false);
     this.#ended.resolve();
   }

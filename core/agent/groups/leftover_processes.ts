@@ -14,12 +14,12 @@ import type { Os } from "../../os/os.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 
 /** The time that a process may need to exit after it was asked to. */
-const ENDING_MS = 1_000;
+const EXIT_GRACE_MS = 1_000;
 /** The number of processes that are named. The others are only counted. */
 const MAX_NAMED = 5;
 
 /** A group that this server has released. */
-export interface Released {
+export interface ReleasedGroup {
   group: string;
   /** The name of this server. */
   server: string;
@@ -31,15 +31,15 @@ export interface Released {
  * Returns the name and PID of each process that has the mark now and is still running after `exitGraceMs`. Returns none
  * if the system can't list processes, or if `signal` has aborted.
  */
-export async function lasting(
+export async function lingeringProcesses(
   mark: string,
   os: Pick<Os, "marked">,
   signal: AbortSignal,
-  endingMs = ENDING_MS,
+  exitGraceMs = EXIT_GRACE_MS,
 ): Promise<string[]> {
   try {
     const early = await os.marked(mark, signal);
-    if (early.length === 0 || !await elapsed(endingMs, signal)) return [];
+    if (early.length === 0 || !await elapsed(exitGraceMs, signal)) return [];
     const late = await os.marked(mark, signal);
     return signal.aborted ? [] : early.filter((process) => late.includes(process));
   } catch {
@@ -49,7 +49,7 @@ export async function lasting(
 }
 
 /** Formats a list of processes: the first few by name, and the number of the rest. */
-export function named(processes: readonly string[]): string {
+export function formatProcesses(processes: readonly string[]): string {
   const more = processes.length > MAX_NAMED ? ` and ${processes.length - MAX_NAMED} more` : "";
   return `${processes.slice(0, MAX_NAMED).join(", ")}${more}`;
 }
@@ -59,14 +59,14 @@ export function named(processes: readonly string[]): string {
  * system can't list processes, or if `signal` has aborted because the group is starting again.
  */
 export async function leftoversOf(
-  { group, server, mark }: Released,
+  { group, server, mark }: ReleasedGroup,
   os: Pick<Os, "marked">,
   signal: AbortSignal,
-  endingMs = ENDING_MS,
+  exitGraceMs = EXIT_GRACE_MS,
 ): Promise<JournalEvent | null> {
-  const left = await lasting(mark, os, signal, endingMs);
+  const left = await lingeringProcesses(mark, os, signal, exitGraceMs);
   if (left.length === 0) return null;
-  return { kind: "leftovers", group, me: server, processes: named(left) };
+  return { kind: "leftovers", group, me: server, processes: formatProcesses(left) };
 }
 
 /**

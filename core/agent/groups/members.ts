@@ -15,7 +15,7 @@ import { ENGINE_CLIENTS, REMOTE_SHELLS, running } from "../../os/engine_clients.
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
-import { named } from "./leftover_processes.ts";
+import { formatProcesses } from "./leftover_processes.ts";
 
 /** The dependencies of process tracking. */
 export interface ProcessesParts {
@@ -31,13 +31,13 @@ export class GroupProcesses {
   constructor(private readonly group: () => GroupConfig, private readonly parts: ProcessesParts) {}
 
   /** Returns whether a resource runs programs, so that it can have processes. */
-  canHave(resource: ResourceConfig): boolean {
+  canHaveProcesses(resource: ResourceConfig): boolean {
     return this.parts.mark !== undefined && traitsOf(resource, this.parts.server).programs === true;
   }
 
   /** Returns the name and PID of each process that must exit when a resource stops. */
   async of(resource: ResourceConfig, signal: AbortSignal): Promise<string[]> {
-    const mark = this.#markToEnd(resource);
+    const mark = this.#markToTerminate(resource);
     return mark === undefined ? [] : await until(this.parts.os.marked(mark, signal), signal);
   }
 
@@ -78,11 +78,11 @@ export class GroupProcesses {
   /** Continues processes that got SIGSTOP, so that they can react to the stop command. */
   wake(resource: ResourceConfig): void {
     const { os, mark } = this.parts;
-    if (mark !== undefined && this.canHave(resource)) os.cgroups?.wake(resourceMark(mark, resource.name));
+    if (mark !== undefined && this.canHaveProcesses(resource)) os.cgroups?.wake(resourceMark(mark, resource.name));
   }
 
   /** Waits at most `ms` for a resource's processes to exit by themselves. Returns those that are left. */
-  async awaited(resource: ResourceConfig, ms: number, signal: AbortSignal): Promise<string[]> {
+  async waitForExit(resource: ResourceConfig, ms: number, signal: AbortSignal): Promise<string[]> {
     return await awaitExit(() => this.of(resource, signal), ms, signal);
   }
 
@@ -90,12 +90,16 @@ export class GroupProcesses {
    * Waits for the processes of a resource after its stop command, then sends SIGTERM, then SIGKILL. Throws if one is
    * left at `untilMs` (of `performance.now()`).
    */
-  async end(resource: ResourceConfig, untilMs: number, signal: AbortSignal): Promise<void> {
-    const mark = this.#markToEnd(resource);
+  async terminate(resource: ResourceConfig, untilMs: number, signal: AbortSignal): Promise<void> {
+    const mark = this.#markToTerminate(resource);
     if (mark === undefined) return;
     const { os, report } = this.parts;
     const { cgroups } = os;
-    const facts = (left: string[]) => ({ group: resource.group, resource: resource.name, processes: named(left) });
+    const facts = (left: string[]) => ({
+      group: resource.group,
+      resource: resource.name,
+      processes: formatProcesses(left),
+    });
     const leftovers: Leftovers<string> = {
       list: () => this.of(resource, signal),
       onWait: (left) => report({ kind: "members-awaited", ...facts(left) }),
@@ -107,7 +111,7 @@ export class GroupProcesses {
         report({ kind: "members-ended", ...facts(left), signal: "SIGKILL" });
         left = await until(withDeadline(signal, withinMs / 2, (within) => os.killMarked(mark, within)), signal);
         if (left.length === 0) return;
-        const message = `the resource was stopped, but these processes can't be killed: ${named(left)}`;
+        const message = `the resource was stopped, but these processes can't be killed: ${formatProcesses(left)}`;
         throw new Fault(FAULT_CODES.timeout, message, {
           symptom: "too-slow",
           remedy: "check what they are blocked on; if they should keep running, set `leftovers: keep` on the resource",
@@ -118,7 +122,7 @@ export class GroupProcesses {
   }
 
   /** Removes the cgroups of a group that is down. */
-  async tidy(): Promise<void> {
+  async removeCgroups(): Promise<void> {
     const { os, mark } = this.parts;
     if (mark !== undefined) await os.cgroups?.removeEmpty(mark);
   }
@@ -128,11 +132,11 @@ export class GroupProcesses {
    * last one to stop takes all remaining processes of the group with it: those that a recovery script or an earlier
    * release has started may name no resource, and a Windows job object does not distinguish resources.
    */
-  #markToEnd(resource: ResourceConfig): string | undefined {
+  #markToTerminate(resource: ResourceConfig): string | undefined {
     const { os, mark } = this.parts;
-    if (mark === undefined || resource.keepsLeftovers || !this.canHave(resource)) return undefined;
+    if (mark === undefined || resource.keepsLeftovers || !this.canHaveProcesses(resource)) return undefined;
     const { resources } = this.group();
-    const isLast = resource === resources.find((one) => this.canHave(one));
+    const isLast = resource === resources.find((one) => this.canHaveProcesses(one));
     if (isLast && !resources.some(({ keepsLeftovers }) => keepsLeftovers)) return mark;
     return os.cgroups && resourceMark(mark, resource.name);
   }

@@ -18,12 +18,12 @@ import type { VoteRecord } from "../../cluster/votes/vote_record.ts";
 import type { ClusterConfig, ResourceConfig } from "../../config/config.ts";
 
 /** The longest wait for a disk that hangs. */
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 
 const schema = z.object({ format: z.literal(1), online: z.array(z.string()) });
 
 type Config = Pick<ClusterConfig, "stateDir" | "groups" | "digest">;
-type Seen = Pick<EngineState, "groups" | "peers">;
+type ObservedState = Pick<EngineState, "groups" | "peers">;
 
 /** A resource that gets another type is a new one. */
 const keyOf = ({ name, type }: ResourceConfig): string => `${type} ${name}`;
@@ -52,7 +52,7 @@ export class NewResources {
   }
 
   /** The names of the new resources whose failed stop causes no power action: those with the default final action. */
-  get spared(): string[] {
+  get exemptFromPowerAction(): string[] {
     return this.#new.filter(({ explicitFinalAction }) => !explicitFinalAction).map(({ name }) => name);
   }
 
@@ -70,7 +70,7 @@ export class NewResources {
   }
 
   /** Notes the resources that are online now. Returns whether one of them was new. */
-  observe(seen: Seen): boolean {
+  observe(seen: ObservedState): boolean {
     if (this.#new.length === 0) return false;
     const groups = new Map(seen.groups.map((group) => [group.name, group]));
     const heartbeats = [...seen.peers.values()].flatMap(({ heartbeat }) => heartbeat ?? []);
@@ -82,12 +82,12 @@ export class NewResources {
 
   /** Resolves when the list is written, or after a timeout. */
   async saved(): Promise<void> {
-    await atMost(DISK_MS, this.#saving);
+    await atMost(DISK_TIMEOUT_MS, this.#saving);
   }
 
   #isOnline(
     resource: ResourceConfig,
-    here: Seen["groups"][number] | undefined,
+    here: ObservedState["groups"][number] | undefined,
     heartbeats: readonly Heartbeat[],
   ): boolean {
     const { group, name } = resource;

@@ -24,7 +24,7 @@ export class OnlineTimes {
     remembered.set(KEY, []);
   }
 
-  bequeath(remembered: RememberedLists): void {
+  handOver(remembered: RememberedLists): void {
     remembered.set(KEY, [...this.#inherited, ...this.#since].map((entry) => entry.join(" ")));
   }
 
@@ -43,7 +43,7 @@ export class OnlineTimes {
   }
 
   /** The times for the heartbeat; undefined if no group is online here. */
-  get news(): Record<string, number> | undefined {
+  get forHeartbeat(): Record<string, number> | undefined {
     return this.#since.size === 0 ? undefined : Object.fromEntries(this.#since);
   }
 }

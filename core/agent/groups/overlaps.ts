@@ -19,7 +19,7 @@ import type { Failure } from "../../cluster/events.ts";
  */
 const OVERLAP_MS = 15_000;
 /** How long a start may rely on an early probe. The handover may have been called off since. */
-const EARLY_PROBE_MS = 2_000;
+const EARLY_PROBE_TTL_MS = 2_000;
 
 type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 
@@ -30,9 +30,9 @@ export interface UnfinishedStart {
 
 /** The overlapping work of one group. */
 export class Overlaps {
-  #endsStarts = new AbortController();
-  #endsPreactivations = new AbortController();
-  #endsAfterwards = new AbortController();
+  #abortStarts = new AbortController();
+  #abortPreactivations = new AbortController();
+  #abortFollowUps = new AbortController();
   /** Each resolves with the time until which it is valid. */
   readonly #preactivations = new Map<string, Promise<number>>();
   /** The same for early probes. */
@@ -53,16 +53,16 @@ export class Overlaps {
     const probe = this.#probes.get(resource);
     this.#probes.delete(resource);
     const unlessProbed: Work<boolean> = async (signal) => await probe! > performance.now() || await work(signal);
-    this.#preactivations.set(resource, this.#validity(OVERLAP_MS, probe ? unlessProbed : work));
+    this.#preactivations.set(resource, this.#runWithExpiry(OVERLAP_MS, probe ? unlessProbed : work));
   }
 
   /** Preactivates an address before this server has acquired the group. */
   probeEarly(resource: string, work: Work<boolean>): void {
-    this.#probes.set(resource, this.#validity(EARLY_PROBE_MS, work));
+    this.#probes.set(resource, this.#runWithExpiry(EARLY_PROBE_TTL_MS, work));
   }
 
-  async #validity(forMs: number, work: Work<boolean>): Promise<number> {
-    return await this.#run(this.#endsPreactivations.signal, work) ? performance.now() + forMs : -Infinity;
+  async #runWithExpiry(forMs: number, work: Work<boolean>): Promise<number> {
+    return await this.#run(this.#abortPreactivations.signal, work) ? performance.now() + forMs : -Infinity;
   }
 
   /**
@@ -77,7 +77,7 @@ export class Overlaps {
 
   /** Runs work that no start waits for. */
   afterwards(work: Work<void>): void {
-    void this.#run(this.#endsAfterwards.signal, work);
+    void this.#run(this.#abortFollowUps.signal, work);
   }
 
   /** Runs a start until it ends, or until it calls `notify`. From then on, `signal` no longer aborts it. */
@@ -89,7 +89,7 @@ export class Overlaps {
     const off = onAbort("the end of a start", signal, () => own.abort(signal.reason));
     if (signal.aborted) own.abort(signal.reason);
     const finished: Promise<Failure | undefined> = work(
-      AbortSignal.any([own.signal, this.#endsStarts.signal]),
+      AbortSignal.any([own.signal, this.#abortStarts.signal]),
       () => usable.resolve({ finished }),
     ).finally(() => this.#starts.delete(finished));
     this.#starts.add(finished);
@@ -104,8 +104,8 @@ export class Overlaps {
     this.#preactivations.clear();
     this.#probes.clear();
     const reason = new DOMException("the group is stopping", "AbortError");
-    this.#endsAfterwards = renewed(this.#endsAfterwards, reason);
-    if (this.isCloudQuiet()) this.#endsPreactivations = renewed(this.#endsPreactivations, reason);
+    this.#abortFollowUps = renewed(this.#abortFollowUps, reason);
+    if (this.isCloudQuiet()) this.#abortPreactivations = renewed(this.#abortPreactivations, reason);
     await until(Promise.all(this.#starts), signal);
   }
 
@@ -113,9 +113,9 @@ export class Overlaps {
   abort(reason: unknown): void {
     this.#preactivations.clear();
     this.#probes.clear();
-    this.#endsStarts = renewed(this.#endsStarts, reason);
-    this.#endsPreactivations = renewed(this.#endsPreactivations, reason);
-    this.#endsAfterwards = renewed(this.#endsAfterwards, reason);
+    this.#abortStarts = renewed(this.#abortStarts, reason);
+    this.#abortPreactivations = renewed(this.#abortPreactivations, reason);
+    this.#abortFollowUps = renewed(this.#abortFollowUps, reason);
   }
 
   /** Resolves when no work runs. */

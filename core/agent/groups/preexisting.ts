@@ -18,7 +18,7 @@ import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 
 /** The time limit for asking the service manager, in milliseconds. */
-const ASK_MS = 30_000;
+const QUERY_TIMEOUT_MS = 30_000;
 
 const schema = z.object({ format: z.literal(1), groups: z.array(z.string()) });
 
@@ -44,7 +44,7 @@ export async function noteInstallation(config: Config): Promise<boolean> {
 
 /** Returns the running services of each group of a server. */
 export function runningServices(groups: readonly GroupConfig[], server: string, os: Os): Promise<RunningServices[]> {
-  const signal = AbortSignal.timeout(ASK_MS);
+  const signal = AbortSignal.timeout(QUERY_TIMEOUT_MS);
   return Promise.all(
     groups.filter(({ servers }) => servers.includes(server)).map(async (group) => {
       const others = group.resources.filter(({ address }) => !address).map((one) => traitsOf(one, server).occupies);

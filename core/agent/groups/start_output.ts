@@ -39,7 +39,7 @@ export class StartOutputs {
   }
 
   /** Wraps the plugin context of a start, so that the output of its programs is recorded. */
-  watching<Context extends PluginContext>(resource: string, context: Context): Context {
+  capturing<Context extends PluginContext>(resource: string, context: Context): Context {
     this.#latest.delete(resource);
     return {
       ...context,

@@ -15,7 +15,7 @@ import type { StopFailure } from "../../cluster/stopping/executor.ts";
 import type { ResourceConfig } from "../../config/config.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { isDropIn, traitsOf } from "../../plugin/stop_plan.ts";
-import { failureDetailsOf, messageOf } from "../fault_text.ts";
+import { failureDetailsOf, rawMessageOf } from "../fault_text.ts";
 import type { GroupProcesses } from "./members.ts";
 
 /** The timeout for the startup cleanup of one resource. */
@@ -32,11 +32,11 @@ export interface CleanupContext {
   mayBeUp: boolean;
   context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
   /** Reports a failure that does not count. */
-  excuse(resource: ResourceConfig, message: string): void;
+  reportIgnored(resource: ResourceConfig, message: string): void;
 }
 
 /** A failed startup cleanup. `seen`: something of the group is seen running. */
-export interface Unswept {
+export interface CleanupFailure {
   failure: Failure;
   seen?: true;
   /** The resources that have failed. */
@@ -48,22 +48,22 @@ export async function evaluateCleanup(
   left: readonly StopFailure[],
   work: CleanupContext,
   signal: AbortSignal,
-): Promise<Unswept | undefined> {
+): Promise<CleanupFailure | undefined> {
   const failures: string[] = [];
   const resources: string[] = [];
   const causes = new Map<string, Pick<Failure, "code" | "symptom">>();
   let seen = false;
   for (const { resource: name, cause: error } of left) {
-    const message = messageOf(error);
+    const message = rawMessageOf(error);
     const resource = work.resources.find((one) => one.name === name);
     if (resource === undefined) return { failure: failureDetailsOf(error) };
     const { message: _message, ...cause } = failureDetailsOf(error);
-    const runs = await isSeen(resource, work, signal);
+    const runs = await isSeenRunning(resource, work, signal);
     const isProgram = traitsOf(resource, work.server).programs && !isDropIn(resource.plugin);
     // A timeout is never ignored: a stop that hangs must be waiting for something.
-    const isOfProgram = cause.symptom === "program-missing" || (isProgram && !isTimeout(error));
-    if (isOfProgram && runs === false && !work.mayBeUp && !signal.aborted) {
-      work.excuse(resource, message);
+    const isProgramFailure = cause.symptom === "program-missing" || (isProgram && !isTimeout(error));
+    if (isProgramFailure && runs === false && !work.mayBeUp && !signal.aborted) {
+      work.reportIgnored(resource, message);
       continue;
     }
     seen ||= runs === true;
@@ -81,7 +81,11 @@ export async function evaluateCleanup(
  * Returns whether something of a resource is seen running; undefined if the check has failed. Monitors are not used,
  * because they may reach the service on the active server.
  */
-function isSeen(resource: ResourceConfig, work: CleanupContext, signal: AbortSignal): Promise<boolean | undefined> {
+function isSeenRunning(
+  resource: ResourceConfig,
+  work: CleanupContext,
+  signal: AbortSignal,
+): Promise<boolean | undefined> {
   return bounded(signal, CHECK_TIMEOUT_MS, async (within) => {
     if ((await work.processes.of(resource, within)).length > 0) return true;
     const context = work.context(resource, within);

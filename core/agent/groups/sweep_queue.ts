@@ -8,11 +8,11 @@
 import { later } from "../../base/callbacks.ts";
 
 /** The number of cleanups that begin together, and so can share a scan of the machine (`gathering.ts`). */
-const ROUND = 8;
+const ROUND_SIZE = 8;
 /**
  * The next round begins after this time even if slow stop commands are still running, unless the agent is overloaded.
  */
-const ROUND_MS = 500;
+const ROUND_INTERVAL_MS = 500;
 
 /** The startup cleanups of one agent that wait for their turn. */
 export class CleanupQueue {
@@ -24,14 +24,14 @@ export class CleanupQueue {
 
   /** Runs a cleanup in its turn. An urgent one is not queued. */
   async run<T>(startupCleanup: () => Promise<T>, isUrgent: boolean): Promise<T> {
-    if (isUrgent || (this.#running < ROUND && this.#queued.length === 0)) this.#running += 1;
+    if (isUrgent || (this.#running < ROUND_SIZE && this.#queued.length === 0)) this.#running += 1;
     else await this.#turn();
     try {
       return await startupCleanup();
     } finally {
       this.#running -= 1;
       // One slow stop command must not hold up the queue.
-      if (this.#running <= ROUND / 4) this.#beginRound();
+      if (this.#running <= ROUND_SIZE / 4) this.#beginRound();
     }
   }
 
@@ -42,13 +42,13 @@ export class CleanupQueue {
 
   #planRound(): void {
     const next = () => this.isOverloaded() ? this.#planRound() : this.#beginRound();
-    this.#nextRound = later("the next startup cleanups", ROUND_MS, next);
+    this.#nextRound = later("the next startup cleanups", ROUND_INTERVAL_MS, next);
   }
 
   #beginRound(): void {
     clearTimeout(this.#nextRound);
     this.#nextRound = undefined;
-    const round = this.#queued.splice(0, ROUND);
+    const round = this.#queued.splice(0, ROUND_SIZE);
     this.#running += round.length;
     for (const begin of round) begin();
     if (this.#queued.length > 0) this.#planRound();

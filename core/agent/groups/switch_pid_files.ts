@@ -19,7 +19,7 @@ import { programOf } from "../../os/windows/processes.ts";
 /** The interval between checks of whether a switch has exited. */
 const POLL_INTERVAL_MS = 20;
 /** The longest wait for a disk that hangs. */
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 
 /** The switches of one server, with one file for each group in the state directory. */
 export class SwitchPidFiles {
@@ -40,7 +40,7 @@ export class SwitchPidFiles {
   /** Moves the deadline of a switch that has fired to `ms` from now, if that is later. Never rejects. */
   async postpone(group: string, pid: number, ms: number): Promise<void> {
     const text = `${pid} ${ticks(uptimeMs() + ms)}`;
-    await atMost(DISK_MS, Deno.writeTextFile(this.filesOf(group).later, text, { mode: 0o600 }));
+    await atMost(DISK_TIMEOUT_MS, Deno.writeTextFile(this.filesOf(group).later, text, { mode: 0o600 }));
   }
 
   /** Records the PID of a group's switch. Throws if the write does not finish in time. */
@@ -48,9 +48,11 @@ export class SwitchPidFiles {
     // A deadline from an earlier boot may name the same process id.
     const written = Deno.remove(this.filesOf(group).later).catch(() => {})
       .then(() => Deno.writeTextFile(this.#path(group), String(pid), { mode: 0o600 }));
-    if (!await atMost(DISK_MS, written)) {
+    if (!await atMost(DISK_TIMEOUT_MS, written)) {
       throw new Error(
-        `${this.#path(group)} was not written within ${duration(DISK_MS)}; check why the disk of ${this.dir} is slow`,
+        `${this.#path(group)} was not written within ${
+          duration(DISK_TIMEOUT_MS)
+        }; check why the disk of ${this.dir} is slow`,
       );
     }
     await written;
@@ -58,29 +60,32 @@ export class SwitchPidFiles {
 
   /** Forgets a switch that was disarmed. */
   async forget(group: string): Promise<void> {
-    await atMost(DISK_MS, Promise.allSettled(Object.values(this.filesOf(group)).map((file) => Deno.remove(file))));
+    await atMost(
+      DISK_TIMEOUT_MS,
+      Promise.allSettled(Object.values(this.filesOf(group)).map((file) => Deno.remove(file))),
+    );
   }
 
   /** Returns the PID of the switch that the previous agent left for the group, if it is still running. */
-  async working(group: string): Promise<number | undefined> {
+  async runningPid(group: string): Promise<number | undefined> {
     const pid = await this.#read(group);
-    let works = true;
+    let isRunning = true;
     // If a process hangs in the kernel, a query about it may never return.
-    if (pid !== undefined) await atMost(DISK_MS, isSwitch(pid).then((is) => works = is));
-    return works ? pid : undefined;
+    if (pid !== undefined) await atMost(DISK_TIMEOUT_MS, isSwitch(pid).then((is) => isRunning = is));
+    return isRunning ? pid : undefined;
   }
 
   /**
    * Waits at most `ms` for the switch that the previous agent left for the group to exit. Returns whether it has taken
    * the group down.
    */
-  async outlived(group: string, ms: number, signal: AbortSignal): Promise<boolean> {
+  async waitUntilStopped(group: string, ms: number, signal: AbortSignal): Promise<boolean> {
     const pid = await this.#read(group);
-    if (pid !== undefined) await atMost(ms + DISK_MS, this.#gone(pid, performance.now() + ms, signal));
+    if (pid !== undefined) await atMost(ms + DISK_TIMEOUT_MS, this.#waitForExit(pid, performance.now() + ms, signal));
     return await Deno.readTextFile(this.#path(group)).catch(() => "") === DOWN;
   }
 
-  async #gone(pid: number, untilMs: number, signal: AbortSignal): Promise<void> {
+  async #waitForExit(pid: number, untilMs: number, signal: AbortSignal): Promise<void> {
     while (performance.now() < untilMs && await isSwitch(pid)) if (!await elapsed(POLL_INTERVAL_MS, signal)) return;
   }
 

@@ -36,21 +36,26 @@ const schema = z.discriminatedUnion("kind", [
 export type BeaconPacket = z.infer<typeof schema>;
 
 /** Returns true if a packet has the magic bytes of a beacon. Does not authenticate it. */
-export function isSign(packet: Uint8Array): boolean {
+export function isBeacon(packet: Uint8Array): boolean {
   return packet.length > HEADER_BYTES && MAGIC.every((byte, at) => packet[at] === byte);
 }
 
 /** Encodes and signs a beacon. */
-export function packSign(key: Uint8Array, packet: BeaconPacket): Buffer {
+export function packBeacon(key: Uint8Array, packet: BeaconPacket): Buffer {
   const body = Buffer.from(JSON.stringify(packet));
   return Buffer.concat([MAGIC, hash(key, body), body]);
 }
 
 /** Verifies and decodes a beacon for `me`. Returns undefined if it is invalid. */
-export function unpackSign(key: Uint8Array, cluster: string, me: string, bytes: Uint8Array): BeaconPacket | undefined {
+export function unpackBeacon(
+  key: Uint8Array,
+  cluster: string,
+  me: string,
+  bytes: Uint8Array,
+): BeaconPacket | undefined {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const body = packet.subarray(HEADER_BYTES);
-  if (!isSign(packet) || !timingSafeEqual(packet.subarray(MAGIC.length, HEADER_BYTES), hash(key, body))) {
+  if (!isBeacon(packet) || !timingSafeEqual(packet.subarray(MAGIC.length, HEADER_BYTES), hash(key, body))) {
     return undefined;
   }
   try {

@@ -16,10 +16,10 @@ import type { Obscurity } from "../../cluster/reasons/why.ts";
 import { previewSender, RUNS_THE_PREVIEW } from "../../compat/preview_packet.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
-import { type BeaconPacket, momentOf, packSign, unpackSign } from "./beacon_packet.ts";
+import { type BeaconPacket, momentOf, packBeacon, unpackBeacon } from "./beacon_packet.ts";
 
 /** The event that informs the engine of unusable packets from a server. */
-export type Unclear = Extract<Event, { type: "unclear" }>;
+export type UnclearEvent = Extract<Event, { type: "unclear" }>;
 
 /** The origin of a packet. */
 export interface Origin extends Endpoint {
@@ -34,16 +34,16 @@ export interface BeaconSettings {
   keys: Pick<KeyRing, "for" | "accepted">;
   peers: ReadonlyMap<string, readonly Endpoint[]>;
   /** Allows a new machine to use the RPC channel. */
-  invite?(host: string): void;
+  allowHost?(host: string): void;
   /** Sends a packet to a server over every path. */
   post(server: string, packet: Uint8Array): void;
   /** Sends a packet back to the origin of one that names `server` as its sender. */
   reply(server: string, origin: Origin, packet: Uint8Array): void;
-  onUnclear(event: Unclear): void;
+  onUnclear(event: UnclearEvent): void;
 }
 
 /** After this many consecutive unacknowledged heartbeats, a beacon accompanies each further one. */
-const UNANSWERED = 3;
+const MAX_UNACKNOWLEDGED = 3;
 /** Heartbeats up to this size pass wherever beacons pass. */
 const SMALL_BYTES = 500;
 /** The minimum interval between two events for the same server and cause. */
@@ -52,7 +52,7 @@ const MIN_EVENT_INTERVAL_MS = 100;
 /** Sends and receives the beacons of one server. */
 export class Beacons {
   /** The number of heartbeats since the last acknowledgement. */
-  readonly #unanswered = new Map<string, number>();
+  readonly #unacknowledged = new Map<string, number>();
   /** The latest valid heartbeat of each server. */
   readonly #arrived = new Map<string, Moment>();
   /** The first beacon of each server since then. Its heartbeat may only be a little late. */
@@ -63,17 +63,17 @@ export class Beacons {
    * The servers that have sent from exactly their configured address and port. From then on, no other source may use
    * their name.
    */
-  readonly #settled = new Set<string>();
+  readonly #seenAtExactAddress = new Set<string>();
   readonly #reportedMs = new Map<string, number>();
   /** The configured servers at each host address. */
   readonly #byHost = new Map<string, string[]>();
 
   constructor(private readonly settings: BeaconSettings) {
-    this.follow();
+    this.refreshPeers();
   }
 
   /** Re-reads the addresses of the other servers. */
-  follow(): void {
+  refreshPeers(): void {
     this.#byHost.clear();
     for (const [server, endpoints] of this.settings.peers) {
       for (const host of new Set(endpoints.map((one) => one.host))) {
@@ -87,50 +87,50 @@ export class Beacons {
    * heartbeats.
    */
   sent(server: string, { incarnation, sentMs }: Heartbeat, bytes: number): void {
-    const unanswered = (this.#unanswered.get(server) ?? 0) + 1;
-    this.#unanswered.set(server, unanswered);
-    if (unanswered <= UNANSWERED || bytes <= SMALL_BYTES) return;
+    const unacknowledged = (this.#unacknowledged.get(server) ?? 0) + 1;
+    this.#unacknowledged.set(server, unacknowledged);
+    if (unacknowledged <= MAX_UNACKNOWLEDGED || bytes <= SMALL_BYTES) return;
     const echo = this.#heard.get(server) ?? null;
     this.settings.post(server, this.#pack(server, { kind: "here", moment: { incarnation, sentMs }, echo, bytes }));
   }
 
   /** Notes a valid heartbeat. `own` is this server's incarnation. */
-  heard({ from, incarnation, sentMs, acks }: Heartbeat, origin: Endpoint, own: string | undefined): void {
+  noteHeartbeat({ from, incarnation, sentMs, acks }: Heartbeat, origin: Endpoint, own: string | undefined): void {
     this.#heard.set(from, { incarnation, sentMs });
     this.#arrived.set(from, { incarnation, sentMs });
     this.#first.delete(from);
-    if (this.#isExact(from, origin)) this.#settled.add(from);
+    if (this.#isExact(from, origin)) this.#seenAtExactAddress.add(from);
     const ack = acks[this.settings.me];
-    if (ack?.taken && ack.incarnation === own) this.#unanswered.set(from, 0);
+    if (ack?.taken && ack.incarnation === own) this.#unacknowledged.set(from, 0);
   }
 
   /** Handles a packet that claims to be a beacon. Returns true if it is a valid one from a server of this cluster. */
-  takeSign(bytes: Uint8Array, key: Uint8Array, origin: Origin): boolean {
+  receiveBeacon(bytes: Uint8Array, key: Uint8Array, origin: Origin): boolean {
     const { cluster, me, peers } = this.settings;
-    const sign = unpackSign(key, cluster, me, bytes);
-    if (!sign || sign.kind === "release" || !peers.has(sign.from)) return false;
-    this.#readSign(sign, origin);
+    const beacon = unpackBeacon(key, cluster, me, bytes);
+    if (!beacon || beacon.kind === "release" || !peers.has(beacon.from)) return false;
+    this.#handleBeacon(beacon, origin);
     return true;
   }
 
-  #readSign(sign: Exclude<BeaconPacket, { kind: "release" }>, origin: Origin): void {
+  #handleBeacon(beacon: Exclude<BeaconPacket, { kind: "release" }>, origin: Origin): void {
     const { me } = this.settings;
-    if (sign.kind === "knock") return this.settings.invite?.(origin.host);
-    if (sign.kind === "name") {
+    if (beacon.kind === "knock") return this.settings.allowHost?.(origin.host);
+    if (beacon.kind === "name") {
       const message =
-        `${sign.from} rejects packets from ${me}, because they come from ${sign.at} and its cluster.yaml ` +
+        `${beacon.from} rejects packets from ${me}, because they come from ${beacon.at} and its cluster.yaml ` +
         `lists another address for ${me}: either two machines use the name ${me}, or the two configurations differ`;
-      this.#reportUnclear(sign.from, "name", message, { echo: momentOf(sign.echo) });
+      this.#reportUnclear(beacon.from, "name", message, { echo: momentOf(beacon.echo) });
       return;
     }
-    if (this.elsewhere(sign.from, sign.moment, origin)) return;
-    this.#heard.set(sign.from, momentOf(sign.moment));
-    if (this.#isAccompanied(sign.from, sign.moment)) return;
-    const message = `small packets from the server arrive, but its heartbeats of ${sign.bytes} bytes don't: the ` +
+    if (this.checkWrongAddress(beacon.from, beacon.moment, origin)) return;
+    this.#heard.set(beacon.from, momentOf(beacon.moment));
+    if (this.#heartbeatsArrive(beacon.from, beacon.moment)) return;
+    const message = `small packets from the server arrive, but its heartbeats of ${beacon.bytes} bytes don't: the ` +
       `network path from ${origin.host} drops large packets (check the MTU)`;
-    this.#reportUnclear(sign.from, "size", message, {
-      moment: momentOf(sign.moment),
-      ...(sign.echo ? { echo: momentOf(sign.echo) } : {}),
+    this.#reportUnclear(beacon.from, "size", message, {
+      moment: momentOf(beacon.moment),
+      ...(beacon.echo ? { echo: momentOf(beacon.echo) } : {}),
     });
   }
 
@@ -139,7 +139,7 @@ export class Beacons {
    * that yet, as at startup. Any packet may be lost, so a beacon counts only if the heartbeat that went with the
    * previous beacon has still not arrived.
    */
-  #isAccompanied(from: string, { incarnation, sentMs }: Moment): boolean {
+  #heartbeatsArrive(from: string, { incarnation, sentMs }: Moment): boolean {
     const [arrived, first] = [this.#arrived.get(from), this.#first.get(from)];
     if (arrived?.incarnation === incarnation && arrived.sentMs >= sentMs) return true;
     if (first?.incarnation === incarnation) return sentMs <= first.sentMs;
@@ -151,11 +151,11 @@ export class Beacons {
    * Notes a packet that could not be read; `why` gives the reason. If it came from the address of a configured server,
    * that server counts as alive.
    */
-  unread(cause: Obscurity, why: string, { host, port }: Endpoint): void {
+  noteUnreadable(cause: Obscurity, why: string, { host, port }: Endpoint): void {
     // Unknown sources are dropped first, because they may send any number of packets.
     const servers = this.#byHost.get(host);
     if (!servers) return;
-    for (const server of this.#at(servers, { host, port })) {
+    for (const server of this.#possibleSenders(servers, { host, port })) {
       const message = cause === "key"
         ? `packets from ${host} are signed with a different key, or are for another cluster`
         : `packets from ${host} can't be read: ${why}`;
@@ -169,7 +169,7 @@ export class Beacons {
     // Once every server has sent a valid heartbeat, such a packet is not worth the cost of a hash.
     const from = this.#arrived.size < peers.size ? previewSender(packet, keys.accepted, cluster, me) : undefined;
     if (from === undefined || !peers.has(from)) {
-      return this.unread("content", "the sender runs another version of Baton", origin);
+      return this.noteUnreadable("content", "the sender runs another version of Baton", origin);
     }
     this.#reportUnclear(from, "content", RUNS_THE_PREVIEW, { blind: true });
   }
@@ -178,23 +178,23 @@ export class Beacons {
    * Returns true if an authentic message in the name of `from` comes from another address than that server's: a second
    * machine uses its name. That machine gets a reply that says so, because no other traffic is sent to it.
    */
-  elsewhere(from: string, moment: Moment, origin: Origin): boolean {
+  checkWrongAddress(from: string, moment: Moment, origin: Origin): boolean {
     const known = this.settings.peers.get(from) ?? [];
     if (this.#isExact(from, origin)) return false;
     // If only the port differs, a relay between the two may have translated it.
-    if (known.some(({ host }) => host === origin.host) && !this.#settled.has(from)) return false;
-    const at = place(origin);
+    if (known.some(({ host }) => host === origin.host) && !this.#seenAtExactAddress.has(from)) return false;
+    const at = formatEndpoint(origin);
     const message = `packets in the name of ${from} come from ${at} and are ignored, because cluster.yaml lists ` +
-      `${from} at ${this.#places(known)}; a second machine may be using that name`;
+      `${from} at ${this.#formatEndpoints(known)}; a second machine may be using that name`;
     if (this.#reportUnclear(from, "name", message)) {
       this.settings.reply(from, origin, this.#pack(from, { kind: "name", echo: momentOf(moment), at }));
     }
     return true;
   }
 
-  #pack(to: string, sign: DistributiveOmit<BeaconPacket, "cluster" | "from" | "to">): Uint8Array {
+  #pack(to: string, beacon: DistributiveOmit<BeaconPacket, "cluster" | "from" | "to">): Uint8Array {
     const { keys, cluster, me } = this.settings;
-    return packSign(keys.for(to), { cluster, from: me, to, ...sign });
+    return packBeacon(keys.for(to), { cluster, from: me, to, ...beacon });
   }
 
   #isExact(server: string, { host, port }: Endpoint): boolean {
@@ -205,7 +205,7 @@ export class Beacons {
    * Returns the servers that may have sent a packet: the one with exactly that address and port, or else all on that
    * host.
    */
-  #at(servers: readonly string[], origin: Endpoint): readonly string[] {
+  #possibleSenders(servers: readonly string[], origin: Endpoint): readonly string[] {
     const exact = servers.find((server) => this.#isExact(server, origin));
     return exact === undefined ? servers : [exact];
   }
@@ -214,7 +214,7 @@ export class Beacons {
     server: string,
     cause: Obscurity,
     message: string,
-    more: Pick<Unclear, "moment" | "echo" | "blind"> = {},
+    more: Pick<UnclearEvent, "moment" | "echo" | "blind"> = {},
   ): boolean {
     // `blind` events (from an old agent that can't detect this one) make this server give up its groups. They have
     // their own rate limit, so that unauthenticated packets can't crowd them out.
@@ -226,13 +226,13 @@ export class Beacons {
     return true;
   }
 
-  #places(endpoints: readonly Endpoint[]): string {
-    return endpoints.map(place).join(" and ");
+  #formatEndpoints(endpoints: readonly Endpoint[]): string {
+    return endpoints.map(formatEndpoint).join(" and ");
   }
 }
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 
-function place({ host, port }: Endpoint): string {
+function formatEndpoint({ host, port }: Endpoint): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -22,12 +22,12 @@ import type { Endpoint } from "../../plugin/options.ts";
 import { Channel } from "../channel/channel.ts";
 import type { Ask, Handler } from "../channel/question.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
-import { isSign, packSign, unpackSign } from "./beacon_packet.ts";
-import { Beacons, type Origin, type Unclear } from "./beacons.ts";
-import { NewsReader, StateSender } from "./news.ts";
+import { isBeacon, packBeacon, unpackBeacon } from "./beacon_packet.ts";
+import { Beacons, type Origin, type UnclearEvent } from "./beacons.ts";
+import { StateReader, StateSender } from "./news.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "./packet.ts";
-import { type Guest, isOfOtherVersion, PacketFilter, type Refused, UNNUMBERED } from "./packet_filter.ts";
-import { Refusals } from "./refusals.ts";
+import { type AcceptedPacket, isOfOtherVersion, PacketFilter, type RejectReason, UNNUMBERED } from "./packet_filter.ts";
+import { RefusalLog } from "./refusals.ts";
 
 /** The settings of an interconnect. */
 export interface InterconnectSettings {
@@ -41,7 +41,7 @@ export interface InterconnectSettings {
   /** `readMs`: the time that its packet took to read. */
   onHeartbeat(heartbeat: Heartbeat, readMs: number): void;
   /** Called for unusable packets that came from a server's address or in its name. */
-  onUnclear(event: Unclear): void;
+  onUnclear(event: UnclearEvent): void;
   /** Gets the releases of dead man's switches. If absent, they are dropped. */
   onRelease?(release: SwitchRelease): void;
   /** Returns this server's configuration version, for the heartbeats. If absent, they omit it. */
@@ -113,17 +113,17 @@ export class Interconnect {
   readonly #sockets: Deno.DatagramConn[] = [];
   readonly #closed = new AbortController();
   readonly #reading: Promise<void>[] = [];
-  readonly #heard = new Map<string, number>();
+  readonly #lastReceivedMs = new Map<string, number>();
   readonly #openedMs = performance.now();
-  readonly #door: PacketFilter;
-  readonly #signs: Beacons;
-  #repeats: Repeats | undefined;
+  readonly #filter: PacketFilter;
+  readonly #beacons: Beacons;
+  #retransmitter: Retransmitter | undefined;
   #stateSender: StateSender;
   /** For each server, the parser of its heartbeat state, and the packet whose state the parser has cached. */
-  readonly #readers = new Map<string, { reader: NewsReader; kept?: Pick<Guest, "life" | "number"> }>();
+  readonly #readers = new Map<string, { reader: StateReader; kept?: Pick<AcceptedPacket, "incarnation" | "number"> }>();
   /** Rate-limits the log messages about rejected traffic. */
-  readonly #refusals = new Refusals((journalEvent) => this.settings.onTrouble(journalEvent));
-  #repeating: ReturnType<typeof setTimeout> | undefined;
+  readonly #refusals = new RefusalLog((journalEvent) => this.settings.onTrouble(journalEvent));
+  #retransmitTimer: ReturnType<typeof setTimeout> | undefined;
   #channel: Channel | undefined;
   #unsent = 0;
   /** The packets that have arrived in this turn of the event loop and are not read yet. */
@@ -138,24 +138,24 @@ export class Interconnect {
 
   private constructor(private readonly settings: InterconnectSettings & { peers: Map<string, readonly Endpoint[]> }) {
     const { cluster, me, peers, keys, intervalMs, onUnclear } = settings;
-    this.#door = new PacketFilter(cluster, me, peers.keys(), keys);
-    this.#repeats = intervalMs === undefined ? undefined : new Repeats(intervalMs);
+    this.#filter = new PacketFilter(cluster, me, peers.keys(), keys);
+    this.#retransmitter = intervalMs === undefined ? undefined : new Retransmitter(intervalMs);
     this.#stateSender = new StateSender(intervalMs ?? 0);
-    for (const server of peers.keys()) this.#readers.set(server, { reader: new NewsReader() });
-    this.#signs = new Beacons({
+    for (const server of peers.keys()) this.#readers.set(server, { reader: new StateReader() });
+    this.#beacons = new Beacons({
       cluster,
       me,
       peers,
       keys,
       onUnclear,
-      invite: (host) => this.#channel?.invite(host),
-      post: (server, body) => this.#post(server, this.#door.wrap(server, body), "liveness packet"),
+      allowHost: (host) => this.#channel?.allowHost(host),
+      post: (server, body) => this.#sendToServer(server, this.#filter.wrap(server, body), "liveness packet"),
       reply: (server, { host, port, path }, body) => {
         const [socket, to] = [this.#sockets[path], { transport: "udp", hostname: host, port } as const];
         if (!socket || this.#unsent >= MAX_UNSENT) return;
-        void this.#put(
+        void this.#sendPacket(
           socket,
-          this.#door.wrap(server, body),
+          this.#filter.wrap(server, body),
           to,
           `reply to a second machine that claims to be ${server}`,
         );
@@ -200,25 +200,25 @@ export class Interconnect {
     for (const server of known.keys()) if (!peers.has(server)) known.delete(server);
     for (const [server, endpoints] of peers) {
       known.set(server, endpoints);
-      if (!this.#readers.has(server)) this.#readers.set(server, { reader: new NewsReader() });
+      if (!this.#readers.has(server)) this.#readers.set(server, { reader: new StateReader() });
     }
-    this.#door.expect(peers.keys());
-    this.#signs.follow();
+    this.#filter.addPeers(peers.keys());
+    this.#beacons.refreshPeers();
   }
 
   /** Applies a new heartbeat interval. */
-  followInterval(intervalMs: number): void {
+  setHeartbeatInterval(intervalMs: number): void {
     if (intervalMs === this.settings.intervalMs) return;
     this.settings.intervalMs = intervalMs;
-    this.#repeats = new Repeats(intervalMs);
+    this.#retransmitter = new Retransmitter(intervalMs);
     this.#stateSender = new StateSender(intervalMs);
   }
 
   /** Asks a server to accept connections from this one, whose address is not in that server's configuration. */
-  knock(server: string): void {
+  requestJoin(server: string): void {
     const { cluster, me, keys } = this.settings;
-    const body = packSign(keys.for(server), { kind: "knock", cluster, from: me, to: server });
-    this.#post(server, this.#door.wrap(server, body), "join request");
+    const body = packBeacon(keys.for(server), { kind: "knock", cluster, from: me, to: server });
+    this.#sendToServer(server, this.#filter.wrap(server, body), "join request");
   }
 
   /** Sends a heartbeat to every other server over every path. */
@@ -226,34 +226,36 @@ export class Interconnect {
     const { file, instance, keys, cluster } = this.settings;
     this.#sent = heartbeat;
     const added = { keys: keys.ids, ...defined({ file: file?.(), instance: instance?.() }) };
-    const news = this.#stateSender.next({ ...heartbeat, ...added });
+    const state = this.#stateSender.next({ ...heartbeat, ...added });
     for (const server of this.settings.peers.keys()) {
-      const payload = this.#stateSender.isKnownTo(server) ? { digest: news.digest } : news;
+      const payload = this.#stateSender.isKnownTo(server) ? { digest: state.digest } : state;
       const body = pack(keys.for(server), cluster, server, heartbeat, payload);
       if (body.length > MAX_PACKET_BYTES) {
         return this.#refusals.count({ kind: "heartbeat-too-large", maxBytes: MAX_PACKET_BYTES });
       }
-      const packet = this.#door.wrap(server, body);
-      this.#repeats?.sent(server, packet, heartbeat.sentMs);
-      this.#post(server, packet, "heartbeat");
-      this.#signs.sent(server, heartbeat, packet.length);
+      const packet = this.#filter.wrap(server, body);
+      this.#retransmitter?.sent(server, packet, heartbeat.sentMs);
+      this.#sendToServer(server, packet, "heartbeat");
+      this.#beacons.sent(server, heartbeat, packet.length);
     }
-    this.#repeatLater();
+    this.#scheduleRetransmit();
   }
 
   /**
    * Schedules retransmissions. In a healthy cluster the timer hardly ever fires, because the next heartbeat comes
    * first.
    */
-  #repeatLater(): void {
-    clearTimeout(this.#repeating);
-    const inMs = this.#repeats?.nextInMs(performance.now()) ?? Infinity;
+  #scheduleRetransmit(): void {
+    clearTimeout(this.#retransmitTimer);
+    const inMs = this.#retransmitter?.nextInMs(performance.now()) ?? Infinity;
     if (inMs === Infinity || this.#closed.signal.aborted) return;
-    this.#repeating = later("the repeating of heartbeats", inMs, () => {
+    this.#retransmitTimer = later("the repeating of heartbeats", inMs, () => {
       // Under overload, acknowledgements are late because of the load, and retransmissions would only add to it.
       if (this.settings.isOverloaded?.()) return;
-      for (const { server, packet } of this.#repeats!.due(performance.now())) this.#post(server, packet, "heartbeat");
-      this.#repeatLater();
+      for (const { server, packet } of this.#retransmitter!.due(performance.now())) {
+        this.#sendToServer(server, packet, "heartbeat");
+      }
+      this.#scheduleRetransmit();
     });
   }
 
@@ -262,27 +264,27 @@ export class Interconnect {
     const { cluster, keys, own, peers } = this.settings;
     if (release === null) return [];
     return [...peers].flatMap(([to, endpoints]) => {
-      const body = packSign(keys.for(to), { kind: "release", cluster, to, ...release });
-      const bytes = this.#door.wrap(to, body, UNNUMBERED).toString("base64");
+      const body = packBeacon(keys.for(to), { kind: "release", cluster, to, ...release });
+      const bytes = this.#filter.wrap(to, body, UNNUMBERED).toString("base64");
       return endpoints.flatMap(({ host, port }, path) => {
-        const from = own[this.#rankFor(host, path)]?.host;
+        const from = own[this.#localIndexFor(host, path)]?.host;
         return from === undefined ? [] : [{ from, host, port, bytes }];
       });
     });
   }
 
-  #post(server: string, packet: Uint8Array, what: string): void {
+  #sendToServer(server: string, packet: Uint8Array, what: string): void {
     for (const [path, { host, port }] of (this.settings.peers.get(server) ?? []).entries()) {
-      const socket = this.#sockets[this.#rankFor(host, path)];
+      const socket = this.#sockets[this.#localIndexFor(host, path)];
       if (!socket || this.#closed.signal.aborted) continue;
       if (this.#unsent >= MAX_UNSENT) {
         return this.#refusals.count({ kind: "packets-dropped", peer: server, waiting: MAX_UNSENT });
       }
-      void this.#put(socket, packet, { transport: "udp", hostname: host, port }, `${what} to ${server}`);
+      void this.#sendPacket(socket, packet, { transport: "udp", hostname: host, port }, `${what} to ${server}`);
     }
   }
 
-  async #put(socket: Deno.DatagramConn, packet: Uint8Array, to: Deno.NetAddr, what: string): Promise<void> {
+  async #sendPacket(socket: Deno.DatagramConn, packet: Uint8Array, to: Deno.NetAddr, what: string): Promise<void> {
     if (this.settings.isolated?.()) return;
     this.#unsent += 1;
     try {
@@ -300,7 +302,7 @@ export class Interconnect {
    * Returns the index of the local address for a path: the same index, or else the last address of the same IP family;
    * -1 if there is none.
    */
-  #rankFor(host: string, path: number): number {
+  #localIndexFor(host: string, path: number): number {
     const fits = (own: Endpoint | undefined) => own?.host.includes(":") === host.includes(":");
     return fits(this.settings.own[path]) ? path : this.settings.own.findLastIndex(fits);
   }
@@ -310,7 +312,7 @@ export class Interconnect {
     const { peers, intervalMs = 0 } = this.settings;
     return [...peers].flatMap(([server, endpoints]) =>
       endpoints.map(({ host, port }, path) => {
-        const heardMs = this.#heard.get(`${server} ${path}`) ?? null;
+        const heardMs = this.#lastReceivedMs.get(`${server} ${path}`) ?? null;
         const downMs = (heardMs ?? this.#openedMs) + pathDownMs(intervalMs);
         return { server, path, address: `${host}:${port}`, heardMs, downMs };
       })
@@ -330,7 +332,7 @@ export class Interconnect {
 
   async close(): Promise<void> {
     this.#closed.abort();
-    clearTimeout(this.#repeating);
+    clearTimeout(this.#retransmitTimer);
     for (const socket of this.#sockets.splice(0)) socket.close();
     await Promise.all([...this.#reading.splice(0), this.#channel?.close()]);
   }
@@ -360,81 +362,83 @@ export class Interconnect {
   #receive(packet: Uint8Array, origin: Origin): void {
     if (this.settings.isolated?.() || this.#closed.signal.aborted) return;
     const { host: address, path } = origin;
-    const cameMs = performance.now();
-    const guest = this.#door.check(packet, path, cameMs);
-    if (typeof guest === "string") {
-      if (guest === "key") this.#signs.unread("key", "", origin);
-      else if (isOfOtherVersion(packet)) this.#signs.otherVersion(packet, origin);
-      const why = REFUSALS[guest];
+    const arrivedMs = performance.now();
+    const accepted = this.#filter.check(packet, path, arrivedMs);
+    if (typeof accepted === "string") {
+      if (accepted === "key") this.#beacons.noteUnreadable("key", "", origin);
+      else if (isOfOtherVersion(packet)) this.#beacons.otherVersion(packet, origin);
+      const why = REFUSALS[accepted];
       return why === null ? undefined : this.#refuse({ kind: why }, address);
     }
-    if (guest.number === UNNUMBERED) return this.#released(guest);
-    if (guest.from !== undefined && guest.isDuplicate) {
-      this.#door.admit(guest);
-      this.#heard.set(`${guest.from} ${path}`, performance.now());
+    if (accepted.number === UNNUMBERED) return this.#receiveRelease(accepted);
+    if (accepted.from !== undefined && accepted.isDuplicate) {
+      this.#filter.admit(accepted);
+      this.#lastReceivedMs.set(`${accepted.from} ${path}`, performance.now());
       return;
     }
-    if (isSign(guest.body)) {
-      if (this.#signs.takeSign(guest.body, guest.key, origin)) this.#door.admit(guest);
+    if (isBeacon(accepted.body)) {
+      if (this.#beacons.receiveBeacon(accepted.body, accepted.key, origin)) this.#filter.admit(accepted);
       return;
     }
-    const { reader, kept } = this.#readers.get(guest.from ?? "") ?? {};
-    if (kept?.life === guest.life && kept.number > guest.number && this.settings.isOverloaded?.()) return;
-    const heartbeat = unpack(guest.key, this.settings.cluster, this.settings.me, guest.body, reader);
+    const { reader, kept } = this.#readers.get(accepted.from ?? "") ?? {};
+    if (kept?.incarnation === accepted.incarnation && kept.number > accepted.number && this.settings.isOverloaded?.()) {
+      return;
+    }
+    const heartbeat = unpack(accepted.key, this.settings.cluster, this.settings.me, accepted.body, reader);
     // The packet has only the digest of an unknown state. Its sender soon misses the acknowledgement, and sends the
     // full state.
     if (heartbeat === undefined) return;
     if (typeof heartbeat === "string") {
-      this.#signs.unread("content", heartbeat, origin);
+      this.#beacons.noteUnreadable("content", heartbeat, origin);
       return this.#refuse({ kind: "unreadable", message: heartbeat }, address);
     }
     if (!this.settings.peers.has(heartbeat.from)) {
       return this.#refuse({ kind: "no-peer", peer: heartbeat.from }, address);
     }
-    if (heartbeat.from !== guest.from) {
+    if (heartbeat.from !== accepted.from) {
       return this.#refuse({ kind: "other-sender", peer: heartbeat.from }, address);
     }
-    if (this.#signs.elsewhere(heartbeat.from, heartbeat, origin)) {
+    if (this.#beacons.checkWrongAddress(heartbeat.from, heartbeat, origin)) {
       return this.#refuse({ kind: "second-sender", peer: heartbeat.from }, address);
     }
     // It acknowledges a heartbeat that was never sent. The engine rejects it, and only acknowledges its arrival. Here
     // it proves nothing about its sender.
-    if (this.#fromTheFuture(heartbeat)) return this.settings.onHeartbeat(heartbeat, 0);
-    this.#signs.heard(heartbeat, origin, this.#sent?.incarnation);
-    this.#accept(heartbeat, guest);
-    this.settings.onHeartbeat(heartbeat, performance.now() - cameMs);
+    if (this.#acksUnsentHeartbeat(heartbeat)) return this.settings.onHeartbeat(heartbeat, 0);
+    this.#beacons.noteHeartbeat(heartbeat, origin, this.#sent?.incarnation);
+    this.#accept(heartbeat, accepted);
+    this.settings.onHeartbeat(heartbeat, performance.now() - arrivedMs);
   }
 
-  #released({ key, body, from }: Guest): void {
-    const sign = unpackSign(key, this.settings.cluster, this.settings.me, body);
-    if (sign?.kind !== "release" || sign.from !== from) return;
-    this.settings.onRelease?.({ from, incarnation: sign.incarnation, group: sign.group, epoch: sign.epoch });
+  #receiveRelease({ key, body, from }: AcceptedPacket): void {
+    const beacon = unpackBeacon(key, this.settings.cluster, this.settings.me, body);
+    if (beacon?.kind !== "release" || beacon.from !== from) return;
+    this.settings.onRelease?.({ from, incarnation: beacon.incarnation, group: beacon.group, epoch: beacon.epoch });
   }
 
-  #fromTheFuture({ acks }: Heartbeat): boolean {
+  #acksUnsentHeartbeat({ acks }: Heartbeat): boolean {
     const ack = acks[this.settings.me];
     return ack !== undefined && ack.incarnation === this.#sent?.incarnation && ack.sentMs > this.#sent.sentMs;
   }
 
-  #accept(heartbeat: Heartbeat, guest: Guest): void {
+  #accept(heartbeat: Heartbeat, accepted: AcceptedPacket): void {
     const nowMs = performance.now();
     this.settings.keys.receive(heartbeat);
     const ack = heartbeat.acks[this.settings.me];
     const acknowledgedMs = ack?.incarnation === this.#sent?.incarnation ? ack?.sentMs ?? -Infinity : -Infinity;
-    if (acknowledgedMs > (this.#sentBefore.get(heartbeat.from) ?? -Infinity)) this.#door.prove(guest);
-    if (this.#door.admit(guest)) {
+    if (acknowledgedMs > (this.#sentBefore.get(heartbeat.from) ?? -Infinity)) this.#filter.prove(accepted);
+    if (this.#filter.admit(accepted)) {
       this.#sentBefore.set(heartbeat.from, this.#sent?.sentMs ?? -Infinity);
-      this.#repeats?.heard(heartbeat.from, acknowledgedMs, nowMs);
-      this.#keepNews(heartbeat.from, guest);
+      this.#retransmitter?.noteAck(heartbeat.from, acknowledgedMs, nowMs);
+      this.#cacheState(heartbeat.from, accepted);
     }
-    this.#stateSender.heard(heartbeat.from, ack?.taken ? acknowledgedMs : -Infinity);
-    this.#heard.set(`${heartbeat.from} ${guest.path}`, nowMs);
+    this.#stateSender.noteAck(heartbeat.from, ack?.taken ? acknowledgedMs : -Infinity);
+    this.#lastReceivedMs.set(`${heartbeat.from} ${accepted.path}`, nowMs);
   }
 
-  #keepNews(server: string, { life, number }: Guest): void {
+  #cacheState(server: string, { incarnation, number }: AcceptedPacket): void {
     const of = this.#readers.get(server)!;
-    if (of.kept?.life === life && of.kept.number > number) return;
-    of.kept = { life, number };
+    if (of.kept?.incarnation === incarnation && of.kept.number > number) return;
+    of.kept = { incarnation, number };
     of.reader.keep();
   }
 
@@ -446,7 +450,7 @@ export class Interconnect {
 /**
  * What to log for each reason why the filter rejects a packet; null for nothing, because duplicates are not a fault.
  */
-const REFUSALS: Readonly<Record<Refused, "other-version" | "no-key" | null>> = {
+const REFUSALS: Readonly<Record<RejectReason, "other-version" | "no-key" | null>> = {
   shape: "other-version",
   key: "no-key",
   repeated: null,
@@ -461,10 +465,10 @@ const REFUSALS: Readonly<Record<Refused, "other-version" | "no-key" | null>> = {
  * The number of packets that are read before the loop yields. At about ten microseconds each, they take less than a
  * millisecond.
  */
-const PER_TURN = 64;
+const PACKETS_PER_YIELD = 64;
 const MAX_DATAGRAM_BYTES = 65_536;
 /** The delay after a receive error on a socket that is still open. */
-const REST_MS = 10;
+const ERROR_DELAY_MS = 10;
 
 /** Reads `socket` until it is closed. `take` gets each packet, whose bytes are valid only until it returns. */
 export async function readAll(
@@ -479,21 +483,21 @@ export async function readAll(
       received = await socket.receive(buffer);
     } catch {
       // The socket reports an error when a peer that is down refuses a packet. That is expected.
-      await elapsed(REST_MS, closed);
+      await elapsed(ERROR_DELAY_MS, closed);
       continue;
     }
     const [packet, from] = received;
     runNamed("a packet of the interconnect", () => take(packet, from as Deno.NetAddr));
-    if (read % PER_TURN === 0) await new Promise<void>((resolve) => void setImmediate(resolve));
+    if (read % PACKETS_PER_YIELD === 0) await new Promise<void>((resolve) => void setImmediate(resolve));
   }
 }
 
 /** The maximum number of times that one heartbeat is sent, including the first. */
 export const MAX_TRANSMISSIONS = 4;
 /** A healthy peer acknowledges a heartbeat within an interval plus the round trip. In intervals. */
-const LATE = 1.5;
+const LATE_ACK_INTERVALS = 1.5;
 /** After this much silence a server gets no retransmissions, because it is down rather than flooded. In intervals. */
-const GONE = 20;
+const GIVE_UP_INTERVALS = 20;
 
 interface Sent {
   packet: Uint8Array;
@@ -506,9 +510,9 @@ interface Sent {
  * Packet loss, or a flood that fills the peer's socket, then costs retransmissions instead of leases. The receiver's
  * filter drops an unneeded duplicate for the cost of looking up its sequence number.
  */
-export class Repeats {
+export class Retransmitter {
   readonly #sent = new Map<string, Sent>();
-  readonly #heard = new Map<string, { acknowledgedMs: number; atMs: number }>();
+  readonly #lastAck = new Map<string, { acknowledgedMs: number; atMs: number }>();
 
   constructor(private readonly intervalMs: number) {}
 
@@ -520,8 +524,8 @@ export class Repeats {
   /**
    * Notes that a heartbeat from `server` arrived at `nowMs`, and acknowledges ours that was sent at `acknowledgedMs`.
    */
-  heard(server: string, acknowledgedMs: number, nowMs: number): void {
-    this.#heard.set(server, { acknowledgedMs, atMs: nowMs });
+  noteAck(server: string, acknowledgedMs: number, nowMs: number): void {
+    this.#lastAck.set(server, { acknowledgedMs, atMs: nowMs });
   }
 
   /** Returns how long after `nowMs` the next retransmission may be due, in milliseconds; Infinity if none may. */
@@ -544,12 +548,12 @@ export class Repeats {
 
   /** Returns the time after which `server` gets a retransmission, unless its heartbeat arrives first. */
   #dueMs(server: string, sent: Sent, nowMs: number): number {
-    const heard = this.#heard.get(server);
-    if (!heard || nowMs - heard.atMs > GONE * this.intervalMs || sent.transmissions >= MAX_TRANSMISSIONS) {
+    const heard = this.#lastAck.get(server);
+    if (!heard || nowMs - heard.atMs > GIVE_UP_INTERVALS * this.intervalMs || sent.transmissions >= MAX_TRANSMISSIONS) {
       return Infinity;
     }
-    return sent.sentMs - heard.acknowledgedMs > LATE * this.intervalMs
+    return sent.sentMs - heard.acknowledgedMs > LATE_ACK_INTERVALS * this.intervalMs
       ? -Infinity
-      : heard.atMs + LATE * this.intervalMs;
+      : heard.atMs + LATE_ACK_INTERVALS * this.intervalMs;
   }
 }

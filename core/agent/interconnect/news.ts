@@ -11,13 +11,13 @@ import { createHash } from "node:crypto";
 import { deflateSync, inflateSync } from "node:zlib";
 import { without } from "../../base/defined.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../../cluster/protocol/message.ts";
-import { condition, cutToSize, firstProblem, groupLineSchema, name, serverNewsSchema } from "../schemas.ts";
+import { condition, firstProblem, groupLineSchema, name, serverStateSchema, truncateReason } from "../schemas.ts";
 
 /**
  * The maximum size of the state as JSON, for sending and receiving. A larger state is not deflated, so it fits no
  * packet.
  */
-export const MAX_NEWS_BYTES = 256 * 1024;
+export const MAX_STATE_BYTES = 256 * 1024;
 
 /** A state up to this size fits into one frame of 1,500 bytes together with all headers. A larger state is deflated. */
 export const FRAME_BYTES = 1_000;
@@ -32,25 +32,25 @@ const DEFLATED = 0x78;
 const REASONS = ["why", "crowded", "unwell", "slow"] as const;
 
 /** A heartbeat without its header. */
-export type News = Omit<Heartbeat, keyof Pulse>;
+export type HeartbeatState = Omit<Heartbeat, keyof Pulse>;
 
 /** A state that is ready to be sent. */
-export interface WrittenNews {
+export interface EncodedState {
   text: string;
   digest: string;
   bytes: Uint8Array;
 }
 
 /** Encodes the state of a heartbeat. Returns `before` itself if the state is unchanged. */
-export function writeNews(heartbeat: Heartbeat, before?: WrittenNews): WrittenNews {
+export function encodeState(heartbeat: Heartbeat, before?: EncodedState): EncodedState {
   const { from: _f, incarnation: _i, sequence: _n, sentMs: _t, acks: _a, signs: _s, groups, ...server } = heartbeat;
   const lines = [JSON.stringify(server)];
-  for (const [group, news] of Object.entries(groups)) lines.push(JSON.stringify([group, shortened(news)]));
+  for (const [group, state] of Object.entries(groups)) lines.push(JSON.stringify([group, shortened(state)]));
   const text = lines.join("\n");
   if (text === before?.text) return before;
   const plain = Buffer.from(text);
   const digest = createHash("sha256").update(plain).digest("base64url").slice(0, 22);
-  const isDeflated = plain.length > FRAME_BYTES && plain.length <= MAX_NEWS_BYTES;
+  const isDeflated = plain.length > FRAME_BYTES && plain.length <= MAX_STATE_BYTES;
   return { text, digest, bytes: isDeflated ? deflateSync(plain) : plain };
 }
 
@@ -58,18 +58,18 @@ export function writeNews(heartbeat: Heartbeat, before?: WrittenNews): WrittenNe
  * Truncates the reasons, which are only for display and may contain a plugin's output. An oversized one would make the
  * heartbeat fit no packet, and the other servers would consider a healthy server dead.
  */
-function shortened(news: GroupNews): GroupNews {
-  let short = news;
+function shortened(state: GroupNews): GroupNews {
+  let short = state;
   for (const key of REASONS) {
-    const reason = news[key];
-    if (reason !== undefined) short = { ...short, [key]: cutToSize(reason) };
+    const reason = state[key];
+    if (reason !== undefined) short = { ...short, [key]: truncateReason(reason) };
   }
   return short;
 }
 
-interface ReadNews {
+interface DecodedState {
   digest: string;
-  news: News;
+  state: HeartbeatState;
   /** The groups by their lines. */
   lines: Map<string, [string, GroupNews]>;
 }
@@ -78,15 +78,15 @@ interface ReadNews {
  * Decodes the state of one server. An unchanged state is the same object as before, and so is that of an unchanged
  * group.
  */
-export class NewsReader {
-  #kept: ReadNews | undefined;
-  #latest: ReadNews | undefined;
+export class StateReader {
+  #kept: DecodedState | undefined;
+  #latest: DecodedState | undefined;
 
   /** Returns the state; an error message if it is invalid; undefined if only an unknown digest was sent. */
-  read(digest: string, bytes: Uint8Array): News | string | undefined {
+  read(digest: string, bytes: Uint8Array): HeartbeatState | string | undefined {
     const read = this.#kept?.digest === digest ? this.#kept : bytes.length > 0 ? this.#parse(digest, bytes) : undefined;
     if (typeof read !== "object") return read;
-    return (this.#latest = read).news;
+    return (this.#latest = read).state;
   }
 
   /**
@@ -97,20 +97,20 @@ export class NewsReader {
     this.#kept = this.#latest;
   }
 
-  #parse(digest: string, bytes: Uint8Array): ReadNews | string {
+  #parse(digest: string, bytes: Uint8Array): DecodedState | string {
     // The output is bounded, because a few deflated bytes can inflate to gigabytes.
-    const plain = bytes[0] === DEFLATED ? inflateSync(bytes, { maxOutputLength: MAX_NEWS_BYTES }) : Buffer.from(bytes);
+    const plain = bytes[0] === DEFLATED ? inflateSync(bytes, { maxOutputLength: MAX_STATE_BYTES }) : Buffer.from(bytes);
     const [first = "", ...others] = plain.toString().split("\n");
-    const server = serverNewsSchema.safeParse(JSON.parse(first));
+    const server = serverStateSchema.safeParse(JSON.parse(first));
     if (!server.success) return firstProblem(server.error);
-    const lines: ReadNews["lines"] = new Map();
+    const lines: DecodedState["lines"] = new Map();
     const facts = new Map<string, GroupNews>();
     for (const line of others) {
       const group = this.#kept?.lines.get(line) ?? readGroup(line, facts);
       if (typeof group === "string") return `group ${lines.size + 1}: ${group}`;
       lines.set(line, group);
     }
-    return { digest, news: { ...server.data, groups: Object.fromEntries(lines.values()) }, lines };
+    return { digest, state: { ...server.data, groups: Object.fromEntries(lines.values()) }, lines };
   }
 }
 
@@ -133,20 +133,20 @@ function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupN
 
 /** Returns `facts` with the reasons from `raw` added; undefined if one of them is invalid. */
 function withReasons(facts: GroupNews, raw: Record<string, unknown>): GroupNews | undefined {
-  const news = { ...facts };
+  const state = { ...facts };
   for (const key of REASONS) {
     if (raw[key] === undefined) continue;
     const reason = condition.safeParse(raw[key]);
     if (!reason.success) return undefined;
-    news[key] = reason.data;
+    state[key] = reason.data;
   }
-  return news;
+  return state;
 }
 
 /** The acknowledgement of a healthy server is at most two intervals and a round trip old. In intervals. */
-const FRESH = 2.5;
+const MAX_ACK_AGE_INTERVALS = 2.5;
 /** An unchanged state is sent in full again after this time. In intervals. */
-const RENEWED = 20;
+const FULL_RESEND_INTERVALS = 20;
 
 /**
  * Decides which servers get only the digest of the state: those that have recently acknowledged a heartbeat with the
@@ -157,7 +157,7 @@ const RENEWED = 20;
  * acknowledged. Otherwise a path that loses fragments would look healthy until the next failover.
  */
 export class StateSender {
-  #news: WrittenNews | undefined;
+  #state: EncodedState | undefined;
   /** Every heartbeat that was sent after this time has the current state. On the clock of the heartbeats. */
   #afterMs = -Infinity;
   #renewMs = -Infinity;
@@ -167,25 +167,25 @@ export class StateSender {
   constructor(private readonly intervalMs: number) {}
 
   /** Returns the encoded state of the heartbeat that is being sent. */
-  next(heartbeat: Heartbeat): WrittenNews {
-    const news = writeNews(heartbeat, this.#news);
-    if (news !== this.#news || heartbeat.sentMs >= this.#renewMs) {
+  next(heartbeat: Heartbeat): EncodedState {
+    const state = encodeState(heartbeat, this.#state);
+    if (state !== this.#state || heartbeat.sentMs >= this.#renewMs) {
       this.#afterMs = this.#sentMs;
-      this.#renewMs = heartbeat.sentMs + RENEWED * this.intervalMs;
+      this.#renewMs = heartbeat.sentMs + FULL_RESEND_INTERVALS * this.intervalMs;
     }
     this.#sentMs = heartbeat.sentMs;
-    return this.#news = news;
+    return this.#state = state;
   }
 
   /** Notes which heartbeat `server` has accepted last; -Infinity if it has accepted none of this incarnation. */
-  heard(server: string, acknowledgedMs: number): void {
+  noteAck(server: string, acknowledgedMs: number): void {
     this.#acknowledgedMs.set(server, acknowledgedMs);
   }
 
   /** Returns whether the digest is enough for `server` in the heartbeat that is sent now. */
   isKnownTo(server: string): boolean {
     const acknowledgedMs = this.#acknowledgedMs.get(server) ?? -Infinity;
-    return (this.#news?.bytes.length ?? 0) > FRAME_BYTES && acknowledgedMs > this.#afterMs &&
-      this.#sentMs - acknowledgedMs <= FRESH * this.intervalMs;
+    return (this.#state?.bytes.length ?? 0) > FRAME_BYTES && acknowledgedMs > this.#afterMs &&
+      this.#sentMs - acknowledgedMs <= MAX_ACK_AGE_INTERVALS * this.intervalMs;
   }
 }

@@ -17,8 +17,8 @@ import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
 import * as z from "zod/mini";
 import type { Heartbeat } from "../../cluster/protocol/message.ts";
-import { firstProblem, name, pulseSchema } from "../schemas.ts";
-import { NewsReader, writeNews, type WrittenNews } from "./news.ts";
+import { firstProblem, heartbeatHeaderSchema, name } from "../schemas.ts";
+import { type EncodedState, encodeState, StateReader } from "./news.ts";
 
 const MAGIC = Buffer.from("BTN1");
 const HASH_BYTES = 32;
@@ -27,7 +27,7 @@ const HEADER_BYTES = MAGIC.length + HASH_BYTES;
 /** The largest packet; UDP carries no more. In bytes. */
 export const MAX_PACKET_BYTES = 60_000;
 
-const firstLineSchema = z.object({ cluster: z.string(), to: z.string(), pulse: pulseSchema, digest: name });
+const firstLineSchema = z.object({ cluster: z.string(), to: z.string(), pulse: heartbeatHeaderSchema, digest: name });
 
 /** Encodes a heartbeat for one server. If the state has no `bytes`, the packet contains only its digest. */
 export function pack(
@@ -35,7 +35,7 @@ export function pack(
   cluster: string,
   to: string,
   heartbeat: Heartbeat,
-  { digest, bytes }: Pick<WrittenNews, "digest"> & Partial<WrittenNews> = writeNews(heartbeat),
+  { digest, bytes }: Pick<EncodedState, "digest"> & Partial<EncodedState> = encodeState(heartbeat),
 ): Buffer {
   const { from, incarnation, sequence, sentMs, acks, signs } = heartbeat;
   const pulse = {
@@ -60,7 +60,7 @@ export function unpack(
   cluster: string,
   me: string,
   packet: Uint8Array,
-  reader: NewsReader = new NewsReader(),
+  reader: StateReader = new StateReader(),
 ): Heartbeat | string | undefined {
   const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.byteLength);
   if (bytes.length <= HEADER_BYTES || bytes.length > MAX_PACKET_BYTES || !bytes.subarray(0, 4).equals(MAGIC)) {

@@ -21,15 +21,15 @@ import { createHash, randomBytes } from "node:crypto";
 import { TokenBucket } from "../../base/token_bucket.ts";
 import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
-import { Trials, UNPROVEN } from "./unproven_incarnations.ts";
+import { UNPROVEN_RATE, UnprovenIncarnations } from "./unproven_incarnations.ts";
 
 // The MAC over a packet's header is HMAC-SHA-256 of one block, truncated to 16 bytes. Every forged packet costs one
 // MAC. It is implemented here because a call into the runtime's hash takes about ten times as long as the hash itself.
 
 /** The size of a MAC. */
-export const SEAL_BYTES = 16;
+export const MAC_BYTES = 16;
 /** The longest message, in bytes. With its length and the end mark it fills one block. */
-export const MAX_SEALED_BYTES = 55;
+export const MAX_MAC_INPUT_BYTES = 55;
 
 const BLOCK_BYTES = 64;
 const PRIMES = primes(64);
@@ -38,7 +38,7 @@ const ROUNDS = Int32Array.from(PRIMES, (prime) => fraction(Math.cbrt(prime)));
 const START = Int32Array.from(PRIMES.slice(0, 8), (prime) => fraction(Math.sqrt(prime)));
 
 /** Computes and verifies the MACs of short messages with one key. */
-export class Seal {
+export class ShortHmac {
   readonly #inner: Int32Array;
   readonly #outer: Int32Array;
   readonly #words = new Int32Array(64);
@@ -47,52 +47,52 @@ export class Seal {
   constructor(key: Uint8Array) {
     const short = key.length > BLOCK_BYTES ? createHash("sha256").update(key).digest() : key;
     const padded = (by: number) => Uint8Array.from({ length: BLOCK_BYTES }, (_, at) => (short[at] ?? 0) ^ by);
-    this.#inner = this.#begun(padded(0x36));
-    this.#outer = this.#begun(padded(0x5c));
+    this.#inner = this.#stateAfterBlock(padded(0x36));
+    this.#outer = this.#stateAfterBlock(padded(0x5c));
   }
 
   /** Returns the MAC of `message`, which has at most {@linkcode MAX_MAC_INPUT_BYTES} bytes. */
   of(message: Uint8Array): Uint8Array {
-    const state = this.#sealed(message);
-    const seal = Buffer.alloc(SEAL_BYTES);
-    for (let word = 0; word < SEAL_BYTES / 4; word++) seal.writeInt32BE(state[word]!, word * 4);
-    return seal;
+    const state = this.#compute(message);
+    const mac = Buffer.alloc(MAC_BYTES);
+    for (let word = 0; word < MAC_BYTES / 4; word++) mac.writeInt32BE(state[word]!, word * 4);
+    return mac;
   }
 
   /** Returns true if `mac` is that of `message`. Runs in constant time. */
-  fits(message: Uint8Array, seal: Uint8Array): boolean {
-    if (seal.length !== SEAL_BYTES) return false;
-    const state = this.#sealed(message);
+  verify(message: Uint8Array, mac: Uint8Array): boolean {
+    if (mac.length !== MAC_BYTES) return false;
+    const state = this.#compute(message);
     let differs = 0;
-    for (let at = 0; at < SEAL_BYTES; at++) differs |= (state[at >> 2]! >>> (24 - 8 * (at & 3)) & 0xff) ^ seal[at]!;
+    for (let at = 0; at < MAC_BYTES; at++) differs |= (state[at >> 2]! >>> (24 - 8 * (at & 3)) & 0xff) ^ mac[at]!;
     return differs === 0;
   }
 
-  #sealed(message: Uint8Array): Int32Array {
-    if (message.length > MAX_SEALED_BYTES) {
-      throw new RangeError(`internal error: can't sign ${message.length} bytes; the limit is ${MAX_SEALED_BYTES}`);
+  #compute(message: Uint8Array): Int32Array {
+    if (message.length > MAX_MAC_INPUT_BYTES) {
+      throw new RangeError(`internal error: can't sign ${message.length} bytes; the limit is ${MAX_MAC_INPUT_BYTES}`);
     }
     const words = this.#words;
     words.fill(0, 0, 16);
     for (let at = 0; at < message.length; at++) words[at >> 2]! |= message[at]! << (24 - 8 * (at & 3));
-    this.#end(message.length);
+    this.#pad(message.length);
     this.#state.set(this.#inner);
     this.#compress();
     words.set(this.#state);
     words.fill(0, 8, 16);
-    this.#end(32);
+    this.#pad(32);
     this.#state.set(this.#outer);
     this.#compress();
     return this.#state;
   }
 
   /** Adds the SHA-256 padding to a message of `length` bytes that follows one whole block. */
-  #end(length: number): void {
+  #pad(length: number): void {
     this.#words[length >> 2]! |= 0x80 << (24 - 8 * (length & 3));
     this.#words[15] = (BLOCK_BYTES + length) * 8;
   }
 
-  #begun(block: Uint8Array): Int32Array {
+  #stateAfterBlock(block: Uint8Array): Int32Array {
     for (let word = 0; word < 16; word++) this.#words[word] = Buffer.from(block).readInt32BE(word * 4);
     this.#state.set(START);
     this.#compress();
@@ -136,13 +136,13 @@ function fraction(root: number): number {
 
 const MAGIC = Buffer.from("BTN2");
 const NAME_BYTES = 8;
-const LIFE_AT: number = MAGIC.length + NAME_BYTES;
-const LIFE_BYTES = 8;
-const NUMBER_AT: number = LIFE_AT + LIFE_BYTES;
-const SEALED_BYTES: number = NUMBER_AT + 8;
+const INCARNATION_AT: number = MAGIC.length + NAME_BYTES;
+const INCARNATION_BYTES = 8;
+const NUMBER_AT: number = INCARNATION_AT + INCARNATION_BYTES;
+const SIGNED_BYTES: number = NUMBER_AT + 8;
 
 /** The size of a packet's header. */
-export const HEAD_BYTES: number = SEALED_BYTES + SEAL_BYTES;
+export const HEADER_BYTES: number = SIGNED_BYTES + MAC_BYTES;
 
 /** The number of packets that may arrive out of order. */
 const WINDOW = 1_024;
@@ -161,10 +161,10 @@ export function isOfOtherVersion(packet: Uint8Array): boolean {
  * Why a packet is rejected: it is malformed (`shape`), has a wrong MAC (`key`), is a duplicate (`repeated`), or exceeds
  * a rate limit (`crowded`). The last two are not faults, because the sender had the key.
  */
-export type Refused = "shape" | "key" | "repeated" | "crowded";
+export type RejectReason = "shape" | "key" | "repeated" | "crowded";
 
 /** A packet whose header the filter has accepted. */
-export interface Guest {
+export interface AcceptedPacket {
   /** The sender; undefined if it has the key but is not a configured server. */
   from: string | undefined;
   /** The cluster key with which the header was signed, and therefore the body too. */
@@ -174,30 +174,30 @@ export interface Guest {
   isDuplicate: boolean;
   /** True if the sender is known to be alive. */
   proven: boolean;
-  life: string;
+  incarnation: string;
   number: number;
   path: number;
 }
 
-interface Known {
+interface KnownSender {
   name: string;
   /** The incarnation that is proven to be the current one; null until there is one. */
-  life: string | null;
-  seen: Window;
-  seenOn: Map<number, Window>;
-  trials: Trials;
+  incarnation: string | null;
+  seen: ReplayWindow;
+  seenOn: Map<number, ReplayWindow>;
+  unproven: UnprovenIncarnations;
   unnumbered: TokenBucket;
 }
 
 /** Adds headers to one server's outgoing packets, and checks those of incoming packets. */
 export class PacketFilter {
-  readonly #seals = new Map<Uint8Array, Seal>();
-  readonly #life = randomBytes(LIFE_BYTES);
-  readonly #known = new Map<string, Known>();
-  readonly #unknown = new TokenBucket(UNPROVEN.perSecond, UNPROVEN.atOnce);
+  readonly #hmacs = new Map<Uint8Array, ShortHmac>();
+  readonly #incarnation = randomBytes(INCARNATION_BYTES);
+  readonly #known = new Map<string, KnownSender>();
+  readonly #unknown = new TokenBucket(UNPROVEN_RATE.perSecond, UNPROVEN_RATE.atOnce);
   readonly #me: Buffer;
   /** The buffer for the MAC's input: the header and the receiver's name. */
-  readonly #sealed = Buffer.alloc(SEALED_BYTES + NAME_BYTES);
+  readonly #macInput = Buffer.alloc(SIGNED_BYTES + NAME_BYTES);
   readonly #names = new Map<string, Buffer>();
   #number = 0;
 
@@ -207,66 +207,81 @@ export class PacketFilter {
     peers: Iterable<string>,
     private readonly keys: Pick<KeyRing, "for" | "accepted">,
   ) {
-    this.#me = this.#named(me);
-    this.expect(peers);
+    this.#me = this.#nameHash(me);
+    this.addPeers(peers);
   }
 
   /** Adds these servers to the known senders. */
-  expect(peers: Iterable<string>): void {
+  addPeers(peers: Iterable<string>): void {
     for (const name of peers) {
-      const of = this.#named(name).toString("latin1");
+      const of = this.#nameHash(name).toString("latin1");
       if (this.#known.has(of)) continue;
       const unnumbered = new TokenBucket(UNNUMBERED_RATE.perSecond, UNNUMBERED_RATE.atOnce);
-      this.#known.set(of, { name, life: null, ...unseen(), trials: new Trials(), unnumbered });
+      this.#known.set(of, {
+        name,
+        incarnation: null,
+        ...emptyWindows(),
+        unproven: new UnprovenIncarnations(),
+        unnumbered,
+      });
     }
   }
 
   /** Returns `body` with a header for the server `to`. */
   wrap(to: string, body: Uint8Array, number = ++this.#number): Buffer {
-    const packet = Buffer.alloc(HEAD_BYTES + body.length);
+    const packet = Buffer.alloc(HEADER_BYTES + body.length);
     MAGIC.copy(packet);
     this.#me.copy(packet, MAGIC.length);
-    this.#life.copy(packet, LIFE_AT);
+    this.#incarnation.copy(packet, INCARNATION_AT);
     packet.writeBigUInt64BE(BigInt(number), NUMBER_AT);
-    packet.copy(this.#sealed, 0, 0, SEALED_BYTES);
-    this.#named(to).copy(this.#sealed, SEALED_BYTES);
-    packet.set(this.#sealWith(this.keys.for(to)).of(this.#sealed), SEALED_BYTES);
-    packet.set(body, HEAD_BYTES);
+    packet.copy(this.#macInput, 0, 0, SIGNED_BYTES);
+    this.#nameHash(to).copy(this.#macInput, SIGNED_BYTES);
+    packet.set(this.#hmacFor(this.keys.for(to)).of(this.#macInput), SIGNED_BYTES);
+    packet.set(body, HEADER_BYTES);
     return packet;
   }
 
   /** Checks the header of a packet that came over `path`. `nowMs` never goes back. */
-  check(packet: Uint8Array, path: number, nowMs: number): Guest | Refused {
-    if (packet.length <= HEAD_BYTES || MAGIC.some((byte, at) => packet[at] !== byte)) return "shape";
+  check(packet: Uint8Array, path: number, nowMs: number): AcceptedPacket | RejectReason {
+    if (packet.length <= HEADER_BYTES || MAGIC.some((byte, at) => packet[at] !== byte)) return "shape";
     const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.byteLength);
     const number = bytes.readUInt32BE(NUMBER_AT) * 2 ** 32 + bytes.readUInt32BE(NUMBER_AT + 4);
     if (number > MAX_COUNT) return "shape";
-    const known = this.#known.get(bytes.toString("latin1", MAGIC.length, LIFE_AT));
-    const life = bytes.toString("latin1", LIFE_AT, NUMBER_AT);
-    const proven = known !== undefined && known.life === life;
+    const known = this.#known.get(bytes.toString("latin1", MAGIC.length, INCARNATION_AT));
+    const incarnation = bytes.toString("latin1", INCARNATION_AT, NUMBER_AT);
+    const proven = known !== undefined && known.incarnation === incarnation;
     // This is safe before the MAC check: forging a sequence number that was seen only gets the packet dropped.
     if (number === UNNUMBERED ? !proven : proven && known.seenOn.get(path)?.has(number)) return "repeated";
-    bytes.copy(this.#sealed, 0, 0, SEALED_BYTES);
-    this.#me.copy(this.#sealed, SEALED_BYTES);
-    const seal = bytes.subarray(SEALED_BYTES, HEAD_BYTES);
-    const key = this.keys.accepted.find((one) => this.#sealWith(one).fits(this.#sealed, seal));
+    bytes.copy(this.#macInput, 0, 0, SIGNED_BYTES);
+    this.#me.copy(this.#macInput, SIGNED_BYTES);
+    const mac = bytes.subarray(SIGNED_BYTES, HEADER_BYTES);
+    const key = this.keys.accepted.find((one) => this.#hmacFor(one).verify(this.#macInput, mac));
     if (key === undefined) return "key";
-    if (!proven && !(known ? known.trials.takeTurn(life, nowMs) : this.#unknown.take(nowMs))) return "crowded";
+    if (!proven && !(known ? known.unproven.takeTurn(incarnation, nowMs) : this.#unknown.take(nowMs))) return "crowded";
     if (number === UNNUMBERED && !known?.unnumbered.take(nowMs)) return "crowded";
     const isDuplicate = proven && known.seen.has(number);
-    return { from: known?.name, key, body: bytes.subarray(HEAD_BYTES), isDuplicate, proven, life, number, path };
+    return {
+      from: known?.name,
+      key,
+      body: bytes.subarray(HEADER_BYTES),
+      isDuplicate,
+      proven,
+      incarnation,
+      number,
+      path,
+    };
   }
 
   /**
    * Records a packet whose body was valid, so that it is not accepted again. Returns false, and records nothing, if the
    * sender's incarnation is not proven yet.
    */
-  admit({ from, life, number, path }: Guest): boolean {
-    const known = from === undefined ? undefined : this.#of(from);
-    if (known?.life !== life) return false;
+  admit({ from, incarnation, number, path }: AcceptedPacket): boolean {
+    const known = from === undefined ? undefined : this.#senderByName(from);
+    if (known?.incarnation !== incarnation) return false;
     known.seen.add(number);
     let on = known.seenOn.get(path);
-    if (!on) known.seenOn.set(path, on = new Window());
+    if (!on) known.seenOn.set(path, on = new ReplayWindow());
     on.add(number);
     return true;
   }
@@ -275,24 +290,24 @@ export class PacketFilter {
    * Notes that this packet acknowledges what was just sent, which proves that its incarnation is the sender's current
    * one.
    */
-  prove({ from, life }: Guest): void {
-    const known = from === undefined ? undefined : this.#of(from);
-    if (!known || known.life === life) return;
-    Object.assign(known, { life, ...unseen() });
-    known.trials.clear();
+  prove({ from, incarnation }: AcceptedPacket): void {
+    const known = from === undefined ? undefined : this.#senderByName(from);
+    if (!known || known.incarnation === incarnation) return;
+    Object.assign(known, { incarnation, ...emptyWindows() });
+    known.unproven.clear();
   }
 
-  #sealWith(key: Uint8Array): Seal {
-    let seal = this.#seals.get(key);
-    if (!seal) this.#seals.set(key, seal = new Seal(key));
-    return seal;
+  #hmacFor(key: Uint8Array): ShortHmac {
+    let mac = this.#hmacs.get(key);
+    if (!mac) this.#hmacs.set(key, mac = new ShortHmac(key));
+    return mac;
   }
 
-  #of(name: string): Known | undefined {
-    return this.#known.get(this.#named(name).toString("latin1"));
+  #senderByName(name: string): KnownSender | undefined {
+    return this.#known.get(this.#nameHash(name).toString("latin1"));
   }
 
-  #named(name: string): Buffer {
+  #nameHash(name: string): Buffer {
     let of = this.#names.get(name);
     if (!of) {
       of = createHash("sha256").update(`${this.cluster}\0${name}`).digest().subarray(0, NAME_BYTES);
@@ -302,12 +317,12 @@ export class PacketFilter {
   }
 }
 
-function unseen(): Pick<Known, "seen" | "seenOn"> {
-  return { seen: new Window(), seenOn: new Map() };
+function emptyWindows(): Pick<KnownSender, "seen" | "seenOn"> {
+  return { seen: new ReplayWindow(), seenOn: new Map() };
 }
 
 /** Remembers which of the latest numbers were seen. Older numbers count as seen. */
-class Window {
+class ReplayWindow {
   readonly #numbers = new Float64Array(WINDOW);
   #highest = 0;
 

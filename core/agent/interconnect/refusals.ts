@@ -16,8 +16,8 @@ const MAX_KINDS = 20;
 /**
  * The limit on log lines: the average per second, and the burst. It holds even for a sender that causes ever new kinds.
  */
-const LINES = { perSecond: 1 / 60, atOnce: MAX_KINDS };
-const OTHERS: Trouble = { kind: "more-trouble" };
+const LINE_RATE = { perSecond: 1 / 60, atOnce: MAX_KINDS };
+const OVERFLOW_KIND: Trouble = { kind: "more-trouble" };
 
 interface Kind {
   /** The time of the last report. */
@@ -25,13 +25,13 @@ interface Kind {
   /** The time of the latest refusal. */
   latestMs: number;
   /** The number of refusals since the last report. */
-  unsaid: number;
+  unreported: number;
 }
 
 /** Reports refusals, within bounds. */
-export class Refusals {
+export class RefusalLog {
   readonly #kinds = new Map<string, Kind>();
-  readonly #lines = new TokenBucket(LINES.perSecond, LINES.atOnce);
+  readonly #lines = new TokenBucket(LINE_RATE.perSecond, LINE_RATE.atOnce);
 
   constructor(
     private readonly report: (journalEvent: JournalEvent) => void,
@@ -52,18 +52,18 @@ export class Refusals {
         if (nowMs - latestMs >= REPORT_INTERVAL_MS) this.#kinds.delete(old);
       }
       if (this.#kinds.size >= MAX_KINDS) {
-        trouble = OTHERS;
+        trouble = OVERFLOW_KIND;
         from = undefined;
         key = JSON.stringify(trouble);
         kind = this.#kinds.get(key);
       }
     }
-    if (!kind) this.#kinds.set(key, kind = { reportedMs: -Infinity, latestMs: nowMs, unsaid: 0 });
+    if (!kind) this.#kinds.set(key, kind = { reportedMs: -Infinity, latestMs: nowMs, unreported: 0 });
     kind.latestMs = nowMs;
-    kind.unsaid += 1;
+    kind.unreported += 1;
     if (nowMs - kind.reportedMs < REPORT_INTERVAL_MS || !this.#lines.take(nowMs)) return;
-    const times = kind.unsaid;
-    Object.assign(kind, { reportedMs: nowMs, unsaid: 0 });
+    const times = kind.unreported;
+    Object.assign(kind, { reportedMs: nowMs, unreported: 0 });
     this.report({ ...trouble, ...defined({ from }), times } as JournalEvent);
   }
 }

@@ -17,41 +17,41 @@ import { randomInt } from "node:crypto";
 import { TokenBucket } from "../../base/token_bucket.ts";
 
 /** The number of one server's incarnations that are admitted at once. */
-const PLACES = 4;
+const SLOTS = 4;
 /** The length of a turn. One packet in it is enough for an incarnation that receives what is sent to it. */
 const TURN_MS = 5_000;
 /** The number of one server's incarnations that are tracked. */
-const MAX_LIVES = 64;
+const MAX_INCARNATIONS = 64;
 /** An incarnation that was silent for this long is forgotten. */
-const SILENT_MS = 10_000;
+const FORGET_AFTER_MS = 10_000;
 /** The length of a round. Each incarnation that is tracked from its first half on gets a turn in it. */
-const ROUND_MS: number = 2 * (MAX_LIVES / PLACES) * TURN_MS;
+const ROUND_MS: number = 2 * (MAX_INCARNATIONS / SLOTS) * TURN_MS;
 /** The rate limit of an unproven incarnation. It allows for the fastest heartbeat, its retransmissions, and beacons. */
-export const UNPROVEN = { perSecond: 25, atOnce: 50 } as const;
+export const UNPROVEN_RATE = { perSecond: 25, atOnce: 50 } as const;
 
-interface Place {
+interface Slot {
   /**
    * The rate limit belongs to the slot and not to the incarnation, so that changing turns admit no additional packets.
    */
   allowance: TokenBucket;
-  life: string | undefined;
+  incarnation: string | undefined;
   endsMs: number;
 }
 
-interface Trial {
+interface Candidate {
   latestMs: number;
   inTurn: boolean;
 }
 
 /** The unproven incarnations of one server. */
-export class Trials {
-  readonly #places: Place[] = Array.from({ length: PLACES }, () => ({
-    allowance: new TokenBucket(UNPROVEN.perSecond, UNPROVEN.atOnce),
-    life: undefined,
+export class UnprovenIncarnations {
+  readonly #slots: Slot[] = Array.from({ length: SLOTS }, () => ({
+    allowance: new TokenBucket(UNPROVEN_RATE.perSecond, UNPROVEN_RATE.atOnce),
+    incarnation: undefined,
     endsMs: 0,
   }));
   /** The incarnations in the order of their turns. */
-  readonly #lives = new Map<string, Trial>();
+  readonly #candidates = new Map<string, Candidate>();
   #secret = 0;
   #roundEndsMs = -Infinity;
 
@@ -60,37 +60,37 @@ export class Trials {
 
   /** The number of incarnations that are tracked. */
   get size(): number {
-    return this.#lives.size;
+    return this.#candidates.size;
   }
 
   /** Returns true if an authenticated packet of `incarnation` may be admitted. `nowMs` never goes back. */
-  takeTurn(life: string, nowMs: number): boolean {
-    const trial = this.#lives.get(life) ?? this.#enter(life, nowMs);
-    if (trial === undefined) return false;
-    trial.latestMs = nowMs;
-    this.#turn(nowMs);
-    return trial.inTurn && this.#places.find((place) => place.life === life)!.allowance.take(nowMs);
+  takeTurn(incarnation: string, nowMs: number): boolean {
+    const candidate = this.#candidates.get(incarnation) ?? this.#enter(incarnation, nowMs);
+    if (candidate === undefined) return false;
+    candidate.latestMs = nowMs;
+    this.#rotate(nowMs);
+    return candidate.inTurn && this.#slots.find((slot) => slot.incarnation === incarnation)!.allowance.take(nowMs);
   }
 
   /** Forgets all incarnations because one is proven. The others start over. */
   clear(): void {
-    this.#lives.clear();
-    for (const place of this.#places) place.life = undefined;
+    this.#candidates.clear();
+    for (const slot of this.#slots) slot.incarnation = undefined;
   }
 
-  #enter(life: string, nowMs: number): Trial | undefined {
-    if (this.#lives.size >= MAX_LIVES) this.#forgetSilent(nowMs);
-    if (this.#lives.size >= MAX_LIVES && !this.#replaces(life, nowMs)) return undefined;
-    const trial = { latestMs: nowMs, inTurn: false };
-    this.#lives.set(life, trial);
-    return trial;
+  #enter(incarnation: string, nowMs: number): Candidate | undefined {
+    if (this.#candidates.size >= MAX_INCARNATIONS) this.#forgetSilent(nowMs);
+    if (this.#candidates.size >= MAX_INCARNATIONS && !this.#evictFor(incarnation, nowMs)) return undefined;
+    const candidate = { latestMs: nowMs, inTurn: false };
+    this.#candidates.set(incarnation, candidate);
+    return candidate;
   }
 
   #forgetSilent(nowMs: number): void {
-    for (const [life, { latestMs }] of this.#lives) {
-      if (nowMs - latestMs <= SILENT_MS) continue;
-      this.#lives.delete(life);
-      for (const place of this.#places) if (place.life === life) place.life = undefined;
+    for (const [incarnation, { latestMs }] of this.#candidates) {
+      if (nowMs - latestMs <= FORGET_AFTER_MS) continue;
+      this.#candidates.delete(incarnation);
+      for (const slot of this.#slots) if (slot.incarnation === incarnation) slot.incarnation = undefined;
     }
   }
 
@@ -98,26 +98,26 @@ export class Trials {
    * Evicts a waiting incarnation if the secret number ranks `incarnation` better. The rank depends only on the ID, so
    * sending more packets does not help.
    */
-  #replaces(life: string, nowMs: number): boolean {
+  #evictFor(incarnation: string, nowMs: number): boolean {
     if (nowMs >= this.#roundEndsMs) {
       this.#secret = this.random(2 ** 32);
       this.#roundEndsMs = nowMs + ROUND_MS;
     }
     let worst: string | undefined;
-    let most = this.#rank(life);
-    for (const [other, { inTurn }] of this.#lives) {
+    let most = this.#rank(incarnation);
+    for (const [other, { inTurn }] of this.#candidates) {
       const rank = this.#rank(other);
       if (inTurn || rank <= most) continue;
       worst = other;
       most = rank;
     }
-    return worst !== undefined && this.#lives.delete(worst);
+    return worst !== undefined && this.#candidates.delete(worst);
   }
 
   /** Returns the rank of an incarnation; lower is better. Its ID is random bytes, one per character. */
-  #rank(life: string): number {
+  #rank(incarnation: string): number {
     let number = 0;
-    for (let at = 0; at < 4; at++) number = number << 8 | life.charCodeAt(at);
+    for (let at = 0; at < 4; at++) number = number << 8 | incarnation.charCodeAt(at);
     return (number ^ this.#secret) >>> 0;
   }
 
@@ -125,23 +125,25 @@ export class Trials {
    * Gives the free slots, and those whose turn is over, to the incarnations that have waited longest. If none is
    * waiting, the current ones continue.
    */
-  #turn(nowMs: number): void {
-    const ended = this.#places.filter((place) => place.life === undefined || nowMs >= place.endsMs);
+  #rotate(nowMs: number): void {
+    const ended = this.#slots.filter((slot) => slot.incarnation === undefined || nowMs >= slot.endsMs);
     if (ended.length === 0) return;
     this.#forgetSilent(nowMs);
     // The slot whose allowance has had the longest time to recover comes first.
-    ended.sort((a, b) => Number(a.life !== undefined) - Number(b.life !== undefined) || a.endsMs - b.endsMs);
-    const waiting = [...this.#lives].filter(([, { inTurn }]) => !inTurn).slice(0, ended.length);
-    for (const [at, [life, trial]] of waiting.entries()) {
-      const place = ended[at]!;
-      const former = place.life === undefined ? undefined : this.#lives.get(place.life);
+    ended.sort((a, b) =>
+      Number(a.incarnation !== undefined) - Number(b.incarnation !== undefined) || a.endsMs - b.endsMs
+    );
+    const waiting = [...this.#candidates].filter(([, { inTurn }]) => !inTurn).slice(0, ended.length);
+    for (const [at, [incarnation, candidate]] of waiting.entries()) {
+      const slot = ended[at]!;
+      const former = slot.incarnation === undefined ? undefined : this.#candidates.get(slot.incarnation);
       if (former !== undefined) {
-        this.#lives.delete(place.life!);
-        this.#lives.set(place.life!, former);
+        this.#candidates.delete(slot.incarnation!);
+        this.#candidates.set(slot.incarnation!, former);
         former.inTurn = false;
       }
-      Object.assign(place, { life, endsMs: nowMs + TURN_MS });
-      trial.inTurn = true;
+      Object.assign(slot, { incarnation, endsMs: nowMs + TURN_MS });
+      candidate.inTurn = true;
     }
   }
 }

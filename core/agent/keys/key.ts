@@ -38,10 +38,12 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
         : `the key file ${path} can't be read (${(error as Error).message}); check its owner and permissions`,
     );
   }
-  const open = await exposed(path, account);
-  if (open !== undefined) throw new KeyError(`the key file ${adviceFor(open)}`);
-  const hiding = await hidingCommand(path, account?.sid);
-  if (hiding !== undefined) throw new KeyError(`the key file ${path} is readable by other users; run \`${hiding}\``);
+  const exposure = await exposed(path, account);
+  if (exposure !== undefined) throw new KeyError(`the key file ${adviceFor(exposure)}`);
+  const fixCommand = await hidingCommand(path, account?.sid);
+  if (fixCommand !== undefined) {
+    throw new KeyError(`the key file ${path} is readable by other users; run \`${fixCommand}\``);
+  }
   const lines = previewKeys(text, isList) ?? linesOf(text);
   if (lines.length > MAX_KEYS) {
     throw new KeyError(

@@ -18,7 +18,7 @@ import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import { readKeys } from "./key.ts";
 
 /** A server counts as live for this time after its last heartbeat. A retired key is accepted for the same time. */
-const LIVING_MS = 60_000;
+const LIVENESS_WINDOW_MS = 60_000;
 
 /** The progress of a key rotation, for the status. */
 export interface KeyView {
@@ -37,9 +37,9 @@ interface Key {
 export class KeyRing {
   #keys: readonly Key[];
   /** The keys of the file, in its order. */
-  #file: readonly Key[];
+  #fileKeys: readonly Key[];
   /** The retired keys, each with the time until which it is accepted. */
-  readonly #going = new Map<string, { key: Key; untilMs: number }>();
+  readonly #retired = new Map<string, { key: Key; untilMs: number }>();
   /** The accepted keys, precomputed because every packet needs them. */
   #accepted: readonly Uint8Array[];
   /** For each server, the IDs of the keys that it accepts, and when it last reported them. */
@@ -52,7 +52,7 @@ export class KeyRing {
     private readonly nowMs: () => number = () => performance.now(),
   ) {
     if (keys.length === 0) throw new RangeError("at least one cluster key is required");
-    this.#file = this.#keys = keys.map(keyOf);
+    this.#fileKeys = this.#keys = keys.map(keyOf);
     this.#accepted = keys;
   }
 
@@ -92,29 +92,31 @@ export class KeyRing {
     const nowMs = this.nowMs();
     // Reuse the key objects: this runs often, and other components cache what they derive from a key by object
     // identity.
-    const known = new Map([...before, ...[...this.#going.values()].map(({ key }) => key)].map((key) => [key.id, key]));
-    this.#file = keys.map(keyOf).map((key) => known.get(key.id) ?? key);
-    const ids = this.#file.map(({ id }) => id);
+    const known = new Map(
+      [...before, ...[...this.#retired.values()].map(({ key }) => key)].map((key) => [key.id, key]),
+    );
+    this.#fileKeys = keys.map(keyOf).map((key) => known.get(key.id) ?? key);
+    const ids = this.#fileKeys.map(({ id }) => id);
     const needed = this.#keys.filter(({ id }) =>
       !ids.includes(id) &&
-      this.#living().some(([, theirs]) => theirs.includes(id) && !theirs.some((one) => ids.includes(one)))
+      this.#livePeers().some(([, theirs]) => theirs.includes(id) && !theirs.some((one) => ids.includes(one)))
     );
-    this.#keys = [...this.#file, ...needed];
-    for (const key of before) this.#going.set(key.id, { key, untilMs: nowMs + LIVING_MS });
-    for (const { id } of this.#keys) this.#going.delete(id);
-    for (const [id, { untilMs }] of this.#going) if (untilMs <= nowMs) this.#going.delete(id);
-    this.#accepted = [...this.#keys, ...[...this.#going.values()].map(({ key }) => key)].map(({ bytes }) => bytes);
+    this.#keys = [...this.#fileKeys, ...needed];
+    for (const key of before) this.#retired.set(key.id, { key, untilMs: nowMs + LIVENESS_WINDOW_MS });
+    for (const { id } of this.#keys) this.#retired.delete(id);
+    for (const [id, { untilMs }] of this.#retired) if (untilMs <= nowMs) this.#retired.delete(id);
+    this.#accepted = [...this.#keys, ...[...this.#retired.values()].map(({ key }) => key)].map(({ bytes }) => bytes);
     return this.ids.join() !== before.map(({ id }) => id).join();
   }
 
   get view(): KeyView {
-    const first = this.#file[0]!.id;
-    const waiting = this.#living().filter(([, ids]) => !ids.includes(first)).map(([server]) => server);
+    const first = this.#fileKeys[0]!.id;
+    const waiting = this.#livePeers().filter(([, ids]) => !ids.includes(first)).map(([server]) => server);
     return { accepted: this.#keys.length, waiting };
   }
 
-  #living(): [string, readonly string[]][] {
-    const sinceMs = this.nowMs() - LIVING_MS;
+  #livePeers(): [string, readonly string[]][] {
+    const sinceMs = this.nowMs() - LIVENESS_WINDOW_MS;
     return [...this.#others].flatMap(([server, { ids, heardMs }]) => heardMs >= sinceMs ? [[server, ids]] : []);
   }
 }

@@ -19,11 +19,11 @@ import { traitsOf } from "../../plugin/stop_plan.ts";
  * The rates that count as progress, in bytes per second. A log that syncs ten lines a second writes 40 KiB. Reads have
  * a higher limit, because they include pipes and every program that a script starts.
  */
-const BUSY: ProcessIo = { diskBytes: 128 * 1024, readBytes: 4 * 1024 * 1024 };
+const BUSY_RATES: ProcessIo = { diskBytes: 128 * 1024, readBytes: 4 * 1024 * 1024 };
 /** The shortest time over which a rate is measured. It must fit between two checks that are a second apart. */
 const WINDOW_MS = 750;
 /** The time limit of a sample, in milliseconds. */
-const SAMPLE_MS = 2_000;
+const SAMPLE_TIMEOUT_MS = 2_000;
 
 /** The processes of a service at one moment. */
 export interface Sample {
@@ -52,13 +52,17 @@ export class ActivityWatch {
    * Call when a check begins. If the check is about to time out, sampling begins early, so that it does not delay the
    * result.
    */
-  beside(
+  duringCheck(
     timeoutMs: number,
     signal: AbortSignal,
   ): { checkEnded(): void; activity(): Promise<EngineVerdict["activity"]> } {
     let measuring: Promise<EngineVerdict["activity"]> | undefined;
     const activity = (): Promise<EngineVerdict["activity"]> => measuring ??= this.measure(signal);
-    const timer = later("the activity check of a service", Math.max(timeoutMs / 2, timeoutMs - SAMPLE_MS), activity);
+    const timer = later(
+      "the activity check of a service",
+      Math.max(timeoutMs / 2, timeoutMs - SAMPLE_TIMEOUT_MS),
+      activity,
+    );
     return { checkEnded: () => clearTimeout(timer), activity };
   }
 
@@ -68,12 +72,12 @@ export class ActivityWatch {
     if (elapsedMs < WINDOW_MS) return undefined;
     this.#sampledMs += elapsedMs;
     try {
-      const { io, isBlocked, isStarved, isAbsent } = await bounded(signal, SAMPLE_MS, this.sample, 0);
+      const { io, isBlocked, isStarved, isAbsent } = await bounded(signal, SAMPLE_TIMEOUT_MS, this.sample, 0);
       const before = this.#io;
       this.#io = io;
       const exceeds = (key: keyof ProcessIo): boolean =>
         [...io].reduce((sum, [pid, now]) => sum + Math.max(0, now[key] - (before.get(pid)?.[key] ?? 0)), 0) >=
-          BUSY[key] * elapsedMs / 1_000;
+          BUSY_RATES[key] * elapsedMs / 1_000;
       if (isAbsent) return "absent";
       if (isBlocked) return "blocked";
       if (exceeds("diskBytes") || exceeds("readBytes")) return "busy";

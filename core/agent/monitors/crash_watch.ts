@@ -19,20 +19,20 @@ import type { Verdict } from "../../plugin/verdict.ts";
 /** The interval at which the processes are polled, and the delay before a failed check is repeated. */
 const POLL_INTERVAL_MS = 500;
 /** The shortest delay after a check that has found nothing new. */
-const REST_MS = CRASH_CHECK_MS;
+const MIN_CHECK_DELAY_MS = CRASH_CHECK_MS;
 /**
  * That delay is this multiple of the check's duration for each rate-limited watch, so together they use 5 % of a CPU.
  */
-const REST = 20;
+const CHECK_DELAY_FACTOR = 20;
 
 /** The watch of one monitor, from its start to its stop. */
 export class CrashWatch {
   #processes: readonly number[] = [];
-  #hasLost = false;
+  #hasLostProcess = false;
   /** When all processes were last seen running. */
   #intactMs = 0;
   /** How many more failures may come from early checks. Zero before the first pass, and once the recovery has begun. */
-  #left = 0;
+  #earlyFailuresLeft = 0;
   #isFailing = false;
   #checkedMs = 0;
   #tookMs = 0;
@@ -41,7 +41,7 @@ export class CrashWatch {
     private readonly retries: number,
     private readonly processes: () => readonly number[],
     /** The watches of this server that currently share the rate limit. */
-    private readonly rationed: Set<CrashWatch>,
+    private readonly rateLimited: Set<CrashWatch>,
   ) {}
 
   /** Resolves with true when a check should come early; with false at `untilMs` or when `signal` aborts. */
@@ -50,16 +50,18 @@ export class CrashWatch {
       const before = this.#processes;
       const processes = this.#processes = this.processes();
       const known = new Set(processes);
-      this.#hasLost ||= before.some((pid) => !known.has(pid));
-      if (!this.#hasLost) this.#intactMs = performance.now();
-      if (this.#left > 0 && (this.#isFailing || (before.length > 0 && processes.length === 0))) return true;
-      if (this.#left > 0 && processes.length > 0 && !this.#hasLost) {
-        this.rationed.delete(this);
+      this.#hasLostProcess ||= before.some((pid) => !known.has(pid));
+      if (!this.#hasLostProcess) this.#intactMs = performance.now();
+      if (this.#earlyFailuresLeft > 0 && (this.#isFailing || (before.length > 0 && processes.length === 0))) {
+        return true;
+      }
+      if (this.#earlyFailuresLeft > 0 && processes.length > 0 && !this.#hasLostProcess) {
+        this.rateLimited.delete(this);
         continue;
       }
-      this.rationed.add(this);
-      const restMs = Math.max(REST_MS, REST * this.rationed.size * this.#tookMs);
-      if (performance.now() - this.#checkedMs >= restMs) return true;
+      this.rateLimited.add(this);
+      const delayMs = Math.max(MIN_CHECK_DELAY_MS, CHECK_DELAY_FACTOR * this.rateLimited.size * this.#tookMs);
+      if (performance.now() - this.#checkedMs >= delayMs) return true;
     }
     return false;
   }
@@ -69,16 +71,16 @@ export class CrashWatch {
    * previous check, returns when it was last seen.
    */
   begins(): number | undefined {
-    const intactMs = this.#hasLost ? this.#intactMs : undefined;
+    const intactMs = this.#hasLostProcess ? this.#intactMs : undefined;
     this.#processes = this.processes();
-    this.#hasLost = false;
+    this.#hasLostProcess = false;
     this.#intactMs = performance.now();
     return intactMs;
   }
 
   /** True if only a passing early check would count, because none has passed yet or the recovery has begun. */
   get awaitsPass(): boolean {
-    return this.#left === 0;
+    return this.#earlyFailuresLeft === 0;
   }
 
   /** Notes the result of a check. */
@@ -86,12 +88,12 @@ export class CrashWatch {
     this.#checkedMs = performance.now();
     this.#tookMs = tookMs;
     this.#isFailing = status === "error";
-    if (status === "normal" || status === "warning") this.#left = this.retries + 1;
-    else this.#left = this.#isFailing ? Math.max(0, this.#left - 1) : 0;
+    if (status === "normal" || status === "warning") this.#earlyFailuresLeft = this.retries + 1;
+    else this.#earlyFailuresLeft = this.#isFailing ? Math.max(0, this.#earlyFailuresLeft - 1) : 0;
   }
 
   /** Stops sharing the rate limit. */
   end(): void {
-    this.rationed.delete(this);
+    this.rateLimited.delete(this);
   }
 }

@@ -37,16 +37,16 @@ export async function findDeath(
   const { group, resource } = target;
   const own = parts.monitors().find(({ companionOf }) => companionOf === resource);
   if (own === undefined || parts.isSuspended(own.name)) return undefined;
-  const asksManager = observedBy(own).subject === "service-manager";
-  if (!asksManager && !(own.trustsStart && parts.hasExited(group, resource))) return undefined;
-  const ask = (within: AbortSignal): Promise<unknown> =>
+  const queriesManager = observedBy(own).subject === "service-manager";
+  if (!queriesManager && !(own.trustsStart && parts.hasExited(group, resource))) return undefined;
+  const runCheck = (within: AbortSignal): Promise<unknown> =>
     startingFor(
       parts.markOf(group),
       () => own.plugin.check(parts.contexts.of({ name: own.name, options: own.options, group }, within)),
     );
-  const verdict = await bounded(signal, own.timeoutMs, ask).then((result) => soundVerdict(own.type, result))
+  const verdict = await bounded(signal, own.timeoutMs, runCheck).then((result) => soundVerdict(own.type, result))
     .catch(() => undefined);
-  if (verdict?.status !== "error" || (asksManager && verdict.symptom !== "service-down")) return undefined;
-  const message = asksManager ? verdict.message : `all processes of ${resource} have exited (${verdict.message})`;
+  if (verdict?.status !== "error" || (queriesManager && verdict.symptom !== "service-down")) return undefined;
+  const message = queriesManager ? verdict.message : `all processes of ${resource} have exited (${verdict.message})`;
   return { ...verdict, symptom: "service-down", message };
 }

@@ -23,7 +23,7 @@ import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "
 import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/look.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { failureDetailsOf } from "../fault_text.ts";
-import { lasting, named, withMark } from "../groups/leftover_processes.ts";
+import { formatProcesses, lingeringProcesses, withMark } from "../groups/leftover_processes.ts";
 import type { ActivityWatch } from "./activity.ts";
 import type { CrashWatch } from "./crash_watch.ts";
 
@@ -111,7 +111,7 @@ export class MonitorRunner {
   #result: { verdict: Verdict; check: CheckTiming } | undefined;
   #isRepairOrdered = false;
   /** Makes the next check begin at once. */
-  #soon = new AbortController();
+  #wakeUp = new AbortController();
   /** The loops so far. A check of the former loop may still be ending when the next one starts. */
   #ended: Promise<void> = Promise.resolve();
 
@@ -173,8 +173,8 @@ export class MonitorRunner {
         }
         await this.parts.leftovers?.scan(signal);
       }
-      if (!await elapsed(nextMs - performance.now(), AbortSignal.any([signal, this.#soon.signal]))) {
-        this.#soon = new AbortController();
+      if (!await elapsed(nextMs - performance.now(), AbortSignal.any([signal, this.#wakeUp.signal]))) {
+        this.#wakeUp = new AbortController();
         nextMs = performance.now();
       }
     }
@@ -201,7 +201,7 @@ export class MonitorRunner {
     while (await elapsed(this.#localProbeMs, signal)) {
       const fails = await this.#localProbe(signal);
       // The check that follows reports the whole state, not only that of this machine.
-      if (bad && !fails && !signal.aborted) this.#soon.abort();
+      if (bad && !fails && !signal.aborted) this.#wakeUp.abort();
       bad = fails;
     }
   }
@@ -224,11 +224,11 @@ export class MonitorRunner {
   async #localProbe(signal: AbortSignal): Promise<boolean> {
     const { type, timeoutMs, plugin } = this.config;
     const startedMs = performance.now();
-    const ask = (context: PluginContext): Promise<Verdict> => plugin.look?.(context) ?? plugin.check(context);
+    const probe = (context: PluginContext): Promise<Verdict> => plugin.look?.(context) ?? plugin.check(context);
     const verdict = await bounded(
       signal,
       Math.min(timeoutMs, this.#localProbeMs),
-      (within) => startingFor(this.parts.groupMark, () => ask(this.contexts.of(this.#subject, within))),
+      (within) => startingFor(this.parts.groupMark, () => probe(this.contexts.of(this.#subject, within))),
     ).then((result) => soundVerdict(type, result)).catch(unknownVerdict);
     if (signal.aborted || verdict.status !== "error") return false;
     this.#report(verdict, false, performance.now() - startedMs, { isLocalProbe: true });
@@ -254,7 +254,7 @@ export class MonitorRunner {
   async #check(signal: AbortSignal, watch?: CrashWatch, facts: Partial<CheckTiming> = {}): Promise<boolean> {
     const intactMs = watch?.begins();
     const startedMs = performance.now();
-    const activityWatch = this.#activity?.beside(this.config.timeoutMs, signal);
+    const activityWatch = this.#activity?.duringCheck(this.config.timeoutMs, signal);
     const { verdict, timedOut } = await checkOnce(
       this.config,
       (within) => this.#context(within),
@@ -302,7 +302,7 @@ export class MonitorRunner {
 }
 
 /** The interval between scans. A scan reads all processes of the machine, so it does not follow every check. */
-const SCAN_MS = 60_000;
+const SCAN_INTERVAL_MS = 60_000;
 const SCAN_TIMEOUT_MS = 3_000;
 
 /**
@@ -320,7 +320,7 @@ export class CheckLeftovers {
     private readonly mark: string,
     private readonly os: Pick<Os, "marked">,
     private readonly record: (reasons: Reason[]) => void,
-    private readonly everyMs = SCAN_MS,
+    private readonly everyMs = SCAN_INTERVAL_MS,
   ) {}
 
   /** Returns a context that marks the processes of a check, so that they can be found later. */
@@ -336,12 +336,11 @@ export class CheckLeftovers {
     if (performance.now() < this.#nextMs) return;
     this.#nextMs = performance.now() + this.everyMs;
     // A process that hangs in the kernel can block the scan. Checks must not wait for that.
-    const left = await bounded(signal, SCAN_TIMEOUT_MS, (within) => lasting(this.mark, this.os, within)).catch(
-      () => [],
-    );
+    const left = await bounded(signal, SCAN_TIMEOUT_MS, (within) => lingeringProcesses(this.mark, this.os, within))
+      .catch(() => []);
     if (signal.aborted || left.length < Math.max(1, 2 * this.#reportedCount)) return;
     this.#reportedCount = left.length;
     const { monitor } = this;
-    this.record([warning({ kind: "check-leftovers", monitor, count: left.length, processes: named(left) })]);
+    this.record([warning({ kind: "check-leftovers", monitor, count: left.length, processes: formatProcesses(left) })]);
   }
 }

@@ -31,7 +31,7 @@ export class Monitors {
   readonly #runners = new Map<string, MonitorRunner>();
   /** The monitors that the engine wants to run, and whether a start waits for them. */
   readonly #wanted = new Map<string, boolean>();
-  readonly #rationed = new Set<CrashWatch>();
+  readonly #rateLimited = new Set<CrashWatch>();
 
   constructor(
     configs: readonly MonitorConfig[],
@@ -101,7 +101,7 @@ export class Monitors {
         leftovers: leftoversOf?.(monitor),
         newCrashWatch: () =>
           watches &&
-          new CrashWatch(retries, () => processesOf?.(watches.group, watches.resource) ?? [], this.#rationed),
+          new CrashWatch(retries, () => processesOf?.(watches.group, watches.resource) ?? [], this.#rateLimited),
         newActivityWatch: () => adaptive && sample && new ActivityWatch((signal) => sample(config, signal)),
         groupMark: "group" in target ? markOf?.(target.group) : undefined,
         findDeath: (signal) => starts && findDeath(config, starts, signal),

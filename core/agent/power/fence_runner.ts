@@ -81,7 +81,7 @@ export class FenceRunner {
   #states: FenceTarget[] = [];
   readonly #stop = new AbortController();
   /** The queue of attempts for each server. They run one after the other. */
-  readonly #lines = new Map<string, { count: number; ended: Promise<void> }>();
+  readonly #queues = new Map<string, { count: number; ended: Promise<void> }>();
   #checking: Promise<void> = Promise.resolve();
   #subject!: Subject;
 
@@ -130,7 +130,7 @@ export class FenceRunner {
 
   /** Powers a server off. The result goes to the listener, exactly once and within the timeout of an attempt. */
   fenceServer(server: string, request: number): Promise<void> {
-    return this.#order(server, request, (answer) => this.listener.fenced(answer));
+    return this.#enqueue(server, request, (answer) => this.listener.fenced(answer));
   }
 
   /**
@@ -138,31 +138,31 @@ export class FenceRunner {
    */
   async stopForDrill(server: string): Promise<FenceAnswer> {
     const { promise, resolve } = Promise.withResolvers<FenceAnswer>();
-    await this.#order(server, 0, resolve);
+    await this.#enqueue(server, 0, resolve);
     return await promise;
   }
 
-  async #order(server: string, request: number, reply: (answer: FenceAnswer) => void): Promise<void> {
-    const line = this.#lines.get(server) ?? { count: 0, ended: Promise.resolve() };
-    if (line.count > MAX_WAITING) {
-      return reply(failed(server, request, new Error(`${line.count} fencing attempts are already pending`)));
+  async #enqueue(server: string, request: number, reply: (answer: FenceAnswer) => void): Promise<void> {
+    const queue = this.#queues.get(server) ?? { count: 0, ended: Promise.resolve() };
+    if (queue.count > MAX_WAITING) {
+      return reply(failed(server, request, new Error(`${queue.count} fencing attempts are already pending`)));
     }
-    this.#lines.set(server, line);
-    line.count += 1;
+    this.#queues.set(server, queue);
+    queue.count += 1;
     // The attempts run one at a time: the result of a later request must not rest on a state that was read before that
     // request.
-    const ended = this.#after(line.ended, server, request, reply).finally(() => line.count -= 1);
-    line.ended = ended.catch(() => {});
+    const ended = this.#attemptAfter(queue.ended, server, request, reply).finally(() => queue.count -= 1);
+    queue.ended = ended.catch(() => {});
     await ended;
   }
 
   /** Aborts all checks and attempts. Resolves when they have ended. */
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
-    await Promise.all([this.#checking, ...[...this.#lines.values()].map(({ ended }) => ended)]);
+    await Promise.all([this.#checking, ...[...this.#queues.values()].map(({ ended }) => ended)]);
   }
 
-  async #after(
+  async #attemptAfter(
     before: Promise<void>,
     server: string,
     request: number,
@@ -212,9 +212,9 @@ export class FenceRunner {
     if (!await elapsed(Math.random() * Math.min(MAX_FIRST_CHECK_DELAY_MS, fence.intervalMs), signal)) return;
     for (let nextMs = performance.now(); !signal.aborted;) {
       for (const state of this.#states) {
-        const verdict = await this.#ready(fence, state.target);
+        const verdict = await this.#checkReadiness(fence, state.target);
         if (signal.aborted) return;
-        this.#keep(fence, state, verdict);
+        this.#recordReadiness(fence, state, verdict);
       }
       nextMs = Math.max(nextMs + fence.intervalMs, performance.now());
       if (!await elapsed(nextMs - performance.now(), signal)) return;
@@ -234,7 +234,7 @@ export class FenceRunner {
     }
   }
 
-  async #ready({ plugin, type, timeoutMs }: FenceConfig, target: string): Promise<Verdict> {
+  async #checkReadiness({ plugin, type, timeoutMs }: FenceConfig, target: string): Promise<Verdict> {
     try {
       const result: unknown = await bounded(
         this.#stop.signal,
@@ -247,7 +247,7 @@ export class FenceRunner {
     }
   }
 
-  #keep({ type }: FenceConfig, state: FenceTarget, verdict: Verdict): void {
+  #recordReadiness({ type }: FenceConfig, state: FenceTarget, verdict: Verdict): void {
     const { status } = verdict;
     const found = verdictDetailsOf(verdict);
     const { code = null, symptom = null, message } = found;

@@ -58,30 +58,30 @@ export class InstanceWatch {
   async run(signal: AbortSignal): Promise<void> {
     let [polledMs, polledKey] = [-Infinity, ""];
     do {
-      const heard = this.#heard();
-      const about = heard.map(({ instance, silentMs }) => `${instance} ${silentMs === null}`).join();
-      const intervalMs = Math.min(this.intervals.longestMs, ...heard.map(({ silentMs }) => (silentMs ?? Infinity) / 4));
-      if (this.ports.isolated() || (about === polledKey && performance.now() - polledMs < intervalMs)) continue;
+      const known = this.#knownInstances();
+      const key = known.map(({ instance, silentMs }) => `${instance} ${silentMs === null}`).join();
+      const intervalMs = Math.min(this.intervals.longestMs, ...known.map(({ silentMs }) => (silentMs ?? Infinity) / 4));
+      if (this.ports.isolated() || (key === polledKey && performance.now() - polledMs < intervalMs)) continue;
       try {
         this.view = {
           failure: null,
-          servers: await bounded(signal, POLL_TIMEOUT_MS, (within) => this.#poll(heard, within)),
+          servers: await bounded(signal, POLL_TIMEOUT_MS, (within) => this.#poll(known, within)),
         };
       } catch (thrown) {
         this.view = { failure: failureDetailsOf(thrown), servers: [] };
       }
-      [polledMs, polledKey] = [performance.now(), about];
+      [polledMs, polledKey] = [performance.now(), key];
     } while (await elapsed(this.intervals.shortestMs, signal));
   }
 
-  #heard(): (LastHeard & { server: string; instance: string })[] {
+  #knownInstances(): (LastHeard & { server: string; instance: string })[] {
     return this.others.flatMap((server) => {
       const last = this.ports.lastHeard(server);
       return last?.instance === undefined ? [] : [{ ...last, server, instance: last.instance }];
     });
   }
 
-  async #poll(heard: readonly (LastHeard & { server: string; instance: string })[], signal: AbortSignal) {
+  async #poll(known: readonly (LastHeard & { server: string; instance: string })[], signal: AbortSignal) {
     const { contexts, handle } = this.ports;
     if (this.own === undefined) {
       const id = await contexts.imds.instanceId({ signal });
@@ -89,11 +89,11 @@ export class InstanceWatch {
       if (!INSTANCE_ID.test(id)) throw new Error("the instance metadata service did not return a valid instance ID");
       this.own = id;
     }
-    if (heard.length === 0) return [];
+    if (known.length === 0) return [];
     const ec2 = await contexts.of({ name: "instances", options: new Map() }, signal).ec2();
-    const statuses = await ec2.instanceStatuses([...new Set(heard.map(({ instance }) => instance))], { signal });
+    const statuses = await ec2.instanceStatuses([...new Set(known.map(({ instance }) => instance))], { signal });
     signal.throwIfAborted();
-    return heard.flatMap(({ server, incarnation, instance }) => {
+    return known.flatMap(({ server, incarnation, instance }) => {
       const status = statuses.find(({ id }) => id === instance);
       if (status?.state === "terminated") {
         handle({ type: "terminated", server, incarnation, instance });

@@ -17,12 +17,12 @@ import type { PowerReasons } from "./power_reasons.ts";
 /** The total time for all methods of shutting down or rebooting, if no group is up. */
 export const MAX_POWER_MS = 15_000;
 /** The longest wait for recording a shutdown or reboot. */
-const NOTE_MS = 500;
+const RECORD_TIMEOUT_MS = 500;
 /** The same if only the reason is recorded. The write continues alongside the action. */
-const REASON_MS = 50;
+const REASON_TIMEOUT_MS = 50;
 
 /** Executes the engine's `power` commands. */
-export class MachineEnd {
+export class PowerActions {
   constructor(
     private readonly machine: { os: Pick<AgentParts["os"], "power">; noPower?: boolean },
     private readonly log: PowerLog,
@@ -46,7 +46,7 @@ export class MachineEnd {
     const startedMs = performance.now();
     // A hung disk does not delay the completion, because this wait is deducted from the action's time.
     const noted = Promise.allSettled([this.reasons?.save(action, why), counts && this.log.recordAction(action)]);
-    await atMost(Math.min(counts ? NOTE_MS : REASON_MS, withinMs / 4), noted);
+    await atMost(Math.min(counts ? RECORD_TIMEOUT_MS : REASON_TIMEOUT_MS, withinMs / 4), noted);
     await this.machine.os.power(action, reason, Math.max(0, withinMs - (performance.now() - startedMs)));
   }
 }

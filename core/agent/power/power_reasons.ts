@@ -13,14 +13,14 @@ import { syncDirectory } from "../../base/synced_files.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
 import type { FailedCommand } from "../../cluster/reasons/failed_stop.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
-import { cutToSize, reasonSchema } from "../schemas.ts";
+import { reasonSchema, truncateReason } from "../schemas.ts";
 
 const AGENT_FILE = "power.reason";
 const SWITCH_FILE = /^switch\.(.+)\.reason$/;
 /** A reported file stays this long, because the history delays its first write. */
 const KEEP_MS = 15_000;
 /** The longest wait for a disk that hangs. */
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 
 const actionSchema = z.enum(["shutdown", "reboot"]);
 const agentSchema = z.object({ format: z.literal(1), action: actionSchema, why: reasonSchema<Why>() });
@@ -43,19 +43,19 @@ export class PowerReasons {
         if (name !== AGENT_FILE && !SWITCH_FILE.test(name)) continue;
         try {
           const at = await this.#writtenAt(name);
-          record([cutToSize(this.#parse(name, await Deno.readTextFile(join(this.dir, name)), at))]);
+          record([truncateReason(this.#parse(name, await Deno.readTextFile(join(this.dir, name)), at))]);
           reported.set(name, at);
         } catch {
           // A file that is torn, or has a later format, stays for an operator to read.
         }
       }
     };
-    await atMost(DISK_MS, read());
+    await atMost(DISK_TIMEOUT_MS, read());
     if (reported.size === 0 || !await elapsed(keepMs, signal)) return;
     const removals = [...reported].map(async ([name, at]) => {
       if (await this.#writtenAt(name) === at) await Deno.remove(join(this.dir, name));
     });
-    await atMost(DISK_MS, Promise.allSettled(removals));
+    await atMost(DISK_TIMEOUT_MS, Promise.allSettled(removals));
   }
 
   async #writtenAt(name: string): Promise<string> {

@@ -40,7 +40,7 @@ export class WatchdogError extends Error {
 }
 
 /** The longest time for setting the timeout. */
-const SET_MS = 2_000;
+const SET_TIMEOUT_MS = 2_000;
 
 /** The watchdog of one agent. */
 export class Watchdog {
@@ -54,7 +54,7 @@ export class Watchdog {
   readonly #fenced = new Set<string>();
   /** When it was last decided whether to feed the device. */
   #checkedMs = -Infinity;
-  #starves = false;
+  #isUnfed = false;
   /** True if the device is open and can't be stopped (`nowayout`). The agent then feeds it for as long as it runs. */
   #unstoppable = false;
   /** The timeout that the device really has. */
@@ -93,7 +93,7 @@ export class Watchdog {
       );
     }
     if (facts.timeoutMs !== this.config.timeoutMs && !facts.noWayOut) {
-      await this.device.setTimeout(this.config.timeoutMs, AbortSignal.timeout(SET_MS)).catch((error) => {
+      await this.device.setTimeout(this.config.timeoutMs, AbortSignal.timeout(SET_TIMEOUT_MS)).catch((error) => {
         this.ports.report({ kind: "watchdog-not-set", device, message: textOf(error) });
       });
       facts = await this.#facts();
@@ -133,7 +133,7 @@ export class Watchdog {
       this.#verify(facts.timeoutMs, facts.noWayOut);
       signal.throwIfAborted();
       this.#open = this.device.open();
-      this.#starves = false;
+      this.#isUnfed = false;
       this.#feed();
     } catch (error) {
       if (this.config.required || signal.aborted) throw error;
@@ -203,8 +203,8 @@ export class Watchdog {
     const inTime = ([group, untilMs]: [string, number]) =>
       nowMs + this.#timeoutMs <= untilMs + this.#resetWithinMs.get(group)!;
     if ([...this.#held].filter(([group]) => !this.#fenced.has(group)).every(inTime)) return this.#feed();
-    if (this.#starves) return;
-    this.#starves = true;
+    if (this.#isUnfed) return;
+    this.#isUnfed = true;
     this.ports.report({ kind: "watchdog-starves", device: this.config.device, resetMs: this.#timeoutMs });
   }
 
@@ -212,11 +212,11 @@ export class Watchdog {
     this.#checkedMs = this.ports.nowMs();
     try {
       this.#open?.feed();
-      this.#starves = false;
+      this.#isUnfed = false;
     } catch (error) {
       const { device } = this.config;
-      if (!this.#starves) this.ports.report({ kind: "watchdog-not-fed", device, message: textOf(error) });
-      this.#starves = true;
+      if (!this.#isUnfed) this.ports.report({ kind: "watchdog-not-fed", device, message: textOf(error) });
+      this.#isUnfed = true;
     }
   }
 

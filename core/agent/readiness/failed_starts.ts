@@ -17,9 +17,9 @@ import type { EngineState } from "../../cluster/state.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 
 /** A failed start blocks planned changes for this time, in milliseconds. */
-export const BLOCKS_MS = 15 * 60_000;
+export const BLOCK_DURATION_MS = 15 * 60_000;
 /** A check is known to work once the group has been online elsewhere for this time without that check failing. */
-const SOUND_MS = 30_000;
+const CHECK_TRUSTED_AFTER_MS = 30_000;
 
 /** The parts of the agent that the tracker uses. */
 export interface FailedStartsParts {
@@ -69,7 +69,7 @@ export class FailedStarts {
     }
     // A start that has lost its lease says nothing about the next one.
     if (line.kind === "activation-failed" && line.next === undefined && line.failure.symptom !== "no-lease") {
-      this.#record(line.group, line.resource, line.failure, BLOCKS_MS);
+      this.#record(line.group, line.resource, line.failure, BLOCK_DURATION_MS);
     }
     if (line.kind === "deactivating" && !line.again && line.why.kind === "monitor-error") {
       const { monitor, failure } = line.why;
@@ -126,7 +126,7 @@ export class FailedStarts {
       if (heartbeat.troubles?.some(({ kind, name }) => kind !== "not-listening" && failed.checks.includes(name))) {
         return true;
       }
-      if (nowMs - (failed.onlineElsewhereMs ??= nowMs) >= SOUND_MS) failed.checks = [];
+      if (nowMs - (failed.onlineElsewhereMs ??= nowMs) >= CHECK_TRUSTED_AFTER_MS) failed.checks = [];
     }
     return false;
   }

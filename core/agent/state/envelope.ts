@@ -20,7 +20,14 @@ import { createHash } from "node:crypto";
 import { type DurableState, FIRST_VERSION, NEWEST_VERSION, versionOf } from "../../cluster/votes/durable.ts";
 import { previewState } from "../../compat/preview_layouts.ts";
 import type { MachineFacts } from "../../os/os.ts";
-import { count, durableSchema, factsSchema, firstProblem, isOfNumbers, withoutBadWishes } from "../schemas.ts";
+import {
+  count,
+  durableSchema,
+  factsSchema,
+  firstProblem,
+  hasOnlyNumberErrors,
+  withoutInvalidRequests,
+} from "../schemas.ts";
 import { StateError } from "./state_folder.ts";
 
 /** The server to which a state belongs. Another server's state is never used. */
@@ -42,7 +49,7 @@ interface Envelope extends Owner {
 }
 
 /** An intact state. */
-export interface Found {
+export interface LoadedState {
   /** The sequence number; 0 for a file from the preview release, which has none. */
   number: number;
   /** True if the preview release wrote it. */
@@ -51,23 +58,23 @@ export interface Found {
   /** The machine on which it was written. */
   machine: MachineFacts;
   /** The groups, servers and monitors for which an invalid operator request was dropped. */
-  forgotten: readonly string[];
+  droppedRequests: readonly string[];
   text: string;
 }
 
 /** A file that holds no state, with the reason, and whether an interrupted write explains it. */
-export interface Unusable {
+export interface UnusableFile {
   problem: string;
   interrupted: boolean;
 }
 
 /** Returns the text of a file with `state`. */
-export function textOf(
-  memory: DurableState,
+export function serializeState(
+  durable: DurableState,
   number: number,
   { owner, machine, version }: { owner: Owner; machine: MachineFacts; version: string | undefined },
 ): string {
-  const state = storedOf(memory);
+  const state = storedOf(durable);
   return JSON.stringify(
     {
       format: versionOf(state),
@@ -85,7 +92,7 @@ export function textOf(
  * Reads the text of the file at `path`. Throws a {@linkcode StateError} if another server, or another version of Baton,
  * has written it.
  */
-export function stateIn(text: string, path: string, owner: Owner): Found | Unusable {
+export function parseStateFile(text: string, path: string, owner: Owner): LoadedState | UnusableFile {
   let envelope: Partial<Envelope> | null;
   try {
     envelope = JSON.parse(text);
@@ -119,18 +126,18 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
     return { problem: `${path} is corrupt (its checksum does not match)`, interrupted: true };
   }
   // The checksum matches, so some version of Baton wrote exactly this.
-  const { state: sound, names: forgotten } = withoutBadWishes((preview ?? envelope).state);
-  const state = durableSchema.safeParse(sound);
-  if (!state.success && isOfNumbers(state.error)) {
+  const { state: valid, names: droppedRequests } = withoutInvalidRequests((preview ?? envelope).state);
+  const state = durableSchema.safeParse(valid);
+  if (!state.success && hasOnlyNumberErrors(state.error)) {
     return { problem: `${path} contains an invalid number (${firstProblem(state.error)})`, interrupted: false };
   }
   if (!state.success) {
     throw otherVersion(path, envelope, `this version can't read its content (${firstProblem(state.error)})`);
   }
-  const unknown = droppedFrom(sound, state.data);
+  const unknown = droppedFrom(valid, state.data);
   if (unknown !== undefined) throw otherVersion(path, envelope, `this version does not know the field \`${unknown}\``);
   const machine = factsOf((preview ?? envelope).machine);
-  return { number, preview: preview !== undefined, state: state.data, forgotten, machine, text };
+  return { number, preview: preview !== undefined, state: state.data, droppedRequests, machine, text };
 }
 
 /** Leaves out what would keep an earlier release from reading the state. Heartbeats bring it back after a restart. */

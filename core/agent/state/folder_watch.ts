@@ -50,14 +50,14 @@ export class DirectoryWatch {
 
   async #probe(): Promise<string | null> {
     // The agent has held this file open and locked since its start, so a different inode means a different directory.
-    const lock = await Deno.lstat(join(this.dir, "lock")).catch(missing);
+    const lock = await Deno.lstat(join(this.dir, "lock")).catch(nullIfNotFound);
     if (lock === null) return GONE;
     const identity = `${lock.dev} ${lock.ino}`;
     this.#identity ??= identity;
     if (identity !== this.#identity) return "the directory was replaced by another directory";
     const path = join(this.dir, "probe");
     try {
-      await Deno.remove(path).catch(missing);
+      await Deno.remove(path).catch(nullIfNotFound);
       await Deno.writeFile(path, new Uint8Array(PROBE_BYTES), { createNew: true, mode: 0o600 });
       return null;
     } catch (thrown) {
@@ -76,7 +76,7 @@ function reasonFor(dir: string, problem: string | null): Reason {
     : error({ kind: "state-folder-lost", dir, message: problem });
 }
 
-function missing(thrown: unknown): null {
+function nullIfNotFound(thrown: unknown): null {
   if (thrown instanceof Deno.errors.NotFound) return null;
   throw thrown;
 }

@@ -10,7 +10,7 @@ import { atMost } from "../../base/deadline.ts";
 import { replaceSynced } from "../../base/synced_files.ts";
 import type { RememberedLists } from "../../plugin/contract.ts";
 
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 const schema = z.object({ format: z.literal(1), lists: z.record(z.string(), z.array(z.string())) });
 
 export class Remembered implements RememberedLists {
@@ -41,6 +41,6 @@ export class Remembered implements RememberedLists {
 
   /** Resolves when the lists are written, or after a timeout. */
   async saved(): Promise<void> {
-    await atMost(DISK_MS, this.#saving);
+    await atMost(DISK_TIMEOUT_MS, this.#saving);
   }
 }

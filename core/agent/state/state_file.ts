@@ -33,12 +33,12 @@ import { makePrivateDirectory } from "../../base/private_files.ts";
 import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import { type DurableState, emptyDurableState } from "../../cluster/votes/durable.ts";
 import type { MachineFacts } from "../../os/os.ts";
-import { type Found, type Owner, stateIn, textOf, type Unusable } from "./envelope.ts";
+import { type LoadedState, type Owner, parseStateFile, serializeState, type UnusableFile } from "./envelope.ts";
 import { DirectoryWatch } from "./folder_watch.ts";
-import { lockFile, StateError, strangersIn } from "./state_folder.ts";
+import { checkOwnership, lockFile, StateError } from "./state_folder.ts";
 
 /** The result of loading the state at startup. */
-export interface Recalled {
+export interface RecoveredState {
   state: DurableState;
   /**
    * False if the latest state may be missing: there is no file at all, only one of two files is left, or another
@@ -47,13 +47,13 @@ export interface Recalled {
    */
   remembers: boolean;
   /** The problems with the files, for the journal. */
-  complaints: JournalEvent[];
+  warnings: JournalEvent[];
 }
 
 /** The longest time that closing waits for a write in flight. */
-const LET_GO_MS = 300;
+const CLOSE_TIMEOUT_MS = 300;
 /** The other file gets the same content after this time without a write. */
-const EVEN_MS = 50;
+const COPY_DELAY_MS = 50;
 
 /** The two files, in the order in which they are created. */
 const FILES = ["state.json", "state.before.json"] as const;
@@ -66,12 +66,12 @@ export class StateFile {
   /** The sequence number of the latest state, and which of the two files holds it; null before the first read. */
   #latest: { number: number; file: 0 | 1; preview?: boolean } | null = null;
   /** The timer for copying the latest state to the other file, and that copy while it is in flight. */
-  #evenTimer: ReturnType<typeof setTimeout> | undefined;
-  #evening: Promise<void> = Promise.resolve();
+  #copyTimer: ReturnType<typeof setTimeout> | undefined;
+  #copying: Promise<void> = Promise.resolve();
   /** The number of writes in flight. */
   #saves = 0;
   #closed = false;
-  readonly #letGo = Promise.withResolvers<void>();
+  readonly #unlocked = Promise.withResolvers<void>();
 
   private constructor(
     private readonly dir: string,
@@ -102,8 +102,8 @@ export class StateFile {
         `the state directory ${dir} can't be created: ${(error as Error).message}; set \`state\` in cluster.yaml`,
       );
     }
-    const strange = await strangersIn(dir);
-    if (strange !== undefined) throw new StateError(strange);
+    const ownershipProblem = await checkOwnership(dir);
+    if (ownershipProblem !== undefined) throw new StateError(ownershipProblem);
     let lock: Deno.FsFile;
     try {
       lock = await Deno.open(join(dir, "lock"), { create: true, write: true, mode: 0o600 });
@@ -121,9 +121,9 @@ export class StateFile {
    * Loads the state of the previous run. Throws a {@linkcode StateError}, and has changed nothing, if another server or
    * another version of Baton wrote it.
    */
-  async recall(): Promise<Recalled> {
-    const complaints: JournalEvent[] = [];
-    const found: (Found | null)[] = [];
+  async load(): Promise<RecoveredState> {
+    const warnings: JournalEvent[] = [];
+    const found: (LoadedState | null)[] = [];
     // A file that is missing, or damaged by anything other than an interrupted write, may have held a later state.
     let certain = true;
     // Both are read before anything happens to one of them, because either may be of another version.
@@ -133,32 +133,32 @@ export class StateFile {
       found.push(read !== undefined && "state" in read ? read : null);
       if (read === undefined || "state" in read) continue;
       certain &&= read.interrupted;
-      complaints.push({ kind: "state-unreadable", path, message: read.problem, kept: `${path}.torn` });
+      warnings.push({ kind: "state-unreadable", path, message: read.problem, kept: `${path}.torn` });
       await rename(path, `${path}.torn`).catch(() => {});
     }
     const file = latestOf(found);
     const latest = found[file];
     this.#latest = { number: latest?.number ?? 0, file, preview: latest?.preview ?? false };
-    if (!latest) return { state: emptyDurableState(), remembers: false, complaints };
+    if (!latest) return { state: emptyDurableState(), remembers: false, warnings };
     const isOutdated = latest.preview && file === 1;
     if (isOutdated) certain = false;
-    if (complaints.length === 0 && (latest.number > 1 || isOutdated) && !found[1 - file]) {
+    if (warnings.length === 0 && (latest.number > 1 || isOutdated) && !found[1 - file]) {
       certain = false;
-      complaints.push({ kind: "state-missing", path: this.#paths[file === 0 ? 1 : 0] });
+      warnings.push({ kind: "state-missing", path: this.#paths[file === 0 ? 1 : 0] });
     }
-    await this.#keep(this.#paths[file], latest);
-    const foreign = this.#foreign(this.#paths[file], latest);
-    if (foreign !== undefined) complaints.push(foreign);
-    if (latest.forgotten.length > 0) {
-      complaints.push({ kind: "wishes-forgotten", path: this.#paths[file], names: latest.forgotten });
+    await this.#resync(this.#paths[file], latest);
+    const foreign = this.#foreignWarning(this.#paths[file], latest);
+    if (foreign !== undefined) warnings.push(foreign);
+    if (latest.droppedRequests.length > 0) {
+      warnings.push({ kind: "wishes-forgotten", path: this.#paths[file], names: latest.droppedRequests });
     }
-    return { state: latest.state, remembers: certain && foreign === undefined, complaints };
+    return { state: latest.state, remembers: certain && foreign === undefined, warnings };
   }
 
   /** Makes certain that the state that was read is on the disk. */
-  async #keep(path: string, { text }: Found): Promise<void> {
+  async #resync(path: string, { text }: LoadedState): Promise<void> {
     try {
-      await this.#put(path, new TextEncoder().encode(text), true);
+      await this.#writeFile(path, new TextEncoder().encode(text), true);
       await this.#syncDirectory();
     } catch (error) {
       throw new StateError(
@@ -179,48 +179,48 @@ export class StateFile {
     try {
       await this.#write(state);
     } finally {
-      this.#ended();
+      this.#writeEnded();
     }
   }
 
   async #write(state: DurableState): Promise<void> {
-    clearTimeout(this.#evenTimer);
-    await this.#evening;
-    if (this.#latest === null) await this.recall();
+    clearTimeout(this.#copyTimer);
+    await this.#copying;
+    if (this.#latest === null) await this.load();
     const { number: before, file: full, preview } = this.#latest!;
     const number = before + 1;
     const file = preview || full === 1 ? 0 : 1;
-    const bytes = new TextEncoder().encode(textOf(state, number, this));
+    const bytes = new TextEncoder().encode(serializeState(state, number, this));
     if (preview) await this.#replace(this.#paths[file], bytes);
-    else if (await this.#put(this.#paths[file], bytes, true)) await this.#syncDirectory();
+    else if (await this.#writeFile(this.#paths[file], bytes, true)) await this.#syncDirectory();
     this.#latest = { number, file };
     if (this.#closed) return;
-    this.#evenTimer = later("the second copy of the state", EVEN_MS, () => {
-      this.#evening = this.#even(this.#paths[file === 0 ? 1 : 0], bytes);
+    this.#copyTimer = later("the second copy of the state", COPY_DELAY_MS, () => {
+      this.#copying = this.#copyToOther(this.#paths[file === 0 ? 1 : 0], bytes);
     });
   }
 
   /** Gives the other file the same content. The next write, which must succeed, reports any problem with the disk. */
-  async #even(path: string, bytes: Uint8Array): Promise<void> {
+  async #copyToOther(path: string, bytes: Uint8Array): Promise<void> {
     this.#saves += 1;
     try {
-      await this.#put(path, bytes, false);
+      await this.#writeFile(path, bytes, false);
     } catch {
       // The next state goes into this file in any case.
     } finally {
-      this.#ended();
+      this.#writeEnded();
     }
   }
 
   /** Replaces a file atomically. */
   async #replace(path: string, bytes: Uint8Array): Promise<void> {
-    await this.#put(`${path}.next`, bytes, true);
+    await this.#writeFile(`${path}.next`, bytes, true);
     await rename(`${path}.next`, path);
     await this.#syncDirectory();
   }
 
   /** Writes one file. Returns true if it is new. */
-  async #put(path: string, bytes: Uint8Array, synced: boolean): Promise<boolean> {
+  async #writeFile(path: string, bytes: Uint8Array, synced: boolean): Promise<boolean> {
     const isNew = !await exists(path);
     using file = await whenFree(() => Deno.open(path, { create: true, write: true, mode: 0o600 }));
     for (let written = 0; written < bytes.length;) written += await file.write(bytes.subarray(written));
@@ -236,14 +236,14 @@ export class StateFile {
     await directory.sync();
   }
 
-  #ended(): void {
+  #writeEnded(): void {
     this.#saves -= 1;
     if (this.#closed && this.#saves === 0) this.#unlock();
   }
 
   #unlock(): void {
     this.lock.close();
-    this.#letGo.resolve();
+    this.#unlocked.resolve();
   }
 
   /**
@@ -253,23 +253,23 @@ export class StateFile {
   async close(): Promise<void> {
     if (!this.#closed) {
       this.#closed = true;
-      clearTimeout(this.#evenTimer);
+      clearTimeout(this.#copyTimer);
       if (this.#saves === 0) this.#unlock();
     }
-    await atMost(LET_GO_MS, this.#letGo.promise);
+    await atMost(CLOSE_TIMEOUT_MS, this.#unlocked.promise);
   }
 
   /**
    * Returns a journal event if an intact state can't be trusted, because it may come from another machine or volume.
    */
-  #foreign(path: string, { machine }: Found): JournalEvent | undefined {
-    const why = elsewhere(machine, this.machine);
+  #foreignWarning(path: string, { machine }: LoadedState): JournalEvent | undefined {
+    const why = whyForeign(machine, this.machine);
     if (why === undefined) return undefined;
     return { kind: "state-elsewhere", me: this.owner.server, path, message: why };
   }
 
   /** Reads one file. Returns its state or its problem, or undefined if there is no file. */
-  async #read(path: string): Promise<Found | Unusable | undefined> {
+  async #read(path: string): Promise<LoadedState | UnusableFile | undefined> {
     let text: string;
     try {
       text = await whenFree(() => Deno.readTextFile(path));
@@ -277,12 +277,12 @@ export class StateFile {
       if (error instanceof Deno.errors.NotFound) return undefined;
       return { problem: `${path} can't be read: ${(error as Error).message}`, interrupted: false };
     }
-    return stateIn(text, path, this.owner);
+    return parseStateFile(text, path, this.owner);
   }
 }
 
 /** Returns which of the two files has the latest state. */
-function latestOf([first, second]: readonly (Found | null)[]): 0 | 1 {
+function latestOf([first, second]: readonly (LoadedState | null)[]): 0 | 1 {
   if (!first || !second) return first ? 0 : 1;
   return first.number > second.number || second.preview ? 0 : 1;
 }
@@ -300,11 +300,11 @@ export interface Stored {
  * agent of this version would not start with the files.
  */
 export async function storedState(dir: string, owner: Owner): Promise<Stored> {
-  const files: (Found | Unusable | null)[] = [];
+  const files: (LoadedState | UnusableFile | null)[] = [];
   for (const name of FILES) {
     const path = join(dir, name);
     try {
-      files.push(stateIn(await whenFree(() => Deno.readTextFile(path)), path, owner));
+      files.push(parseStateFile(await whenFree(() => Deno.readTextFile(path)), path, owner));
     } catch (thrown) {
       if (!(thrown instanceof Deno.errors.NotFound)) throw thrown;
       files.push(null);
@@ -340,15 +340,15 @@ async function exists(path: string): Promise<boolean> {
 // the original, even on the same machine. If no identifier is known for both, it may be any machine. A volume that was
 // rolled back in place keeps its serial number, and can't be detected.
 
-const KINDS = [
+const MACHINE_ID_KINDS = [
   ["instance", "the instance ID differs"],
   ["uuid", "the hypervisor UUID differs"],
   ["installation", "the machine-id differs"],
 ] as const;
 
 /** Returns why a state with the facts `then` was not written here, or undefined if it was. */
-export function elsewhere(then: MachineFacts, here: MachineFacts): string | undefined {
-  const kind = KINDS.find(([name]) => then[name] !== undefined && here[name] !== undefined);
+export function whyForeign(then: MachineFacts, here: MachineFacts): string | undefined {
+  const kind = MACHINE_ID_KINDS.find(([name]) => then[name] !== undefined && here[name] !== undefined);
   if (kind && then[kind[0]] !== here[kind[0]]) {
     const [name, how] = kind;
     return name === "instance"

@@ -12,12 +12,12 @@ import { accountName, exposed, exposedAs, exposedOnWindows } from "../../base/ow
  * account that could write to the directory may have put links there, and Baton's writes would follow them to another
  * place. Resolves with the first problem and the command that corrects it, as a message without a final period.
  */
-export async function strangersIn(dir: string): Promise<string | undefined> {
-  const open = await exposed(dir);
-  if (open !== undefined) return `the state directory can't be used: ${open.message}; ${open.remedy}`;
+export async function checkOwnership(dir: string): Promise<string | undefined> {
+  const exposure = await exposed(dir);
+  if (exposure !== undefined) return `the state directory can't be used: ${exposure.message}; ${exposure.remedy}`;
   for await (const { name } of Deno.readDir(dir)) {
     const path = join(dir, name);
-    const info = await Deno.lstat(path).catch(missing);
+    const info = await Deno.lstat(path).catch(ignoreNotFound);
     // A running agent has just removed the file. Taking the lock, which comes next, detects that agent.
     if (info === undefined) continue;
     if (info.isSymlink) {
@@ -32,7 +32,7 @@ export async function strangersIn(dir: string): Promise<string | undefined> {
   return undefined;
 }
 
-function missing(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (!(error instanceof Deno.errors.NotFound)) throw error;
 }
 
@@ -40,7 +40,7 @@ function missing(error: unknown): undefined {
  * The time after which a lock that is not granted counts as held by another process. A released lock may last a moment
  * longer, because a child process has copies of all open files until it executes its program.
  */
-const GRANT_MS = 500;
+const LOCK_TIMEOUT_MS = 500;
 const LOCK_RETRY_DELAY_MS = 20;
 
 /**
@@ -49,7 +49,7 @@ const LOCK_RETRY_DELAY_MS = 20;
  */
 export async function lockFile(file: Deno.FsFile): Promise<boolean> {
   for (const startedMs = performance.now(); !await file.tryLock(true);) {
-    if (performance.now() - startedMs >= GRANT_MS) return false;
+    if (performance.now() - startedMs >= LOCK_TIMEOUT_MS) return false;
     await new Promise<void>((resolve) => later("the wait for a lock", LOCK_RETRY_DELAY_MS, resolve));
   }
   return true;

@@ -19,7 +19,7 @@ import { foreignText } from "../../sentences/witness.ts";
 /** Matches a mark. */
 export const MARK = /^[0-9a-f]{16}$/;
 /** The maximum number of marks kept. Servers that could not reach each other may have begun with different ones. */
-export const MOST_MARKS = 16;
+export const MAX_MARKS = 16;
 
 /** The marks of one server. */
 export class ClusterMark {
@@ -47,26 +47,26 @@ export class ClusterMark {
   }
 
   /** The marks for the heartbeats; undefined if there are none yet. */
-  get news(): readonly string[] | undefined {
+  get forHeartbeat(): readonly string[] | undefined {
     return this.kept.length === 0 ? undefined : this.kept;
   }
 
   /** Returns whether a mark is that of this cluster; undefined if this server is too new to know. */
   isOwn(mark: string): boolean | undefined {
-    if (this.kept.includes(mark) || this.#present().includes(mark)) return true;
+    if (this.kept.includes(mark) || this.#currentMarks().includes(mark)) return true;
     return this.kept.length === 0 ? undefined : false;
   }
 
   /** Returns the mark for a record. */
   forWriting(): string {
-    if (this.kept.length === 0) this.keep(this.#present().slice(0, 1));
+    if (this.kept.length === 0) this.keep(this.#currentMarks().slice(0, 1));
     return this.kept[0]!;
   }
 
   /** Adds marks of this cluster: those from another server, or from one of the cluster's own records. */
   keep(marks: readonly string[] = []): void {
-    if (this.kept.length >= MOST_MARKS || marks.every((mark) => this.kept.includes(mark))) return;
-    const kept = this.kept = [...new Set([...this.kept, ...marks])].slice(0, MOST_MARKS);
+    if (this.kept.length >= MAX_MARKS || marks.every((mark) => this.kept.includes(mark))) return;
+    const kept = this.kept = [...new Set([...this.kept, ...marks])].slice(0, MAX_MARKS);
     // If this fails, the other servers still have them.
     this.#saving = this.#saving.then(() => writePrivate(this.path, kept.join("\n"))).catch(() => {});
   }
@@ -76,7 +76,7 @@ export class ClusterMark {
     return this.#saving;
   }
 
-  #present(): string[] {
+  #currentMarks(): string[] {
     const addresses = this.config().servers.flatMap(({ interconnect }) => interconnect.map(endpointText)).sort();
     return this.keys().map((key) => createHmac("sha256", key).update(`mark ${addresses}`).digest("hex").slice(0, 16));
   }

@@ -38,18 +38,18 @@ export interface TieBreakerListener {
 }
 
 /** The time in which new tie-breakers have to answer before they replace the former ones. */
-const FIRST_ANSWER_MS = 10_000;
+const FIRST_ANSWER_TIMEOUT_MS = 10_000;
 
-type RoundConfig = Pick<ClusterConfig, "quorum" | "tieBreaker"> & Partial<Pick<ClusterConfig, "timing">>;
+type ProberConfig = Pick<ClusterConfig, "quorum" | "tieBreaker"> & Partial<Pick<ClusterConfig, "timing">>;
 
 /** The tie-breakers of one agent. */
 export class TieBreakers {
-  #round: Round;
+  #prober: Prober;
   /** Resolves when the probes of replaced tie-breakers have ended. */
   #ending: Promise<unknown> = Promise.resolve();
 
   constructor(
-    config: RoundConfig,
+    config: ProberConfig,
     private readonly contexts: Contexts,
     private readonly listener: TieBreakerListener,
     /**
@@ -59,19 +59,19 @@ export class TieBreakers {
     /** Returns the current heartbeat interval. If absent, the configured one applies. */
     private readonly heartbeatMs?: () => number,
   ) {
-    this.#round = new Round(config, contexts, listener, nowMs, heartbeatMs);
+    this.#prober = new Prober(config, contexts, listener, nowMs, heartbeatMs);
   }
 
   get states(): TieBreakerState[] {
-    return this.#round.states;
+    return this.#prober.states;
   }
 
   start(): void {
-    this.#round.start();
+    this.#prober.start();
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#round.close(), this.#ending]);
+    await Promise.all([this.#prober.close(), this.#ending]);
   }
 
   /**
@@ -79,44 +79,44 @@ export class TieBreakers {
    * responded, and rejects if they don't within `withinMs`. Nothing changes until `commit` is called: a server that
    * needs its tie-breaker must not lose it to a misspelt name.
    */
-  async others(
+  async stage(
     config: Pick<ClusterConfig, "quorum" | "tieBreaker">,
     signal: AbortSignal,
-    withinMs = FIRST_ANSWER_MS,
-  ): Promise<OtherTieBreakers> {
-    const heard = new FirstAnswers(this.listener);
-    const next = new Round(config, this.contexts, heard, this.nowMs, this.heartbeatMs);
+    withinMs = FIRST_ANSWER_TIMEOUT_MS,
+  ): Promise<StagedTieBreakers> {
+    const firstAnswers = new HeldAnswers(this.listener);
+    const next = new Prober(config, this.contexts, firstAnswers, this.nowMs, this.heartbeatMs);
     next.start();
     const drop = () => next.close();
     try {
-      await bounded(signal, withinMs, () => heard.reached);
+      await bounded(signal, withinMs, () => firstAnswers.reached);
     } catch {
       await drop();
       signal.throwIfAborted();
       throw new Error(
-        `${this.contexts.server} can't reach the new tie-breakers (${heard.latestMessage}), so the previous ones stay in use`,
+        `${this.contexts.server} can't reach the new tie-breakers (${firstAnswers.latestMessage}), so the previous ones stay in use`,
       );
     }
-    const take = () => {
-      const before = this.#round.close();
+    const commit = () => {
+      const before = this.#prober.close();
       this.#ending = Promise.all([this.#ending, before]);
-      this.#round = next;
-      heard.pass();
+      this.#prober = next;
+      firstAnswers.startForwarding();
     };
-    return { take, drop };
+    return { commit, drop };
   }
 }
 
 /** Tie-breakers that have answered and do not count yet. */
-export interface OtherTieBreakers {
+export interface StagedTieBreakers {
   /** Makes them count from now on, and stops probing the previous ones. */
-  take(): void;
+  commit(): void;
   /** Stops probing them, because they are not needed. */
   drop(): Promise<void>;
 }
 
 /** Holds back the results of new tie-breakers until they count. */
-class FirstAnswers implements TieBreakerListener {
+class HeldAnswers implements TieBreakerListener {
   readonly reached: Promise<void>;
   latestMessage = "no response yet";
   #reached: () => void = () => {};
@@ -139,33 +139,33 @@ class FirstAnswers implements TieBreakerListener {
   }
 
   /** Forwards the latest result and all that follow. */
-  pass(): void {
+  startForwarding(): void {
     this.#counts = true;
     if (this.#latest) this.listener.answer(...this.#latest);
   }
 }
 
 /** The probe loops of one configuration's tie-breakers. */
-class Round {
+class Prober {
   readonly states: TieBreakerState[];
   readonly #tieBreakers: readonly QuorumConfig[];
   /**
    * Returns the factor by which the probe intervals are shortened, because the leases in use may still be shorter than
    * configured.
    */
-  readonly #hurry: () => number;
+  readonly #intervalFactor: () => number;
   readonly #answer: CombinedAnswer;
   readonly #stop = new AbortController();
   #ended: Promise<unknown> = Promise.resolve();
 
   constructor(
-    { quorum, tieBreaker, timing }: RoundConfig,
+    { quorum, tieBreaker, timing }: ProberConfig,
     private readonly contexts: Contexts,
     private readonly listener: TieBreakerListener,
     private readonly nowMs: () => number,
     heartbeatMs?: () => number,
   ) {
-    this.#hurry = () => timing && heartbeatMs ? Math.min(1, heartbeatMs() / timing.intervalMs) : 1;
+    this.#intervalFactor = () => timing && heartbeatMs ? Math.min(1, heartbeatMs() / timing.intervalMs) : 1;
     this.#tieBreakers = quorum;
     this.#answer = new CombinedAnswer(quorum.map(({ name }) => name), tieBreaker);
     this.states = quorum.map(({ name, type }) => ({
@@ -192,13 +192,13 @@ class Round {
     const { signal } = this.#stop;
     for (let nextMs = this.nowMs(); !signal.aborted;) {
       const startedMs = this.nowMs();
-      const { message, failure } = await this.#ask(tieBreaker);
+      const { message, failure } = await this.#probe(tieBreaker);
       const reached = failure === null;
       if (signal.aborted) return;
       this.#changed(state, message, failure);
-      const together = this.#answer.add({ name: tieBreaker.name, startedMs, endedMs: this.nowMs(), reached, message });
-      if (together) this.listener.answer(together.startedMs, together.reached, together.message);
-      nextMs = Math.max(nextMs + tieBreaker.intervalMs * this.#hurry(), this.nowMs());
+      const combined = this.#answer.add({ name: tieBreaker.name, startedMs, endedMs: this.nowMs(), reached, message });
+      if (combined) this.listener.answer(combined.startedMs, combined.reached, combined.message);
+      nextMs = Math.max(nextMs + tieBreaker.intervalMs * this.#intervalFactor(), this.nowMs());
       if (!await elapsed(nextMs - this.nowMs(), signal)) return;
     }
   }
@@ -220,7 +220,7 @@ class Round {
     ]);
   }
 
-  async #ask(tieBreaker: QuorumConfig): Promise<Pick<TieBreakerState, "message" | "failure">> {
+  async #probe(tieBreaker: QuorumConfig): Promise<Pick<TieBreakerState, "message" | "failure">> {
     try {
       const subject = { name: tieBreaker.name, options: tieBreaker.options };
       const result: unknown = await bounded(
@@ -258,7 +258,7 @@ export interface TieBreakerAnswer {
 }
 
 /** The combined answer of the tie-breakers. */
-export interface Together {
+export interface CombinedResult {
   /** The time from which the answer counts. */
   startedMs: number;
   reached: boolean;
@@ -269,31 +269,35 @@ export interface Together {
 export class CombinedAnswer {
   readonly #latest = new Map<string, TieBreakerAnswer>();
   /** When a probe last failed. */
-  #silentMs = -Infinity;
+  #lastFailureMs = -Infinity;
 
   constructor(private readonly tieBreakers: readonly string[], private readonly mode: "any" | "all") {}
 
   /** Adds an answer. Returns the combined answer, or undefined if there is none yet. */
-  add(answer: TieBreakerAnswer): Together | undefined {
+  add(answer: TieBreakerAnswer): CombinedResult | undefined {
     this.#latest.set(answer.name, answer);
-    if (!answer.reached) this.#silentMs = answer.endedMs;
+    if (!answer.reached) this.#lastFailureMs = answer.endedMs;
     return this.mode === "any" ? this.#any(answer) : this.#all(answer);
   }
 
-  #any(answer: TieBreakerAnswer): Together | undefined {
+  #any(answer: TieBreakerAnswer): CombinedResult | undefined {
     const { startedMs, reached } = answer;
     // A tie-breaker that has not been probed yet may still respond. If it does not, its own failure is added later.
-    const others = this.tieBreakers.some((name) => name !== answer.name && this.#latest.get(name)?.reached !== false);
-    return reached || !others ? { startedMs, reached, message: joinMessages([answer]) } : undefined;
+    const othersMayRespond = this.tieBreakers.some((name) =>
+      name !== answer.name && this.#latest.get(name)?.reached !== false
+    );
+    return reached || !othersMayRespond ? { startedMs, reached, message: joinMessages([answer]) } : undefined;
   }
 
-  #all({ startedMs }: TieBreakerAnswer): Together | undefined {
+  #all({ startedMs }: TieBreakerAnswer): CombinedResult | undefined {
     const known = this.tieBreakers.flatMap((name) => this.#latest.get(name) ?? []);
     const silent = known.filter(({ reached }) => !reached);
     if (silent.length > 0) return { startedMs, reached: false, message: joinMessages(silent) };
     if (known.length < this.tieBreakers.length) return undefined;
     const oldestMs = Math.min(...known.map((answer) => answer.startedMs));
-    return oldestMs < this.#silentMs ? undefined : { startedMs: oldestMs, reached: true, message: joinMessages(known) };
+    return oldestMs < this.#lastFailureMs
+      ? undefined
+      : { startedMs: oldestMs, reached: true, message: joinMessages(known) };
   }
 }
 

@@ -40,11 +40,11 @@ export interface WitnessState {
 }
 
 /** The timeout for preloading the plugin. */
-const PREPARE_MS = 15_000;
+const PREPARE_TIMEOUT_MS = 15_000;
 /** The maximum number of requests for one group that may queue behind the one in flight. */
 const MAX_WAITING = 4;
 /** An overdue request is aborted after this many timeouts. By default that equals one lease. */
-const PATIENCE = 4;
+const OVERDUE_TIMEOUT_FACTOR = 4;
 /** A write that takes more than this share of its time limit is slow. */
 const SLOW_SHARE = 0.5;
 
@@ -94,7 +94,7 @@ export class WitnessRunner {
     const { plugin, name } = this.config;
     if (!plugin.prepare) return undefined;
     try {
-      await bounded(this.#stop.signal, PREPARE_MS, (signal) => plugin.prepare!(this.#context(signal)));
+      await bounded(this.#stop.signal, PREPARE_TIMEOUT_MS, (signal) => plugin.prepare!(this.#context(signal)));
     } catch (error) {
       if (!this.#stop.signal.aborted) {
         return { name, failure: failureDetailsOf(error) };
@@ -111,7 +111,7 @@ export class WitnessRunner {
   }
 
   /** Executes a command, after the earlier ones of the same group. The result is reported; nothing is thrown. */
-  ask(command: WitnessCommand): void {
+  submit(command: WitnessCommand): void {
     const queue = this.#queues.get(command.group) ?? { waiting: 0, ended: Promise.resolve() };
     this.#queues.set(command.group, queue);
     if (queue.waiting > MAX_WAITING) {
@@ -122,7 +122,7 @@ export class WitnessRunner {
     queue.waiting += 1;
     queue.ended = queue.ended.then(async () => {
       const startedMs = performance.now();
-      const outcome = await this.#inTime(command);
+      const outcome = await this.#outcomeWithinTimeout(command);
       queue.waiting -= 1;
       if (this.#stop.signal.aborted) return;
       this.state.reached = outcome.kind !== "unreached";
@@ -143,9 +143,9 @@ export class WitnessRunner {
   }
 
   /** Returns the outcome within the time limit. A later one is reported when it comes. */
-  async #inTime(command: WitnessCommand): Promise<WitnessOutcome> {
+  async #outcomeWithinTimeout(command: WitnessCommand): Promise<WitnessOutcome> {
     const { timeoutMs } = this.config;
-    const request = this.#execute(command, PATIENCE * timeoutMs);
+    const request = this.#execute(command, OVERDUE_TIMEOUT_FACTOR * timeoutMs);
     if (await atMost(timeoutMs, request)) return await request;
     // The delay is probably this server's own. A second request beside each slow one would double its load.
     const isExtended = this.isOverloaded();

@@ -15,13 +15,13 @@ import type { Contexts } from "../contexts.ts";
 import { failureDetailsOf } from "../fault_text.ts";
 
 /** The longest time between two probes, in milliseconds. A shorter `preflight.interval` applies too. */
-export const PROBE_MS = 300_000;
+export const MAX_PROBE_INTERVAL_MS = 300_000;
 /** The time to the first probe, and to the next after a failure, in milliseconds. */
-const SOON_MS = 15_000;
+const RETRY_INTERVAL_MS = 15_000;
 /** A failure counts if it happens again after this delay, in milliseconds. */
-const CONFIRM_MS = 1_000;
+const CONFIRM_DELAY_MS = 1_000;
 /** A request may take this multiple of the witness's timeout, because a slow store still votes. */
-const PATIENCE = 4;
+const TIMEOUT_FACTOR = 4;
 const TEXT = '{"probe":"Baton tests that it can write here"}';
 /** The symptoms of a missing permission. */
 const DENIED: readonly unknown[] = ["access-denied", "no-rights", "not-allowed"];
@@ -57,15 +57,16 @@ export class WriteProbe {
 
   /** Probes until the agent stops. */
   async run(): Promise<void> {
-    const intervalMs = (): number => Math.min(PROBE_MS, this.parts.config().preflight.intervalMs || PROBE_MS);
-    while (await elapsed(Math.min(SOON_MS, intervalMs()), this.parts.signal)) {
-      if (this.#found[0]?.kind === "write" || performance.now() - this.#probedMs >= intervalMs()) await this.now();
+    const intervalMs = (): number =>
+      Math.min(MAX_PROBE_INTERVAL_MS, this.parts.config().preflight.intervalMs || MAX_PROBE_INTERVAL_MS);
+    while (await elapsed(Math.min(RETRY_INTERVAL_MS, intervalMs()), this.parts.signal)) {
+      if (this.#found[0]?.kind === "write" || performance.now() - this.#probedMs >= intervalMs()) await this.probeNow();
     }
     await this.#running;
   }
 
   /** Probes at once, or joins the probe that is in flight. Never rejects. */
-  now(): Promise<void> {
+  probeNow(): Promise<void> {
     return this.#running ??= this.#probe().finally(() => this.#running = undefined);
   }
 
@@ -75,7 +76,7 @@ export class WriteProbe {
     if (!witness || !this.parts.isReached()) return;
     let found = await this.#attempt(witness);
     if (found?.length !== 0) {
-      if (!await elapsed(CONFIRM_MS, this.parts.signal)) return;
+      if (!await elapsed(CONFIRM_DELAY_MS, this.parts.signal)) return;
       found = await this.#attempt(witness);
     }
     if (found === undefined || this.parts.signal.aborted) return;
@@ -87,7 +88,7 @@ export class WriteProbe {
   async #attempt({ name, options, plugin, timeoutMs }: WitnessConfig): Promise<Obstacle[] | undefined> {
     const { contexts, signal } = this.parts;
     const key = `${this.parts.config().cluster}/.probe-${contexts.server}`;
-    const limitMs = PATIENCE * timeoutMs;
+    const limitMs = TIMEOUT_FACTOR * timeoutMs;
     let isRead = false;
     try {
       const before = await bounded(

@@ -75,7 +75,7 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
     start: () => files.start(),
     stepped: () => files.stepped(parts.config.digest),
     view: () => ({ file: files.view }),
-    news: () => files.news,
+    configVersion: () => files.news,
     receive: (heartbeat) => files.receive(heartbeat),
     close: () => files.close(),
   };

@@ -21,7 +21,7 @@ import { ownAddresses } from "./joining.ts";
 import { fetchFile } from "./questions.ts";
 
 /**
- * How long to wait for a `knock` (a UDP request to accept our TCP connection) to arrive, and the timeout for the
+ * How long to wait for a `requestJoin` (a UDP request to accept our TCP connection) to arrive, and the timeout for the
  * responses.
  */
 const [KNOCK_MS, ANSWER_MS] = [100, 3_000];
@@ -80,7 +80,7 @@ export async function fetchDropIns(path: string, text: string, named?: string): 
 
 async function ask(interconnect: Interconnect, server: string): Promise<Contact> {
   const signal = AbortSignal.timeout(ANSWER_MS);
-  interconnect.knock(server);
+  interconnect.requestJoin(server);
   await elapsed(KNOCK_MS, signal);
   const { view } = await interconnect.ask(server, statusRpc, null, signal) as unknown as AgentStatus;
   const { dropIns = {} } = await interconnect.ask(server, fetchFile, null, signal);

@@ -95,7 +95,7 @@ export async function join({ config, server, keys, own, refused, signal }: Newco
     for (let waits = true; waits && await elapsed(AGAIN_MS, signal);) {
       waits = false;
       for (const peer of settings.peers.keys()) {
-        interconnect.knock(peer);
+        interconnect.requestJoin(peer);
         const within = AbortSignal.any([
           signal,
           AbortSignal.timeout(lastRefusals.has(peer) ? ANSWER_MS.later : ANSWER_MS.first),

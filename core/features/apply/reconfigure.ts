@@ -18,7 +18,7 @@ export interface ReconfigureParts {
   /** Reads a configuration, with plugins that can be called for as long as the agent runs. */
   load(text: string): Promise<ClusterConfig>;
   monitors: Pick<Monitors, "add" | "change" | "remove">;
-  tieBreakers: Pick<TieBreakers, "others">;
+  tieBreakers: Pick<TieBreakers, "stage">;
   groups: Pick<Groups, "add" | "startUp" | "change" | "keep" | "remove">;
   server: string;
   handle(event: Event): void;
@@ -37,7 +37,7 @@ export async function reconfigure(
 ): Promise<ClusterConfig> {
   const next = await parts.load(text);
   const change = changeOf(before, next);
-  const others = change.tieBreakers ? await parts.tieBreakers.others(next, parts.signal) : undefined;
+  const others = change.tieBreakers ? await parts.tieBreakers.stage(next, parts.signal) : undefined;
   const down = parts.down();
   const { server, groups } = parts;
   const moves = change.movesOn[server]!;
@@ -67,7 +67,7 @@ export async function reconfigure(
     redefined: moves,
     ...(others ? { tieBreakers: true } : {}),
   });
-  others?.take();
+  others?.commit();
   for (const { name } of added) groups.startUp(name);
   const peersOf = ({ servers, groups }: ClusterConfig, group: GroupConfig) =>
     JSON.stringify([servers, groups.find(({ name }) => name === group.name)?.servers]);

@@ -16,7 +16,7 @@ import { type DrillHindrance, type DrillPlan, hindranceText, planDrill } from ".
 import type { Seen } from "../../problems/seen.ts";
 import { type AnyRpc, type Ask, Declined, done, type Handler, handler } from "../../agent/channel/question.ts";
 import type { FenceAnswer } from "../../agent/power/fence_runner.ts";
-import { clockMs, name, words } from "../../agent/schemas.ts";
+import { clockMs, name, operatorText } from "../../agent/schemas.ts";
 import type { Isolation } from "../../agent/interconnect/isolation.ts";
 
 /** An operator's request for a drill. */
@@ -52,7 +52,7 @@ const drillRpc = {
   asked: z.object({
     group: name,
     how: z.enum(["move", "agent", "isolation", "power"]),
-    by: words,
+    by: operatorText,
     carrier: name,
     /** The server that injects the fault. The others only record the drill. */
     actor: name,

@@ -5,7 +5,7 @@
  * @module
  */
 import type { HeldConnection } from "../../agent/channel/client.ts";
-import { type Ask, type Asker, type Handler, handler } from "../../agent/channel/question.ts";
+import { type Ask, type Handler, handler, type RpcCaller } from "../../agent/channel/question.ts";
 import type { Clock } from "../../agent/clock.ts";
 import type { AgentParts } from "../../agent/extension.ts";
 import type { Interconnect } from "../../agent/interconnect/interconnect.ts";
@@ -20,7 +20,7 @@ import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
 import { historyRpc, inTimeOf, longPollRpc, MOST_RECORDS } from "./questions.ts";
-import type { Calm } from "../../agent/inbox.ts";
+import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import { recordsIn } from "./record_schema.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
 import type { HistoryQuery } from "./store.ts";
@@ -134,7 +134,11 @@ export class AgentHistory {
    * Runs the background work until `signal` aborts, including the detection of other agents' exits. From now on,
    * queries to other servers use `interconnect`.
    */
-  async watch(interconnect: Pick<Interconnect, "ask" | "hold">, signal: AbortSignal, calm?: Calm): Promise<void> {
+  async watch(
+    interconnect: Pick<Interconnect, "ask" | "hold">,
+    signal: AbortSignal,
+    calm?: WaitForLowLoad,
+  ): Promise<void> {
     this.#ask = interconnect.ask;
     this.#signal = signal;
     await Promise.all([
@@ -278,7 +282,7 @@ const AGAIN_MS = 3_000;
 const UNREACHED_MS = 500;
 
 /** Responds to another agent's long poll after a while, or when this agent stops. */
-export async function stay(_asked: null, { signal }: Asker): Promise<null> {
+export async function stay(_asked: null, { signal }: RpcCaller): Promise<null> {
   await elapsed(STAY_MS, signal);
   return null;
 }

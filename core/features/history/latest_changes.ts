@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Calm } from "../../agent/inbox.ts";
+import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import type { GroupChanges, LatestChange } from "../../agent/reports.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { View } from "../../cluster/view.ts";
@@ -115,7 +115,7 @@ export class LatestChanges {
   }
 
   /** Refreshes periodically until `signal` aborts. */
-  async watch(signal: AbortSignal, calm?: Calm): Promise<void> {
+  async watch(signal: AbortSignal, calm?: WaitForLowLoad): Promise<void> {
     for (let delayMs = FIRST_MS; await elapsed(delayMs, signal);) {
       // Wait for low load, unless the refresh is behind: a server that stays overloaded would otherwise summarize only
       // a few groups per minute.

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { cutToSize } from "../../agent/schemas.ts";
+import { truncateReason } from "../../agent/schemas.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import type { Command, Event, Failure, WitnessOutcome } from "../../cluster/events.ts";
 import { decided, type Heartbeat } from "../../cluster/protocol/message.ts";
@@ -281,7 +281,7 @@ export class Recorder {
       atMs: this.parts.nowMs(),
       wallMs: this.parts.wallMs(),
       ...(cause === undefined ? {} : { cause }),
-      event: plainValue(cutToSize(event)),
+      event: plainValue(truncateReason(event)),
     };
   }
 }

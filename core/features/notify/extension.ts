@@ -77,7 +77,7 @@ export function extend(agent: ExtensionHost): Extension {
     handlers: [handler(receiverRpc, (asked, { server }) => notifier?.answer(asked, server) ?? null)],
     start: () => begin(true),
     reconfigured: () => begin(false),
-    farewell: async () => await notifier?.farewell(),
+    beforeFinalAction: async () => await notifier?.farewell(),
     // The other servers report the remaining problems, and the next agent reports the undelivered events.
     async end(inOrder) {
       stop.abort();

@@ -27,9 +27,9 @@ export function extend(host: ExtensionHost): Extension {
     view: () => engine.view(),
     isOnline: (group) => engine.queries.status(group) === "online",
     troubles: host.troubles,
-    calm: host.calm,
+    calm: host.waitForLowLoad,
     probeWitness: async () => {
-      await arbiters.writeProbe?.now();
+      await arbiters.writeProbe?.probeNow();
       return arbiters.writeProbe?.obstacles() ?? [];
     },
     publish: () => readiness.publish(),

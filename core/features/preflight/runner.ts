@@ -21,7 +21,7 @@ import { obstaclesOf, withWriteFailure } from "./obstacles.ts";
 import type { HeardPath, PeerAnswer, PeerNews } from "./peers.ts";
 import { readinessOf, readyNow } from "./report.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
-import type { Calm } from "../../agent/inbox.ts";
+import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import type { Contexts } from "../../agent/contexts.ts";
 import { type Handler, handler } from "../../agent/channel/question.ts";
 import { pathDownMs } from "../../agent/interconnect/interconnect.ts";
@@ -49,7 +49,7 @@ export interface PreflightRunnerParts {
   isOnline(group: string): boolean;
   troubles?(): readonly Trouble[];
   /** Waits while the server is overloaded. */
-  calm?: Calm;
+  calm?: WaitForLowLoad;
   /** Tests that the witness accepts writes. Never rejects. */
   probeWitness(): Promise<readonly Obstacle[]>;
   /** Shares the obstacles with the other servers at once. */

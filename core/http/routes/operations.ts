@@ -69,7 +69,7 @@ export const OPERATION_ROUTES: readonly Route[] = Object.entries(OPERATIONS).map
       const { on, reason = "" } = body as { on?: string; reason?: string };
       const asked = request({ ...body as Values, reason: plainText(reason).trim() || undefined }, by);
       if (body.dryRun === true) {
-        const { refused, took } = await agent.operations.rehearse(asked);
+        const { refused, took } = await agent.operations.dryRun(asked);
         return refusable(refused, { accepted: false, ...defined({ took }) });
       }
       const operated = await agent.operations.execute(asked, on).catch((thrown: Error) => {

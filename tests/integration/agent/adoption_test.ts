@@ -36,12 +36,12 @@ async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
     plugin: { check: () => Promise.resolve(verdicts[Math.min(checks++, verdicts.length - 1)]) },
   } as unknown as MonitorConfig;
   const contexts = new Contexts("server1", {} as Os, { callTimeoutMs: 1 }, () => quiet, () => 0);
-  const reportUnseen = (name: string) => reported.push(name);
+  const reportInconclusive = (name: string) => reported.push(name);
   const parts = {
     config: { monitors: [monitor] },
     contexts,
     signal: never,
-    reportUnseen,
+    reportInconclusive,
     thawed: () => checks >= thaw,
   };
   const failure = await inspect(groupOf(), parts);

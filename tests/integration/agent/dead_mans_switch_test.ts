@@ -28,7 +28,7 @@ function guarded(os = new FakeOs(), reported: JournalEvent[] = [], timing = TIMI
 
 timerTest("a switch gets the lease's end plus the tolerated stall as soon as it is armed", async () => {
   const { os, guard, contexts } = guarded();
-  guard.live();
+  guard.updateLease();
   assert.deepEqual(os.alive, []);
   await guard.arm(signal);
   assert.deepEqual(os.alive, [590]);
@@ -39,20 +39,20 @@ timerTest("a switch gets the lease's end plus the tolerated stall as soon as it 
 timerTest("a switch is updated only when the lease ends noticeably later, and not by an expired lease", async () => {
   const { os, lease, guard, contexts } = guarded();
   await guard.arm(signal);
-  guard.live();
+  guard.updateLease();
   lease.leftMs = 510;
-  guard.live();
+  guard.updateLease();
   assert.equal(os.alive.length, 1);
   lease.leftMs = 800;
-  guard.live();
+  guard.updateLease();
   assert.equal(os.alive.at(-1), 890);
   for (const leftMs of [-91, -Infinity, 100]) {
     lease.leftMs = leftMs;
-    guard.live();
+    guard.updateLease();
   }
   assert.equal(os.alive.length, 2);
   await guard.disarm();
-  guard.live();
+  guard.updateLease();
   assert.equal(os.alive.length, 2);
   contexts.close();
 });

@@ -133,7 +133,7 @@ async function armed(extras, servers = ["server1", "server2"]) {
     postpone: (_g, _pid, ms) => updates.push(`later ${ms}`),
   };
   const config = { ...group(...slow([], { db: 1 })), servers };
-  const guard = new GroupSwitch(config, contexts, () => POOLED, { switches, mayEndMachine: true, ...extras });
+  const guard = new GroupSwitch(config, contexts, () => POOLED, { switches, mayTakePowerAction: true, ...extras });
   await guard.arm(signal);
   return { guard, told: updates, lease, os, [Symbol.asyncDispose]: () => guard.disarm().then(() => contexts.close()) };
 }
@@ -149,7 +149,7 @@ timerTest("a switch has the last resort only where the agent has it, and another
     otherWays: [["end", "shutdown"]],
     withinMs: 170,
   });
-  assert.equal(await resortOf({ mayEndMachine: false }), undefined);
+  assert.equal(await resortOf({ mayTakePowerAction: false }), undefined);
   assert.equal(await resortOf({ emergencyStop: "stop-service" }), undefined);
   assert.equal(await resortOf({}, ["server1"]), undefined);
 });
@@ -160,7 +160,7 @@ timerTest("only a lease moves the deadline, and a confirmation replaces a switch
   lease.leftMs = -1;
   const letGo = guard.hold();
   await sleep(10_000);
-  guard.live();
+  guard.updateLease();
   os.fire();
   await sleep(1);
   letGo();

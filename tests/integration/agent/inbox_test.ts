@@ -63,7 +63,7 @@ function afterStep(events: number, ms: number, { intervalMs = HOUR_MS, leaseLeft
   box.intervalMs = intervalMs;
   for (let count = 0; count < events; count++) box.put(ANSWER);
   box.take();
-  box.worked(ms);
+  box.recordWork(ms);
   return { box, taken };
 }
 
@@ -94,8 +94,8 @@ timerTest("inbox: other work waits for the end of an overload, but not forever",
   for (const [overloadMs, fromMs, toMs] of [[0, 0, 0], [10_000, 10_000, 14_000], [HOUR_MS, 60_000, 62_000]]) {
     const { box } = afterStep(0, overloadMs > 0 ? 500 : 0, { intervalMs: 1_000 });
     const startedMs = performance.now();
-    const load = setInterval(() => performance.now() - startedMs <= overloadMs && box.worked(500), 1_000);
-    await box.calm(signal);
+    const load = setInterval(() => performance.now() - startedMs <= overloadMs && box.recordWork(500), 1_000);
+    await box.waitForLowLoad(signal);
     clearInterval(load);
     const waitedMs = performance.now() - startedMs;
     assert.ok(waitedMs >= fromMs && waitedMs <= toMs, `${waitedMs} ms in an overload of ${overloadMs} ms`);
@@ -107,10 +107,10 @@ timerTest("inbox: other work waits longer while an overload puts the leases at r
   for (const [overloadMs, fromMs, toMs] of [[0, 0, 0], [100_000, 130_000, 134_000], [HOUR_MS, 600_000, 602_000]]) {
     const box = new Inbox(() => {}, undefined, () => true);
     box.intervalMs = 1_000;
-    box.worked(overloadMs > 0 ? 500 : 0);
+    box.recordWork(overloadMs > 0 ? 500 : 0);
     const startedMs = performance.now();
-    const load = setInterval(() => performance.now() - startedMs <= overloadMs && box.worked(500), 1_000);
-    await box.calm(signal, 0);
+    const load = setInterval(() => performance.now() - startedMs <= overloadMs && box.recordWork(500), 1_000);
+    await box.waitForLowLoad(signal, 0);
     clearInterval(load);
     const waitedMs = performance.now() - startedMs;
     assert.ok(waitedMs >= fromMs && waitedMs <= toMs, `${waitedMs} ms in an overload of ${overloadMs} ms`);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
-import { NewsReader, writeNews } from "../../../core/agent/interconnect/news.ts";
+import { encodeState, StateReader } from "../../../core/agent/interconnect/news.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import { acquainted } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
@@ -117,7 +117,7 @@ function run(up: readonly string[], forMs: number): Run {
 
 /** Encodes and decodes a heartbeat. Each receiver gets its own header and the same state. */
 function through(heartbeat: Heartbeat, others: readonly string[], result: Run): Step[] {
-  const [news, reader] = [writeNews(heartbeat), new NewsReader()];
+  const [news, reader] = [encodeState(heartbeat), new StateReader()];
   return others.map((me) => {
     const packet = pack(KEY, "cluster", me, heartbeat, news);
     result.packetBytes = Math.max(result.packetBytes, packet.length);

@@ -27,21 +27,21 @@ Deno.test("new resources: all are new in a new cluster, also after a restart, un
     const awaited = { resource: null, monitors: ["m"], told: true, beganMs: 0 };
     list.observe(seen({ phase: "activating", raised: 2 }));
     list.observe(seen({ phase: "online", raised: 3, awaited }));
-    assert.deepEqual(list.spared, ["db", "app"]);
+    assert.deepEqual(list.exemptFromPowerAction, ["db", "app"]);
     assert.ok(list.observe(seen({ phase: "online", raised: 1 })));
     await list.saved();
-    assert.deepEqual((await NewResources.open(config, WON)).spared, ["app"]);
+    assert.deepEqual((await NewResources.open(config, WON)).exemptFromPowerAction, ["app"]);
   }));
 
 Deno.test("new resources: none is new after an upgrade, but one that is added, retyped or added again is", () =>
   inFolder(async (dir) => {
     const list = await NewResources.open(configOf(dir, DB), WON);
-    assert.deepEqual(list.spared, []);
+    assert.deepEqual(list.exemptFromPowerAction, []);
     list.change(configOf(dir, DB, APP));
-    assert.deepEqual(list.spared, ["app"]);
+    assert.deepEqual(list.exemptFromPowerAction, ["app"]);
     for (const db of [{ ...DB, type: "other" }, DB]) {
       list.change(configOf(dir, db));
-      assert.deepEqual(list.spared, ["db"]);
+      assert.deepEqual(list.exemptFromPowerAction, ["db"]);
     }
     await list.saved();
   }));

@@ -58,7 +58,7 @@ Deno.test("an isolated server reaches nothing, and fences no other server before
   /** Calls all three targets. Returns which of them were reached. */
   const reached = async () => {
     events.length = 0;
-    outside.witness!.ask({ do: "witness-read", group: "g", request: 1 });
+    outside.witness!.submit({ do: "witness-read", group: "g", request: 1 });
     await outside.fencing.fenceServer("server2", 1);
     const answer = <Type extends Event["type"]>(type: Type) => events.find((event) => event.type === type);
     await eventually("answers", () => answer("witness") !== undefined && answer("tie-breaker") !== undefined);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { MachineEnd, POWER_WINDOW_MS, PowerLog } from "../../../core/agent/power/machine_end.ts";
+import { POWER_WINDOW_MS, PowerActions, PowerLog } from "../../../core/agent/power/machine_end.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { clause } from "../../../core/sentences/why.ts";
@@ -82,7 +82,7 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
         assert.ok(withinMs > 0 && withinMs <= 15_000, `${withinMs} ms`);
       },
     };
-    const end = new MachineEnd({ os }, log, () => []);
+    const end = new PowerActions({ os }, log, () => []);
     await end.execute({ do: "power", action: "shutdown", reason: asked("emergency-stop"), counts: false });
     await end.execute({ do: "power", action: "reboot", reason: asked("monitor"), counts: true });
     assert.deepEqual(done, [
@@ -91,7 +91,7 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
     ]);
     const sick = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
     const watch = new Stopwatch();
-    await new MachineEnd({ os }, sick, () => [350]).execute({
+    await new PowerActions({ os }, sick, () => [350]).execute({
       do: "power",
       action: "reboot",
       reason: asked("sick"),
@@ -101,7 +101,7 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
     assert.equal(done.at(-1), `reboot ${clause(asked("sick"))} with 1 noted`);
     const order = { do: "power", action: "shutdown", reason: asked("said"), counts: true } as const;
     await assert.rejects(
-      new MachineEnd({ os, noPower: true }, log, () => []).execute(order),
+      new PowerActions({ os, noPower: true }, log, () => []).execute(order),
       /shutdown skipped .*said/,
     );
     assert.equal(done.length, 3, "with --no-power no request ends the machine");

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
-import { MachineEnd, PowerLog } from "../../../core/agent/power/machine_end.ts";
+import { PowerActions, PowerLog } from "../../../core/agent/power/machine_end.ts";
 import { PowerReasons } from "../../../core/agent/power/power_reasons.ts";
 import { messageOf } from "../../../core/sentences/reason.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
@@ -48,7 +48,7 @@ Deno.test("power reasons: a disk that hangs or fails does not prevent the action
     const done: string[] = [];
     const os = { power: (action: string) => Promise.resolve(void done.push(action)) };
     for (const save of [() => new Promise<void>(() => {}), () => Promise.reject(new Error("full"))]) {
-      const end = new MachineEnd({ os }, await PowerLog.open(dir), () => [], { save });
+      const end = new PowerActions({ os }, await PowerLog.open(dir), () => [], { save });
       await end.execute({ do: "power", action: "reboot", reason: WHY });
     }
     assert.deepEqual(done, ["reboot", "reboot"]);

@@ -184,9 +184,9 @@ Deno.test("a move to a server that fails its preflight is refused, and accepted 
     await two.agent.api.preflight(false);
     await eventually("server1 has fetched the report", () => one.agent.view().preflight!.peers.server2 !== undefined);
     for (const { agent: { operations } } of [one, two]) {
-      assert.equal((await operations.rehearse(move)).refused?.kind, "target-unfit");
+      assert.equal((await operations.dryRun(move)).refused?.kind, "target-unfit");
       assert.equal((await operations.execute(move, "server2")).refused?.kind, "target-unfit");
-      assert.equal((await operations.rehearse({ ...move, force: true })).refused, undefined);
+      assert.equal((await operations.dryRun({ ...move, force: true })).refused, undefined);
     }
     await Deno.writeTextFile(unit, "stopped");
     assert.deepEqual(await one.agent.operations.execute(move), { on: "server1" });

@@ -46,7 +46,7 @@ const textIn = (dir: string, name: string) => Deno.readTextFile(join(dir, name))
 
 Deno.test("the preview's first file is the saved state, with or without a second, and reading changes neither", () =>
   inFolder(async (dir) => {
-    const whole = { state: translated(3), remembers: true, complaints: [] };
+    const whole = { state: translated(3), remembers: true, warnings: [] };
     await put(dir, LATEST, previewText(3));
     assert.deepEqual(await recall(dir), whole);
     await put(dir, BEFORE, previewText(2));
@@ -61,8 +61,8 @@ Deno.test("the preview's second file may lack a vote, so it is not trusted, even
     await put(dir, BEFORE, previewText(2));
     assert.match((await storedState(dir, OWNER)).damage.join(), /state\.json is corrupt/);
     for (const complaint of ["state-unreadable", "state-missing"]) {
-      const { state, remembers, complaints } = await recall(dir);
-      assert.deepEqual([state, remembers, complaints.map(({ kind }) => kind)], [translated(2), false, [complaint]]);
+      const { state, remembers, warnings } = await recall(dir);
+      assert.deepEqual([state, remembers, warnings.map(({ kind }) => kind)], [translated(2), false, [complaint]]);
     }
   }));
 
@@ -76,12 +76,12 @@ Deno.test("the first write replaces the file that the preview would read, and br
       stateOf(4),
       previewText(3),
     ]);
-    assert.deepEqual(await recall(dir), { state: stateOf(4), remembers: true, complaints: [] });
+    assert.deepEqual(await recall(dir), { state: stateOf(4), remembers: true, warnings: [] });
     await using(dir, async (file) => {
       await file.save(stateOf(5));
       await eventually("both files the same", async () => await textIn(dir, LATEST) === await textIn(dir, BEFORE));
     });
-    assert.deepEqual(await recall(dir), { state: stateOf(5), remembers: true, complaints: [] });
+    assert.deepEqual(await recall(dir), { state: stateOf(5), remembers: true, warnings: [] });
   }));
 
 Deno.test("a state that the preview wrote on another instance is not trusted", () =>
@@ -89,7 +89,7 @@ Deno.test("a state that the preview wrote on another instance is not trusted", (
     await put(dir, LATEST, previewText(3, {}, "i-0000000a"));
     for (const [instance, remembers] of [["i-0000000a", true], ["i-0000000b", false]] as const) {
       const file = await StateFile.open(dir, OWNER, () => ({ instance }));
-      assert.equal((await file.recall().finally(() => file.close())).remembers, remembers);
+      assert.equal((await file.load().finally(() => file.close())).remembers, remembers);
     }
   }));
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { TokenBucket } from "../../../core/base/token_bucket.ts";
-import { Refusals } from "../../../core/agent/interconnect/refusals.ts";
+import { RefusalLog } from "../../../core/agent/interconnect/refusals.ts";
 import type { JournalEvent, Trouble } from "../../../core/cluster/reasons/happening.ts";
 
-function listening(): { reported: JournalEvent[]; at: { ms: number }; refusals: Refusals } {
+function listening(): { reported: JournalEvent[]; at: { ms: number }; refusals: RefusalLog } {
   const reported: JournalEvent[] = [];
   const at = { ms: 0 };
-  return { reported, at, refusals: new Refusals((journalEvent) => reported.push(journalEvent), () => at.ms) };
+  return { reported, at, refusals: new RefusalLog((journalEvent) => reported.push(journalEvent), () => at.ms) };
 }
 
 const unreadable = (message: string): Trouble => ({

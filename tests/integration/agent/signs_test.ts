@@ -8,12 +8,12 @@ import { createSocket } from "node:dgram";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import {
   type BeaconPacket,
-  isSign,
+  isBeacon,
   momentOf,
-  packSign,
-  unpackSign,
+  packBeacon,
+  unpackBeacon,
 } from "../../../core/agent/interconnect/beacon_packet.ts";
-import type { Unclear } from "../../../core/agent/interconnect/beacons.ts";
+import type { UnclearEvent } from "../../../core/agent/interconnect/beacons.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
@@ -34,11 +34,11 @@ const REASON = Array.from({ length: 60 }, (_, n) => `reason ${n * 7919}`).join("
 interface End {
   wire: Interconnect;
   heard: Heartbeat[];
-  unclear: Unclear[];
+  unclear: UnclearEvent[];
 }
 
 async function open(me: string, own: Endpoint, peer: string, theirs: Endpoint, key = KEY): Promise<End> {
-  const [heard, unclear]: [Heartbeat[], Unclear[]] = [[], []];
+  const [heard, unclear]: [Heartbeat[], UnclearEvent[]] = [[], []];
   const wire = await Interconnect.open({
     cluster: "c",
     me,
@@ -219,20 +219,20 @@ Deno.test("a sign is small, and valid only for one server of one cluster with on
     echo: moment,
     bytes: 900,
   };
-  const packet = packSign(KEY, sign);
-  assert.ok(isSign(packet) && packet.length < NARROW - 100);
-  assert.deepEqual(unpackSign(KEY, "c", "server2", packet), sign);
-  assert.equal(unpackSign(OTHER, "c", "server2", packet), undefined);
-  assert.equal(unpackSign(KEY, "d", "server2", packet), undefined);
-  assert.equal(unpackSign(KEY, "c", "server3", packet), undefined);
+  const packet = packBeacon(KEY, sign);
+  assert.ok(isBeacon(packet) && packet.length < NARROW - 100);
+  assert.deepEqual(unpackBeacon(KEY, "c", "server2", packet), sign);
+  assert.equal(unpackBeacon(OTHER, "c", "server2", packet), undefined);
+  assert.equal(unpackBeacon(KEY, "d", "server2", packet), undefined);
+  assert.equal(unpackBeacon(KEY, "c", "server3", packet), undefined);
   for (let at = 0; at < packet.length; at++) {
     const changed = new Uint8Array(packet);
     changed[at]! ^= 1;
-    assert.equal(unpackSign(KEY, "c", "server2", changed), undefined);
+    assert.equal(unpackBeacon(KEY, "c", "server2", changed), undefined);
   }
   for (const bad of [-1, 2 ** 53, Infinity]) {
-    const forged = packSign(KEY, { ...sign, moment: { ...momentOf(moment), sentMs: bad } });
-    assert.equal(unpackSign(KEY, "c", "server2", forged), undefined);
+    const forged = packBeacon(KEY, { ...sign, moment: { ...momentOf(moment), sentMs: bad } });
+    assert.equal(unpackBeacon(KEY, "c", "server2", forged), undefined);
   }
 });
 

@@ -9,12 +9,12 @@ import { createBench } from "../../conformance/bench.ts";
 Deno.test("the last output lines of a start are kept until the next one, without cursor control sequences", async () => {
   await using bench = await createBench();
   const starts = new StartOutputs();
-  const context = starts.watching("db1", bench.context({}));
+  const context = starts.capturing("db1", bench.context({}));
   await context.exec(["sh", "-c", "seq 20; printf 'can\\033[2Jnot bind\\r\\n' >&2; exit 3"]);
   const { program, status, lines } = starts.view.db1!;
   assert.deepEqual([program, status], ["sh", 3]);
   assert.deepEqual(lines, ["16", "17", "18", "19", "20", "can [2Jnot bind"]);
-  starts.watching("db1", bench.context({}));
+  starts.capturing("db1", bench.context({}));
   assert.deepEqual(starts.view, {});
 });
 

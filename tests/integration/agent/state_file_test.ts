@@ -31,14 +31,14 @@ Deno.test("a first start has no saved state and reports no problem", () =>
     assert.deepEqual(await recall(join(dir, "deep", "new")), {
       state: emptyDurableState(),
       remembers: false,
-      complaints: [],
+      warnings: [],
     });
   }));
 
 Deno.test("what was saved last is recalled", () =>
   inFolder(async (dir) => {
     await saveThree(dir);
-    assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, complaints: [] });
+    assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, warnings: [] });
   }));
 
 Deno.test("a state that is shorter than those before leaves nothing of them in its file", () =>
@@ -49,14 +49,14 @@ Deno.test("a state that is shorter than those before leaves nothing of them in i
       await file.save(shorter);
       await file.save(shorter);
     });
-    assert.deepEqual(await recall(dir), { state: shorter, remembers: true, complaints: [] });
+    assert.deepEqual(await recall(dir), { state: shorter, remembers: true, warnings: [] });
     for (const name of FILES) JSON.parse(await Deno.readTextFile(join(dir, name)));
   }));
 
 Deno.test("if the two files differ, the later state is used", () =>
   inFolder(async (dir) => {
     await saveUneven(dir);
-    assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, complaints: [] });
+    assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, warnings: [] });
   }));
 
 Deno.test("a state is written to the file that does not have the latest, so an interrupted write loses nothing", async () => {
@@ -66,11 +66,11 @@ Deno.test("a state is written to the file that does not have the latest, so an i
         const { latest, before } = await saveUneven(dir);
         const bytes = await Deno.readFile(latest);
         await Deno.writeFile(before, bytes.subarray(0, Math.floor(bytes.length * part)));
-        const { state, remembers, complaints } = await recall(dir);
+        const { state, remembers, warnings } = await recall(dir);
         assert.deepEqual(state, stateOf(3));
         assert.equal(remembers, true);
-        assert.equal(complaints.length, 1);
-        assert.match(JSON.stringify(complaints), /"state-unreadable".*state\.json is corrupt/);
+        assert.equal(warnings.length, 1);
+        assert.match(JSON.stringify(warnings), /"state-unreadable".*state\.json is corrupt/);
         assert.equal((await Deno.stat(`${before}.torn`)).isFile, true);
         await using(dir, (file) => file.save(stateOf(4)));
         assert.deepEqual((await recall(dir)).state, stateOf(4));
@@ -109,40 +109,40 @@ Deno.test("damage that no interrupted write explains may hide a later state, so 
     for (const text of ["null", "7", "[]", "{}", '{"format":"2"}']) {
       await saveThree(dir);
       await Deno.writeTextFile(join(dir, "state.json"), text);
-      const { state, remembers, complaints } = await recall(dir);
+      const { state, remembers, warnings } = await recall(dir);
       assert.deepEqual(state, stateOf(3), text);
       assert.equal(remembers, false);
-      assert.equal(complaints.length, 1);
+      assert.equal(warnings.length, 1);
     }
     await saveThree(dir);
     await Deno.remove(join(dir, "state.before.json"));
-    const { state, remembers, complaints } = await recall(dir);
+    const { state, remembers, warnings } = await recall(dir);
     assert.deepEqual([state, remembers], [stateOf(3), false]);
-    assert.deepEqual(complaints, [{ kind: "state-missing", path: join(dir, "state.before.json") }]);
+    assert.deepEqual(warnings, [{ kind: "state-missing", path: join(dir, "state.before.json") }]);
   }));
 
 Deno.test("with both files torn no state is trusted, and both files are named", () =>
   inFolder(async (dir) => {
     await saveThree(dir);
     for (const name of FILES) await Deno.writeTextFile(join(dir, name), "{");
-    const { state, remembers, complaints } = await recall(dir);
+    const { state, remembers, warnings } = await recall(dir);
     assert.deepEqual(state, emptyDurableState());
     assert.equal(remembers, false);
-    assert.equal(complaints.length, 2);
+    assert.equal(warnings.length, 2);
   }));
 
 Deno.test("the very first state survives a crash right after it was synced", () =>
   inFolder(async (dir) => {
     await using(dir, (file) => file.save(stateOf(1)));
     assert.deepEqual([...Deno.readDirSync(dir)].map(({ name }) => name).sort(), ["lock", "state.json"]);
-    assert.deepEqual(await recall(dir), { state: stateOf(1), remembers: true, complaints: [] });
+    assert.deepEqual(await recall(dir), { state: stateOf(1), remembers: true, warnings: [] });
   }));
 
 Deno.test("a failed write keeps the previous state, and is reported", () =>
   inFolder(async (dir) => {
     const { latest, before } = await saveUneven(dir);
     await using(dir, async (file) => {
-      await file.recall();
+      await file.load();
       await Deno.remove(before);
       await Deno.mkdir(before);
       await assert.rejects(file.save(stateOf(4)));
@@ -157,7 +157,7 @@ Deno.test("the state of another server, or of another cluster, is refused with b
     await saveThree(dir);
     for (const owner of [{ cluster: "c", server: "server2" }, { cluster: "d", server: "server1" }]) {
       await assert.rejects(
-        using(dir, (file) => file.recall(), owner),
+        using(dir, (file) => file.load(), owner),
         (error: Error) =>
           error instanceof StateError &&
           error.message.includes(`belongs to server server1 of cluster c, not to ${owner.server} of ${owner.cluster}`),
@@ -257,7 +257,7 @@ Deno.test({
       await first.close();
       await Deno.remove(next);
       await using(dir, async (second) => {
-        assert.deepEqual((await second.recall()).state, stateOf(1));
+        assert.deepEqual((await second.load()).state, stateOf(1));
         await second.save(stateOf(7));
       });
       assert.deepEqual((await recall(dir)).state, stateOf(7));
@@ -274,7 +274,7 @@ Deno.test("a state that came with an image, a snapshot or a replaced volume is n
         await file.close();
       }
     };
-    const recallOn = (facts: MachineFacts) => on(facts, (file) => file.recall());
+    const recallOn = (facts: MachineFacts) => on(facts, (file) => file.load());
     const old: MachineFacts = { instance: "i-0aaaaaaaa", uuid: "u1", installation: "m1", volumes: ["v1", "v2"] };
     await on(old, (file) => file.save(stateOf(1)));
     const same: MachineFacts[] = [
@@ -298,21 +298,21 @@ Deno.test("a state that came with an image, a snapshot or a replaced volume is n
       [{}, /image or snapshot/],
     ];
     for (const [facts, why] of others) {
-      const { state, remembers, complaints } = await recallOn(facts);
+      const { state, remembers, warnings } = await recallOn(facts);
       assert.deepEqual({ state, remembers }, { state: stateOf(1), remembers: false });
-      assert.deepEqual(complaints.map(({ kind }) => kind), ["state-elsewhere"]);
-      assert.match(JSON.stringify(complaints), why);
+      assert.deepEqual(warnings.map(({ kind }) => kind), ["state-elsewhere"]);
+      assert.match(JSON.stringify(warnings), why);
     }
     const here = { ...old, instance: "i-0bbbbbbbb" };
     await on(here, (file) => file.save(stateOf(2)));
-    assert.deepEqual(await recallOn(here), { state: stateOf(2), remembers: true, complaints: [] });
+    assert.deepEqual(await recallOn(here), { state: stateOf(2), remembers: true, warnings: [] });
   }));
 
 Deno.test("a state that was written without machine identifiers is trusted on any machine", () =>
   inFolder(async (dir) => {
     await using(dir, (file) => file.save(stateOf(1)));
     const file = await StateFile.open(dir, OWNER, () => ({ instance: "i-0aaaaaaaa", volumes: ["v1"] }));
-    assert.equal((await file.recall()).remembers, true);
+    assert.equal((await file.load()).remembers, true);
     await file.close();
   }));
 

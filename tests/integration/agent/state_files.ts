@@ -27,7 +27,7 @@ export async function using<T>(dir: string, work: (file: StateFile) => Promise<T
 }
 
 /** The state that an agent reads at its start. */
-export const recall = (dir: string) => using(dir, (file) => file.recall());
+export const recall = (dir: string) => using(dir, (file) => file.load());
 
 /** The two files. */
 export const FILES = ["state.json", "state.before.json"] as const;

@@ -67,5 +67,5 @@ Deno.test("a field that this version does not know does no harm while it is empt
   inFolder(async (dir) => {
     await saveThree(dir);
     for (const name of FILES) await rewrite(join(dir, name), (state) => state.promises = {});
-    assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, complaints: [] });
+    assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, warnings: [] });
   }));

@@ -31,7 +31,7 @@ Deno.test("a new agent waits until the previous agent's switch has exited", () =
     await files.add("failover1", child.pid);
     const ended = child.status;
     const watch = new Stopwatch();
-    await files.outlived("failover1", 10_000, never);
+    await files.waitUntilStopped("failover1", 10_000, never);
     const { passedMs, ownMs } = watch;
     await ended;
     assert.ok(passedMs > 250 && ownMs < 8_000, `${passedMs} ms, ${ownMs} ms its own`);
@@ -42,7 +42,7 @@ Deno.test("the wait for a switch ends at its time limit", () =>
     const child = switchFor(30);
     await files.add("failover1", child.pid);
     const watch = new Stopwatch();
-    await files.outlived("failover1", 200, never);
+    await files.waitUntilStopped("failover1", 200, never);
     assert.ok(watch.ownMs < 5_000);
     child.kill("SIGKILL");
     await child.status;
@@ -52,14 +52,14 @@ Deno.test("neither an unrelated process with the same PID nor a disarmed switch 
   withFiles(async (files, dir) => {
     await files.add("group / with a slash", Deno.pid);
     const watch = new Stopwatch();
-    await files.outlived("group / with a slash", 10_000, never);
-    assert.equal(await files.working("group / with a slash"), undefined);
+    await files.waitUntilStopped("group / with a slash", 10_000, never);
+    assert.equal(await files.runningPid("group / with a slash"), undefined);
     await files.forget("group / with a slash");
     await files.add("failover2", 1);
     await files.postpone("failover2", 1, 1_000);
     await files.forget("failover2");
-    await files.outlived("failover2", 10_000, never);
-    await files.outlived("never there", 10_000, never);
+    await files.waitUntilStopped("failover2", 10_000, never);
+    await files.waitUntilStopped("never there", 10_000, never);
     assert.ok(watch.ownMs < 2_000);
     assert.deepEqual([...Deno.readDirSync(dir)], []);
   }));
@@ -77,7 +77,7 @@ Deno.test("a new agent also waits for a switch of the preview release", () =>
     await output.read();
     await output.cancel();
     await files.add("failover1", child.pid);
-    const waiting = files.outlived("failover1", 240_000, never).then(() => "outlived");
+    const waiting = files.waitUntilStopped("failover1", 240_000, never).then(() => "outlived");
     const first = await Promise.race([waiting, sleep(200)]);
     await child.stdin.close();
     await Promise.all([child.status, waiting]);

@@ -221,9 +221,9 @@ timerTest("new tie-breakers are probed alongside the current ones until they res
   try {
     await eventually("the first answers", () => seen.length >= 2);
     const next = { quorum: [tieBreaker("new", named("new"))], tieBreaker: "any" as const };
-    const others = await asked.others(next, new AbortController().signal);
+    const others = await asked.stage(next, new AbortController().signal);
     assert.ok(seen.every((message) => /old/.test(message)), seen.join());
-    others.take();
+    others.commit();
     assert.match(seen.at(-1)!, /new/);
     assert.deepEqual(asked.states.map(({ name }) => name), ["new"]);
     const count = seen.length;
@@ -246,7 +246,7 @@ timerTest("new tie-breakers that don't respond replace nothing, and the reason i
   try {
     const next = { quorum: [tieBreaker("new", silent)], tieBreaker: "any" as const };
     await assert.rejects(
-      asked.others(next, new AbortController().signal, 100),
+      asked.stage(next, new AbortController().signal, 100),
       /server1 .*new tie-breakers \(.*is silent.*\)/,
     );
     const count = seen.length;
@@ -280,7 +280,7 @@ timerTest("the last probe of new tie-breakers has finished when their failure is
   try {
     const next = { quorum: [{ ...tieBreaker("new", slow), timeoutMs: 60_000 }], tieBreaker: "any" as const };
     await assert.rejects(
-      asked.others(next, new AbortController().signal, 50),
+      asked.stage(next, new AbortController().signal, 50),
       /server1 .*new tie-breakers/,
     );
     assert.deepEqual([begun, over], [1, 1]);
@@ -316,9 +316,9 @@ timerTest(
     tieBreakers.start();
     await eventually("the old one is asked", () => running === 1);
     const next = { quorum: [slow("new", () => asked++ === 0)], tieBreaker: "any" as const };
-    const others = await tieBreakers.others(next, new AbortController().signal);
+    const others = await tieBreakers.stage(next, new AbortController().signal);
     await eventually("the new one is asked again", () => running === 2);
-    others.take();
+    others.commit();
     await tieBreakers.close();
     contexts.close();
     assert.deepEqual(over.sort(), ["new", "old"]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { PacketFilter } from "../../../core/agent/interconnect/packet_filter.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
-import { Trials } from "../../../core/agent/interconnect/unproven_incarnations.ts";
+import { UnprovenIncarnations } from "../../../core/agent/interconnect/unproven_incarnations.ts";
 
 const PLACES = 4;
 const TURN_MS = 5_000;
@@ -25,7 +25,7 @@ function drawn(seed: number): (below: number) => number {
  * packets were admitted.
  */
 function replayed(
-  trials: Trials,
+  trials: UnprovenIncarnations,
   { recorded, startsMs, forMs, perSecond = 50, everyMs = 200 }: {
     recorded: number;
     startsMs: number;
@@ -54,7 +54,11 @@ for (const recorded of [3, 4, 12, 60, 63]) {
   const boundMs = Math.floor(recorded / PLACES) * TURN_MS;
   Deno.test(`trials: with ${recorded} old incarnations replayed endlessly, a new one has its turn within ${boundMs} ms`, () => {
     for (const startsMs of [0, 2_300, 61_700]) {
-      const { waitedMs, came, most, seconds } = replayed(new Trials(), { recorded, startsMs, forMs: 200_000 });
+      const { waitedMs, came, most, seconds } = replayed(new UnprovenIncarnations(), {
+        recorded,
+        startsMs,
+        forMs: 200_000,
+      });
       // It sends every 200 ms, and each turn begins with a packet.
       const lateMs = 400 + 20 * Math.ceil(boundMs / TURN_MS);
       assert.ok(waitedMs <= boundMs + lateMs, `${waitedMs} ms after ${startsMs} ms`);
@@ -65,7 +69,7 @@ for (const recorded of [3, 4, 12, 60, 63]) {
 }
 
 Deno.test("trials: a lone incarnation keeps its turn, and one that has fallen silent gives up its slot", () => {
-  const trials = new Trials();
+  const trials = new UnprovenIncarnations();
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(lifeOf(0), nowMs), `${nowMs} ms`);
   for (let at = 1; at < MAX_LIVES; at++) trials.takeTurn(lifeOf(at), 60_000);
   assert.equal(trials.size, MAX_LIVES);
@@ -74,7 +78,7 @@ Deno.test("trials: a lone incarnation keeps its turn, and one that has fallen si
 });
 
 Deno.test("trials: an incarnation that keeps sending is unaffected when another falls silent and is forgotten", () => {
-  const trials = new Trials();
+  const trials = new UnprovenIncarnations();
   assert.ok(trials.takeTurn(lifeOf(1), 0));
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(lifeOf(0), nowMs), `${nowMs} ms`);
   assert.equal(trials.size, 1);
@@ -82,7 +86,7 @@ Deno.test("trials: an incarnation that keeps sending is unaffected when another 
 });
 
 Deno.test("trials: turns rotate evenly, even if some send more", () => {
-  const trials = new Trials();
+  const trials = new UnprovenIncarnations();
   const turns = new Map<number, number>();
   const lives = Array.from({ length: 20 }, (_, at) => lifeOf(at));
   for (let nowMs = 0; nowMs < 400_000; nowMs += 100) {
@@ -103,7 +107,7 @@ Deno.test("trials: excess incarnations use no more memory, get no more packets i
     const recorded = 128;
     const forMs = 4 * 160_000;
     const settings = { recorded, startsMs: 30_000, forMs, perSecond: 5, everyMs: 2_000 };
-    const { waitedMs, came, most, seconds } = replayed(new Trials(drawn(seed)), settings);
+    const { waitedMs, came, most, seconds } = replayed(new UnprovenIncarnations(drawn(seed)), settings);
     assert.ok(most <= MAX_LIVES, `${most}`);
     assert.ok(came <= PLACES * inSeconds(seconds), `${came} in ${seconds} s`);
     if (waitedMs < forMs) turns++;
@@ -113,7 +117,7 @@ Deno.test("trials: excess incarnations use no more memory, get no more packets i
 });
 
 Deno.test("trials: a new incarnation in every packet uses no more memory, and gets no more packets in", () => {
-  const trials = new Trials();
+  const trials = new UnprovenIncarnations();
   let came = 0;
   for (let number = 0; number < 20_000; number++) if (trials.takeTurn(lifeOf(number), number / 2)) came++;
   assert.equal(trials.size, MAX_LIVES);

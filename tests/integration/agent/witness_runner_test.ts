@@ -64,9 +64,9 @@ async function on(
     await work({
       runner,
       answers,
-      read: (group = "g") => runner.ask({ do: "witness-read", group, request: ++request }),
+      read: (group = "g") => runner.submit({ do: "witness-read", group, request: ++request }),
       write: (expected, group = "g") =>
-        runner.ask({ do: "witness-write", group, request: ++request, expected, record: RECORD }),
+        runner.submit({ do: "witness-write", group, request: ++request, expected, record: RECORD }),
       next: async () => {
         await eventually("an answer", () => answers.length > taken);
         return answers[taken++]!.outcome;

@@ -1,6 +1,6 @@
 /** Configurations with the variations and mistakes that people really write, loaded with the real types. */
 import assert from "node:assert/strict";
-import { MAX_NEWS_BYTES, writeNews } from "../../../core/agent/interconnect/news.ts";
+import { encodeState, MAX_STATE_BYTES } from "../../../core/agent/interconnect/news.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { editedText, valuesIn } from "../../../core/config/edited_text.ts";
 import { GROUPS } from "../../../core/config/cluster.ts";
@@ -115,11 +115,11 @@ Deno.test("the limits of groups agree with the size of real heartbeats", async (
     const step = machine.engine.step.bind(machine.engine);
     machine.engine.step = (...event) => {
       const output = step(...event);
-      if (output.heartbeat) sizes.push(writeNews(output.heartbeat).text.split("\n")[11].length + 1);
+      if (output.heartbeat) sizes.push(encodeState(output.heartbeat).text.split("\n")[11].length + 1);
       return output;
     };
   }
   world.run(5_000);
-  assert.ok(GROUPS.most * sizes.at(-1) > MAX_NEWS_BYTES, `${Math.min(...sizes)} ${sizes.at(-1)}`);
-  assert.ok(GROUPS.safe * Math.max(...sizes) < MAX_NEWS_BYTES, String(Math.max(...sizes)));
+  assert.ok(GROUPS.most * sizes.at(-1) > MAX_STATE_BYTES, `${Math.min(...sizes)} ${sizes.at(-1)}`);
+  assert.ok(GROUPS.safe * Math.max(...sizes) < MAX_STATE_BYTES, String(Math.max(...sizes)));
 });

@@ -18,7 +18,7 @@ async function mark(text: string): Promise<void> {
 }
 
 const file = await StateFile.open(directory, WRITER);
-await file.recall();
+await file.load();
 for (let number = Number(first); number < Number(first) + Number(count); number++) {
   await file.save(savedState(number));
   await mark(`saved-${number}`);

@@ -38,8 +38,8 @@ Deno.test("activity: a process scan runs during a check that is about to time ou
     begun.resolve();
     return Promise.resolve({ io: new Map(), isBlocked: true, isAbsent: false });
   }, () => nowMs += 1_000);
-  watch.beside(2, signal).checkEnded();
-  const slow = watch.beside(20, signal);
+  watch.duringCheck(2, signal).checkEnded();
+  const slow = watch.duringCheck(20, signal);
   await begun.promise;
   slow.checkEnded();
   assert.deepEqual([await slow.activity(), samples], ["blocked", 1]);

@@ -22,7 +22,7 @@ function withAddress(work: Parameters<typeof withOrders>[1]): Promise<void> {
   const started: typeof work = async (bench) => {
     assert.equal(await bench.orders.repair("ip", 5_000), false);
     await bench.order(up("ip"));
-    bench.orders.live();
+    bench.orders.updateSwitch();
     os.calls.length = 0;
     await work(bench);
   };
@@ -33,8 +33,8 @@ timerTest(
   "the dead man's switch may not release the group during a repair",
   () =>
     withAddress(async ({ os, orders }) => {
-      await Promise.all([orders.repair("ip", 5_000), sleep(500).then(() => orders.live())]);
-      orders.live();
+      await Promise.all([orders.repair("ip", 5_000), sleep(500).then(() => orders.updateSwitch())]);
+      orders.updateSwitch();
       assert.deepEqual(os.calls, ["unsettled", "repairing", "repaired", "settled"]);
     }),
 );

@@ -1,7 +1,7 @@
 /** Tests how the agent reacts to an uncaught error in its own code. */
 import assert from "node:assert/strict";
 import { messageOf } from "../../../core/sentences/reason.ts";
-import { Breakdown, type BreakdownPorts } from "../../../core/agent/breakdown.ts";
+import { FatalErrorHandler, type FatalErrorPorts } from "../../../core/agent/breakdown.ts";
 import { eventually } from "./helpers.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -10,7 +10,7 @@ const wording = wordingOf(import.meta);
 function broken(leave: () => void = () => {}, leaveMs = 60_000) {
   const logged: string[] = [];
   const did: string[] = [];
-  const ports: BreakdownPorts = {
+  const ports: FatalErrorPorts = {
     record: (reasons) => logged.push(...reasons.map((reason) => `${reason.code}: ${messageOf(reason)}`)),
     leave: () => {
       did.push("leave");
@@ -18,7 +18,7 @@ function broken(leave: () => void = () => {}, leaveMs = 60_000) {
     },
     abandon: (reason) => did.push(`abandon: ${reason}`),
   };
-  return { said: logged, did, breakdown: new Breakdown(ports, leaveMs) };
+  return { said: logged, did, breakdown: new FatalErrorHandler(ports, leaveMs) };
 }
 
 Deno.test("breakdown: an uncaught error is logged with its location, and the agent shuts down gracefully", async (t) => {

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { CombinedAnswer, type TieBreakerAnswer, type Together } from "../../../core/agent/votes/tie_breakers.ts";
+import { CombinedAnswer, type CombinedResult, type TieBreakerAnswer } from "../../../core/agent/votes/tie_breakers.ts";
 
 const answer = (name: string, startedMs: number, reached = true, tookMs = 1): TieBreakerAnswer => ({
   name,
@@ -14,7 +14,11 @@ const answer = (name: string, startedMs: number, reached = true, tookMs = 1): Ti
 });
 
 /** Returns the combined result of the tie-breakers after each of the answers. */
-function after(mode: "any" | "all", answers: TieBreakerAnswer[], tieBreakers = ["a", "b"]): (Together | undefined)[] {
+function after(
+  mode: "any" | "all",
+  answers: TieBreakerAnswer[],
+  tieBreakers = ["a", "b"],
+): (CombinedResult | undefined)[] {
   const combined = new CombinedAnswer(tieBreakers, mode);
   return answers.map((one) => combined.add(one));
 }

@@ -1,7 +1,12 @@
 /** Tests the filter that drops forged and replayed packets on the interconnect. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type Guest, HEAD_BYTES, PacketFilter, UNNUMBERED } from "../../../core/agent/interconnect/packet_filter.ts";
+import {
+  type AcceptedPacket,
+  HEADER_BYTES,
+  PacketFilter,
+  UNNUMBERED,
+} from "../../../core/agent/interconnect/packet_filter.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
@@ -12,10 +17,10 @@ const door = (me: string, key = KEY, cluster = "c") =>
   new PacketFilter(cluster, me, NAMES.filter((name) => name !== me), new KeyRing([key]));
 
 /** Passes a packet to the filter, and asserts that it is accepted. */
-function letIn(at: PacketFilter, packet: Uint8Array, path = 0, nowMs = 0): Guest {
+function letIn(at: PacketFilter, packet: Uint8Array, path = 0, nowMs = 0): AcceptedPacket {
   const guest = at.check(packet, path, nowMs);
   assert.equal(typeof guest, "object", String(guest));
-  return guest as Guest;
+  return guest as AcceptedPacket;
 }
 
 /** Makes `at` accept `from` as the proven current incarnation of its server. */
@@ -36,13 +41,13 @@ Deno.test("packet filter: a wrapped packet is accepted with its sender and body,
 Deno.test("packet filter: random bytes, a changed header, and a wrong key, cluster or receiver are rejected", () => {
   const at = door("server1");
   const packet = door("server2").wrap("server1", BODY);
-  for (let bit = 0; bit < HEAD_BYTES * 8; bit++) {
+  for (let bit = 0; bit < HEADER_BYTES * 8; bit++) {
     const changed = Uint8Array.from(packet);
     changed[bit >> 3]! ^= 1 << (bit & 7);
     assert.equal(typeof at.check(changed, 0, 0), "string", `bit ${bit}`);
   }
   fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => typeof at.check(bytes, 0, 0) === "string"));
-  for (let length = 0; length <= HEAD_BYTES; length++) {
+  for (let length = 0; length <= HEADER_BYTES; length++) {
     assert.equal(at.check(packet.subarray(0, length), 0, 0), "shape");
   }
   const others = [
@@ -119,8 +124,8 @@ Deno.test("packet filter: a sender with the key that is no configured server is 
   const results = Array.from({ length: 1_000 }, () => at.check(other.wrap("server1", BODY), 0, 0));
   const guests = results.filter((one) => typeof one === "object");
   assert.ok(guests.length >= 1 && guests.length <= 50, `${guests.length}`);
-  assert.equal((guests[0] as Guest).from, undefined);
-  assert.equal(at.admit(guests[0] as Guest), false);
+  assert.equal((guests[0] as AcceptedPacket).from, undefined);
+  assert.equal(at.admit(guests[0] as AcceptedPacket), false);
 });
 
 Deno.test("packet filter: an unnumbered packet is accepted at any age, but only from the current incarnation and at a limited rate", () => {

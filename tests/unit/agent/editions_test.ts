@@ -14,7 +14,7 @@ function sender() {
     revisions.next(heartbeatOf("server1", ++sequence, { sentMs: sequence * INTERVAL_MS, groups }));
     return revisions.isKnownTo("server2");
   };
-  return { send, acknowledge: (ago = 0) => revisions.heard("server2", (sequence - ago) * INTERVAL_MS) };
+  return { send, acknowledge: (ago = 0) => revisions.noteAck("server2", (sequence - ago) * INTERVAL_MS) };
 }
 
 Deno.test("heartbeat state: it is sent in full until a heartbeat that contains it is acknowledged", () => {

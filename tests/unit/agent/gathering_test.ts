@@ -1,6 +1,6 @@
 /** Tests how the startup cleanups of several groups wait for each other to share one scan for leftover processes. */
 import assert from "node:assert/strict";
-import { Gathering } from "../../../core/agent/groups/gathering.ts";
+import { ScanBarrier } from "../../../core/agent/groups/gathering.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
@@ -9,7 +9,7 @@ import { sleep } from "./helpers.ts";
  * null if it never scans.
  */
 function scanTimes(stopsMs, skipping = []) {
-  const [gathering, startedMs] = [new Gathering(), performance.now()];
+  const [gathering, startedMs] = [new ScanBarrier(), performance.now()];
   return Promise.all(stopsMs.map((ms, index) =>
     gathering.during(async () => {
       await sleep(ms);

@@ -28,9 +28,9 @@ async function goesOn(
       remove: (name) => recordAndReturn(`monitor ${name} removed`, Promise.resolve()),
     },
     tieBreakers: {
-      others: () =>
+      stage: () =>
         Promise.resolve({
-          take: () => void did.push("tie-breakers taken"),
+          commit: () => void did.push("tie-breakers taken"),
           drop: () => recordAndReturn("tie-breakers dropped", Promise.resolve()),
         }),
     },

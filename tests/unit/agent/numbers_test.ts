@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { recordsIn } from "../../../core/features/history/record_schema.ts";
 import { commitFile, prepareFile } from "../../../core/features/apply/questions.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
-import { type BeaconPacket, packSign, unpackSign } from "../../../core/agent/interconnect/beacon_packet.ts";
+import { type BeaconPacket, packBeacon, unpackBeacon } from "../../../core/agent/interconnect/beacon_packet.ts";
 import { preflightAnswer, preflightRpc } from "../../../core/features/preflight/question.ts";
 import { durableSchema } from "../../../core/agent/schemas.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
@@ -122,7 +122,7 @@ Deno.test("a number in a reason is only displayed, so it is clamped instead", ()
 Deno.test("an impossible number in a beacon is rejected, even from Baton's own packet writer", () => {
   const moment = { incarnation: "x", sentMs: 1.5 };
   const head = { cluster: "c", from: "server1", to: "server2" };
-  const refuses = (sign: BeaconPacket) => unpackSign(KEY, "c", "server2", packSign(KEY, sign)) === undefined;
+  const refuses = (sign: BeaconPacket) => unpackBeacon(KEY, "c", "server2", packBeacon(KEY, sign)) === undefined;
   assertRefused({ ...head, kind: "here", moment, echo: moment, bytes: 900 }, refuses, 3);
   assertRefused({ ...head, kind: "name", echo: moment, at: "10.0.0.9:7710" }, refuses, 1);
 });
@@ -227,7 +227,7 @@ Deno.test("an impossible number in the stored state is rejected", () => {
 
 /** Stores `state` under `number` with a valid checksum, and returns what the agent loads. */
 async function recalled(state: DurableState, number = 1) {
-  let found!: Awaited<ReturnType<StateFile["recall"]>>;
+  let found!: Awaited<ReturnType<StateFile["load"]>>;
   await inFolder(async (dir) => {
     const sha256 = createHash("sha256").update(JSON.stringify([number, state])).digest("hex");
     for (const name of ["state.json", "state.before.json"]) {
@@ -235,7 +235,7 @@ async function recalled(state: DurableState, number = 1) {
       await Deno.writeTextFile(join(dir, name), JSON.stringify(envelope));
     }
     const file = await StateFile.open(dir, { cluster: "c", server: "server1" });
-    found = await file.recall();
+    found = await file.load();
     file.close();
   });
   return found;
@@ -244,27 +244,27 @@ async function recalled(state: DurableState, number = 1) {
 Deno.test("an invalid operator request in the stored state is dropped alone, and the vote records stay", async () => {
   for (const bad of [2 ** 53 - 1, -5, 0.5]) {
     for (const where of [["intents", "g", "version"], ["served", "g"]] satisfies Path[]) {
-      const { state, remembers, complaints } = await recalled(withNumber(STATE, where, bad));
+      const { state, remembers, warnings } = await recalled(withNumber(STATE, where, bad));
       assert.equal(remembers, true, `${where} ${bad}`);
       assert.deepEqual(state, { ...STATE, intents: { h: STATE.intents.h }, served: { h: 1 } });
-      assert.deepEqual(complaints.map((one) => one.kind === "wishes-forgotten" && one.names), [["g"]]);
+      assert.deepEqual(warnings.map((one) => one.kind === "wishes-forgotten" && one.names), [["g"]]);
     }
   }
   const { state, remembers } = await recalled(withNumber(STATE, ["served", "g"], intent.version + 1));
   assert.deepEqual([state.served, remembers], [{ h: 1 }, true], "more was dealt with than was asked for");
   for (const where of [["suspend", "m", "version"], ["suspend", "m", "leftMs"]]) {
-    const { state, remembers, complaints } = await recalled(withNumber(STATE, ["standing", ...where], -5));
+    const { state, remembers, warnings } = await recalled(withNumber(STATE, ["standing", ...where], -5));
     assert.deepEqual([state, remembers], [{ ...STATE, standing: { drain: standing.drain } }, true]);
-    assert.deepEqual(complaints.map((one) => one.kind === "wishes-forgotten" && one.names), [["m"]]);
+    assert.deepEqual(warnings.map((one) => one.kind === "wishes-forgotten" && one.names), [["m"]]);
   }
 });
 
 Deno.test("any other invalid number discards the stored state, but does not keep the server from starting", async () => {
   for (const path of numbersIn(STATE)) {
     if (path[0] === "intents" || path[0] === "served" || path[0] === "standing") continue;
-    const { state, remembers, complaints } = await recalled(withNumber(STATE, path, 2 ** 53 - 1));
+    const { state, remembers, warnings } = await recalled(withNumber(STATE, path, 2 ** 53 - 1));
     assert.deepEqual([state, remembers], [emptyDurableState(), false], path.join("."));
-    assert.ok(complaints.length > 0 && complaints.every(({ kind }) => kind === "state-unreadable"));
+    assert.ok(warnings.length > 0 && warnings.every(({ kind }) => kind === "state-unreadable"));
   }
   assert.equal((await recalled(STATE, MAX_COUNT)).remembers, true);
   for (const number of [2 ** 53 - 1, MAX_COUNT + 1, -1, 0.5]) {

@@ -90,14 +90,14 @@ Deno.test("operations: a dry run reports the outcome of a request, and changes n
   const { engine } = world.machine(other);
   const before = stateText(engine!.state());
   const move = { op: "move", group: "failover1", to: other, by: "alice" } as const;
-  const { refused, took } = await at(other).rehearse(move);
+  const { refused, took } = await at(other).dryRun(move);
   assert.equal(refused, undefined);
   assert.ok(took!.startMs! > 0, "the carrier says how long it took");
   assert.equal(took!.stopMs, null);
-  assert.equal((await at(other).rehearse({ ...move, to: "server9" })).refused?.kind, "not-its-target");
+  assert.equal((await at(other).dryRun({ ...move, to: "server9" })).refused?.kind, "not-its-target");
   const drain = { op: "drain", server: other, force: false, by: "alice" } as const;
-  assert.deepEqual(await at(other).rehearse(drain), {});
-  assert.equal((await at(other).rehearse({ ...drain, server: "server9" })).refused?.kind, "unknown-server");
+  assert.deepEqual(await at(other).dryRun(drain), {});
+  assert.equal((await at(other).dryRun({ ...drain, server: "server9" })).refused?.kind, "unknown-server");
   assert.equal(stateText(engine!.state()), before);
 });
 

@@ -3,7 +3,7 @@ import { createHmac } from "node:crypto";
 import { Buffer } from "node:buffer";
 import { deflateSync } from "node:zlib";
 import fc from "fast-check";
-import { MAX_NEWS_BYTES, NewsReader, writeNews } from "../../../core/agent/interconnect/news.ts";
+import { encodeState, MAX_STATE_BYTES, StateReader } from "../../../core/agent/interconnect/news.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import { MAX_REASON_LENGTH } from "../../../core/agent/schemas.ts";
 import type { GroupNews, Heartbeat } from "../../../core/cluster/protocol/message.ts";
@@ -100,9 +100,9 @@ Deno.test("a server gets only its own acknowledgement and beacon", () => {
 });
 
 Deno.test("a digest resolves to the cached heartbeat state, and to no other", () => {
-  const reader = new NewsReader();
+  const reader = new StateReader();
   const read = (heartbeat: Heartbeat, isWhole: boolean) => {
-    const news = writeNews(heartbeat);
+    const news = encodeState(heartbeat);
     return unpack(
       KEY,
       "c",
@@ -143,9 +143,9 @@ Deno.test("a long heartbeat is deflated, the same way each time, and arrives as 
 
 Deno.test("a sender with the key can't make the receiver inflate more than the size limit", () => {
   const withNews = (bytes: Uint8Array) => pack(KEY, "c", "server2", HEARTBEAT, { digest: "d", bytes });
-  const deflated = (length: number) => withNews(deflateSync(writeNews(HEARTBEAT).text.padEnd(length)));
-  assert.deepEqual(unpack(KEY, "c", "server2", deflated(MAX_NEWS_BYTES)), HEARTBEAT);
-  const bomb = deflated(MAX_NEWS_BYTES + 1);
+  const deflated = (length: number) => withNews(deflateSync(encodeState(HEARTBEAT).text.padEnd(length)));
+  assert.deepEqual(unpack(KEY, "c", "server2", deflated(MAX_STATE_BYTES)), HEARTBEAT);
+  const bomb = deflated(MAX_STATE_BYTES + 1);
   assert.ok(bomb.length < 2_000);
   assert.match(unpack(KEY, "c", "server2", bomb) as string, /^the packet is malformed/);
   for (const body of [[0x78], [0x78, 0x9c], [0x78, 0x9c, 1, 2, 3]]) {
@@ -190,7 +190,7 @@ Deno.test("an overlong reason is truncated, and the heartbeat still counts", () 
 });
 
 Deno.test("a heartbeat over the size limit stays too large for a packet", () => {
-  const long = heartbeatOf("server1", 1, { votes: ["x".repeat(MAX_NEWS_BYTES)] });
+  const long = heartbeatOf("server1", 1, { votes: ["x".repeat(MAX_STATE_BYTES)] });
   assert.ok(pack(KEY, "c", "server2", long).length > MAX_PACKET_BYTES);
 });
 
@@ -206,9 +206,9 @@ Deno.test("a group that resembles an earlier one keeps its own reasons, and they
   const { groups: { g7: news } } = LONG;
   const why = { kind: "sweeping", group: "b" };
   const read = (...second) => {
-    const [first] = writeNews({ ...LONG, groups: {} }).text.split("\n");
+    const [first] = encodeState({ ...LONG, groups: {} }).text.split("\n");
     const lines = [["a", { ...news, slow: { kind: "not-ready" } }], second].map((line) => JSON.stringify(line));
-    return new NewsReader().read("digest", Buffer.from([first, ...lines].join("\n")));
+    return new StateReader().read("digest", Buffer.from([first, ...lines].join("\n")));
   };
   assert.deepEqual(read("b", { ...news, why }).groups.b, { ...news, why });
   for (const wrong of [["b", { ...news, why: 1 }], ["b", { ...news, slow: null }], [1, news], ["b", news, 1], ["b"]]) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { BLOCKS_MS } from "../../../core/agent/readiness/failed_starts.ts";
+import { BLOCK_DURATION_MS } from "../../../core/agent/readiness/failed_starts.ts";
 import { Readiness } from "../../../core/agent/readiness/readiness.ts";
 import type { Obstacle } from "../../../core/cluster/protocol/obstacle.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
@@ -45,7 +45,7 @@ Deno.test("readiness: a failed start blocks for a while, and warns until it is c
   assert.equal(step(0, { ...FAILED, next: 2 }), "");
   assert.equal(step(0, { ...FAILED, failure: { ...failure, symptom: "no-lease" } }), "");
   for (const kind of ["online", "operator-resets"]) {
-    assert.deepEqual([step(0, FAILED), step(BLOCKS_MS), step(0, { kind })], ["start blocks", "start", ""]);
+    assert.deepEqual([step(0, FAILED), step(BLOCK_DURATION_MS), step(0, { kind })], ["start blocks", "start", ""]);
   }
   step(0, FAILED);
   config.digest = "b";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { MAX_TRANSMISSIONS, Repeats } from "../../../core/agent/interconnect/interconnect.ts";
+import { MAX_TRANSMISSIONS, Retransmitter } from "../../../core/agent/interconnect/interconnect.ts";
 
 const PACKET = new Uint8Array(1);
 
@@ -8,11 +8,11 @@ const PACKET = new Uint8Array(1);
  * peer has acknowledged at a given time.
  */
 function retransmissions(answer: (nowMs: number) => number | undefined): number {
-  const repeats = new Repeats(100);
+  const repeats = new Retransmitter(100);
   let count = 0;
   for (let nowMs = 0; nowMs < 1_000; nowMs += 100 / MAX_TRANSMISSIONS) {
     const acknowledgedMs = answer(nowMs);
-    if (acknowledgedMs !== undefined) repeats.heard("server2", acknowledgedMs, nowMs);
+    if (acknowledgedMs !== undefined) repeats.noteAck("server2", acknowledgedMs, nowMs);
     if (nowMs % 100 === 0) repeats.sent("server2", PACKET, nowMs);
     count += repeats.due(nowMs).length;
   }
@@ -26,8 +26,8 @@ Deno.test("repeats: a heartbeat is retransmitted only if it is not acknowledged 
 
 Deno.test("repeats: a peer that was never seen gets no retransmissions, and one that went silent only for a while", () => {
   assert.equal(retransmissions(() => undefined), 0);
-  const repeats = new Repeats(100);
-  repeats.heard("server2", 0, 0);
+  const repeats = new Retransmitter(100);
+  repeats.noteAck("server2", 0, 0);
   let latestMs = 0;
   for (let nowMs = 0; nowMs < 10_000; nowMs += 25) {
     if (nowMs % 100 === 0) repeats.sent("server2", PACKET, nowMs);

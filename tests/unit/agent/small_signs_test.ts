@@ -43,7 +43,7 @@ Deno.test("beacons: they stop only when the peer has accepted a heartbeat of thi
   send(4, 1_000);
   assert.equal(posted.length, 1);
   const heard = (incarnation: string, taken: boolean) =>
-    one.heard(
+    one.noteHeartbeat(
       heartbeatOf("server2", 1, { acks: { server1: { incarnation, sentMs: 1, taken } } } as never),
       PEER,
       "server1-1",

@@ -29,7 +29,7 @@ Deno.test("state that a killed agent left in the page cache is synced before it 
     await withSlowSyncs(async (ended) => {
       const file = await StateFile.open(dir, OWNER);
       try {
-        assert.deepEqual((await file.recall()).state, stateOf(2));
+        assert.deepEqual((await file.load()).state, stateOf(2));
         assert.deepEqual(ended, { data: 1, folder: Deno.build.os === "windows" ? 0 : 1 });
       } finally {
         await file.close();
@@ -45,7 +45,7 @@ Deno.test("stored state that can't be synced is not used", () =>
     Object.assign(Deno.FsFile.prototype, { syncData: () => Promise.reject(new Error("input/output error")) });
     const file = await StateFile.open(dir, OWNER);
     try {
-      await assert.rejects(file.recall(), (error: Error) =>
+      await assert.rejects(file.load(), (error: Error) =>
         error instanceof StateError && /synced.*input\/output error/.test(error.message));
     } finally {
       Object.assign(Deno.FsFile.prototype, { syncData });

@@ -42,7 +42,7 @@ Deno.test("a switch may release only between the last activation and the next co
     async ({ order, orders }) => {
       for (const one of [up("app"), up("ip"), down("ip")]) {
         await order(one);
-        orders.live();
+        orders.updateSwitch();
       }
       assert.deepEqual(os.calls, ["arm", "up app start 1", "up ip start 1", "settled", "unsettled", "down ip stop"]);
     },
@@ -59,10 +59,10 @@ Deno.test("a switch may not release while a change in EC2 is pending", async () 
       const succeeded = cloudCalls.sent("g");
       cloudCalls.sent("another group");
       await order(up("ip"));
-      orders.live();
+      orders.updateSwitch();
       assert.deepEqual(os.calls, ["arm"]);
       succeeded();
-      orders.live();
+      orders.updateSwitch();
       assert.deepEqual(os.calls, ["arm", "settled"]);
     },
     os,
@@ -79,7 +79,7 @@ Deno.test("after a change of the key or the epoch the switch gets a new release"
     async ({ order, orders }) => {
       await order(up("ip"));
       bytes = "BB==";
-      await eventually("it has it", () => (orders.live(), os.calls.length > 2));
+      await eventually("it has it", () => (orders.updateSwitch(), os.calls.length > 2));
       assert.match(os.calls.join(), /^arm,settled,reseal \S*"BB=="\S*$/);
     },
     os,

@@ -1,7 +1,7 @@
 /** Tests the single-use tickets that protect RPCs between agents against replay. */
 import assert from "node:assert/strict";
 import { Sealer } from "../../../core/agent/channel/sealer.ts";
-import { MAX_USED, TICKET_MS, Tickets } from "../../../core/agent/channel/app.ts";
+import { MAX_USED_TICKETS, TICKET_TTL_MS, Tickets } from "../../../core/agent/channel/app.ts";
 
 Deno.test("tickets: a ticket is valid for one request, for a limited time, and only at its issuer", async () => {
   let nowMs = 0;
@@ -13,7 +13,7 @@ Deno.test("tickets: a ticket is valid for one request, for a limited time, and o
   assert.equal(tickets.use(ticket), true);
   assert.equal(tickets.use(ticket), false);
   const late = await tickets.read(await tickets.issue("server1"));
-  nowMs = TICKET_MS;
+  nowMs = TICKET_TTL_MS;
   assert.equal(tickets.use(ticket), false, "it is remembered for as long as it is good");
   nowMs += 1;
   assert.equal(tickets.use(late!), false, "too late");
@@ -25,8 +25,8 @@ Deno.test("tickets: only a limited number of used tickets is remembered, and mor
   let nowMs = 0;
   const tickets = new Tickets(new Sealer(), () => nowMs);
   const ticket = (id: number) => ({ id: String(id), from: "server1", issuedMs: nowMs });
-  for (let id = 0; id < MAX_USED; id++) assert.equal(tickets.use(ticket(id)), true);
-  assert.equal(tickets.use(ticket(MAX_USED)), false);
-  nowMs = TICKET_MS + 1;
-  assert.equal(tickets.use(ticket(MAX_USED)), true);
+  for (let id = 0; id < MAX_USED_TICKETS; id++) assert.equal(tickets.use(ticket(id)), true);
+  assert.equal(tickets.use(ticket(MAX_USED_TICKETS)), false);
+  nowMs = TICKET_TTL_MS + 1;
+  assert.equal(tickets.use(ticket(MAX_USED_TICKETS)), true);
 });

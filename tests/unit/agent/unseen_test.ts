@@ -26,7 +26,7 @@ async function started(one, members, timing = KILLS_FIRST) {
     [one],
     async ({ order, orders, answers }) => {
       await order(up(one.name));
-      orders.live();
+      orders.updateSwitch();
       const events = answers.map(({ type }) => type);
       result = { events, releases: os.calls.includes("settled"), told: reported, release: os.plans[0].release };
     },
@@ -76,9 +76,9 @@ timerTest("a unit that stops being pausable for good gets its stop time back, bu
     [unit],
     async ({ order, orders, answers }) => {
       const eventsAfter = async (seconds) => {
-        orders.live();
+        orders.updateSwitch();
         await sleep(1_000 * seconds);
-        orders.live();
+        orders.updateSwitch();
         await sleep(1);
         return answers.map(({ type }) => type);
       };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isDenied, PROBE_MS, WriteProbe } from "../../../core/agent/votes/write_probe.ts";
+import { isDenied, MAX_PROBE_INTERVAL_MS, WriteProbe } from "../../../core/agent/votes/write_probe.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import type { PluginContext, WitnessPlugin, WitnessRecordText } from "../../../core/plugin/contract.ts";
@@ -45,7 +45,7 @@ function probeTest(
       signal: stop.signal,
     });
     const running = probe.run();
-    await test(store, () => probe.now().then(() => probe.obstacles().map(({ kind }) => kind)), probe);
+    await test(store, () => probe.probeNow().then(() => probe.obstacles().map(({ kind }) => kind)), probe);
     stop.abort();
     await running;
   });
@@ -55,7 +55,7 @@ probeTest("it replaces one record twelve times an hour, and none while the witne
   await sleep(3_600_000);
   assert.deepEqual([[...store.records.keys()], store.writes], [[KEY], 12]);
   store.reached = false;
-  await sleep(2 * PROBE_MS);
+  await sleep(2 * MAX_PROBE_INTERVAL_MS);
   assert.equal(store.writes, 12);
 });
 

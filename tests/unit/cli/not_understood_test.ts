@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { BeaconPacket } from "../../../core/agent/interconnect/beacon_packet.ts";
-import { packSign } from "../../../core/agent/interconnect/beacon_packet.ts";
-import { Beacons, type Origin, type Unclear } from "../../../core/agent/interconnect/beacons.ts";
+import { packBeacon } from "../../../core/agent/interconnect/beacon_packet.ts";
+import { Beacons, type Origin, type UnclearEvent } from "../../../core/agent/interconnect/beacons.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/status/text.ts";
@@ -23,8 +23,8 @@ const KEY = new TextEncoder().encode("k".repeat(64));
 const AT: Origin = { host: "10.0.0.2", port: 7710, path: 0 };
 
 /** Returns what server1's interconnect reports about server2 after an unusable packet. */
-function reportAfter(come: (signs: Beacons) => void): Unclear {
-  const reported: Unclear[] = [];
+function reportAfter(come: (signs: Beacons) => void): UnclearEvent {
+  const reported: UnclearEvent[] = [];
   come(
     new Beacons({
       cluster: "c",
@@ -53,21 +53,21 @@ function smallOnly(signs: Beacons): void {
       echo: null,
       bytes: 900,
     };
-    signs.takeSign(packSign(KEY, sign), KEY, AT);
+    signs.receiveBeacon(packBeacon(KEY, sign), KEY, AT);
   }
 }
 
 /** For each cause: how to provoke it, and what `baton explain` must name. */
 const CAUSES: Record<string, [come: (signs: Beacons) => void, explained: RegExp]> = {
-  key: [(signs) => signs.unread("key", "", AT), /different keys/],
+  key: [(signs) => signs.noteUnreadable("key", "", AT), /different keys/],
   name: [
-    (signs) => void signs.elsewhere("server2", { incarnation: "x", sentMs: 1 }, { ...AT, host: "10.0.0.9" }),
+    (signs) => void signs.checkWrongAddress("server2", { incarnation: "x", sentMs: 1 }, { ...AT, host: "10.0.0.9" }),
     /same server name/,
   ],
   size: [smallOnly, /loses large packets/],
 };
 
-function viewOf({ cause, message }: Unclear): AgentView {
+function viewOf({ cause, message }: UnclearEvent): AgentView {
   const server = { status: "online", silentMs: null, unclear: null, votes: [], noPower: false };
   return {
     cluster: "c",

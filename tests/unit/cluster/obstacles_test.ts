@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { serverNewsSchema } from "../../../core/agent/schemas.ts";
+import { serverStateSchema } from "../../../core/agent/schemas.ts";
 import { MAX_OBSTACLES, type Obstacle, sharedObstacles } from "../../../core/cluster/protocol/obstacle.ts";
 import { planDrill } from "../../../core/features/drill/refusals.ts";
 import { problemsOf } from "../../../core/problems/problems.ts";
@@ -108,7 +108,7 @@ Deno.test("obstacles: a heartbeat stays small, and is not refused for a new kind
   }]);
   assert.deepEqual([shared.length, shared[0]!.kind], [MAX_OBSTACLES, "vote"]);
   assert.ok(JSON.stringify(shared).length < 8_000);
-  const read = serverNewsSchema.parse({
+  const read = serverStateSchema.parse({
     ...heartbeatOf("server1"),
     obstacles: [{ ...BROKEN, kind: "newer" }, 7, BROKEN],
   });

@@ -1,6 +1,6 @@
 /** Whether a group serves, by the verdicts of its monitors. The engine here makes an error of the first failure. */
 import assert from "node:assert/strict";
-import { serverNewsSchema } from "../../../core/agent/schemas.ts";
+import { serverStateSchema } from "../../../core/agent/schemas.ts";
 import { troublesForHeartbeat } from "../../../core/cluster/protocol/trouble.ts";
 import { STATUS } from "../../../core/cluster/groups/phase.ts";
 import { Serving } from "../../../core/cluster/recovery/serving.ts";
@@ -154,7 +154,7 @@ Deno.test("troubles: a heartbeat stays small, names each group first, and is not
   assert.ok(JSON.stringify(told).length < 1_000);
   const voteTransfer = { held: {}, closed: {}, unsure: [], detectionMs: 1 };
   const news = { votes: [], voterSet: [], leaving: false, left: false, third: false, detectionMs: 1, voteTransfer };
-  const read = serverNewsSchema.parse({ ...news, troubles: [{ ...told[0], kind: "newer" }, 7, ...told] });
+  const read = serverStateSchema.parse({ ...news, troubles: [{ ...told[0], kind: "newer" }, 7, ...told] });
   assert.deepEqual(read.troubles, told);
 });
 

@@ -6,7 +6,7 @@ import { timerTest } from "../fake_clock.ts";
 const TIMES = { sharesMs: 500, poolMs: 8_000, stopTimeMs: 0, killsFirst: true, overtimeMs: 100, commands: 1 };
 
 /** Fires a dead man's switch whose stop attempts all fail after 10 ms. Returns its actions. */
-function failing(report, { mayEndMachine = true, isFenced = false } = {}) {
+function failing(report, { mayTakePowerAction = true, isFenced = false } = {}) {
   const log: string[] = [];
   const port = {
     nowMs: () => performance.now(),
@@ -20,7 +20,7 @@ function failing(report, { mayEndMachine = true, isFenced = false } = {}) {
       setTimeout(() => done(false), 10);
     },
     cleanUp: (_ms, done) => (log.push("clean up"), setTimeout(done)),
-    lastResort: mayEndMachine ? (done) => (log.push("power"), setTimeout(done)) : undefined,
+    lastResort: mayTakePowerAction ? (done) => (log.push("power"), setTimeout(done)) : undefined,
   };
   const state = { hurried: false, fenced: false, ...report, deadlineMs: performance.now() + report.inMs };
   return { log, firing: fireSwitch(TIMES, state, port, (isDown) => log.push(`down ${isDown}`)) };
@@ -40,7 +40,7 @@ timerTest("a group that the agent or the executor has fenced causes no power act
 });
 
 timerTest("without a last resort, a switch retries once", async () => {
-  const { log } = failing({ inMs: 60_000 }, { mayEndMachine: false });
+  const { log } = failing({ inMs: 60_000 }, { mayTakePowerAction: false });
   await sleep(1_000);
   assert.deepEqual(log, ["graceful 8500", "kill 200", "clean up", "down false"]);
 });

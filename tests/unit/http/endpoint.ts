@@ -25,7 +25,7 @@ export function operationsOf(
       const refused = take(request, on);
       return Promise.resolve(refused === undefined ? { on } : { on, refused });
     },
-    rehearse: () => Promise.resolve({ took: { startMs: 5, stopMs: null } }),
+    dryRun: () => Promise.resolve({ took: { startMs: 5, stopMs: null } }),
     statuses: { read: () => Promise.resolve({ server: "server1", statuses: {}, missing: [] }) },
   };
 }
@@ -38,7 +38,7 @@ export function agentOf(agent: Partial<StatusSource>): StatusSource {
     journal,
     view: never,
     layout: () => ({ servers: [], checks: [], statusPort: 7711 }),
-    operations: { execute: never, rehearse: never, statuses: { read: never } },
+    operations: { execute: never, dryRun: never, statuses: { read: never } },
     drills: { begin: never, end: never },
     engineState: never,
     history: { read: never, why: never },

@@ -1,7 +1,7 @@
 /** Tests notifications across a restart of the agent: the next notifier continues from the stored state. */
 import assert from "node:assert/strict";
 import { withLogQuote } from "../../../core/base/log_quote.ts";
-import { farewellMs } from "../../../core/agent/ending.ts";
+import { notificationWaitMs } from "../../../core/agent/ending.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
 import { StoredMemory } from "../../../core/features/notify/memory.ts";
@@ -158,7 +158,7 @@ Deno.test("notifier: stored state of another format or shape is refused with the
 
 Deno.test("last notification: it never delays a shutdown that another server may rely on", () => {
   const waitMs = (leftMs: number, ...groups: object[]) =>
-    farewellMs(
+    notificationWaitMs(
       groups.map((one) => ({ name: "g", phase: "offline", lost: false, frozen: false, ...one })),
       () => leftMs,
     );
