@@ -11,7 +11,7 @@ import { type PreflightAnswer, preflightRpc } from "../../core/features/prefligh
 import { Inbox } from "../../core/agent/inbox.ts";
 import { Interconnect } from "../../core/agent/interconnect/interconnect.ts";
 import { KeyRing } from "../../core/agent/keys/key_ring.ts";
-import type { GroupNews, Heartbeat } from "../../core/cluster/protocol/message.ts";
+import type { Heartbeat, HeartbeatGroup } from "../../core/cluster/protocol/message.ts";
 import type { Endpoint } from "../../core/plugin/options.ts";
 
 const ANSWER_MS = 1_000;
@@ -91,7 +91,7 @@ export class StandIn implements AsyncDisposable {
     if (groups.some(([name]) => before[name]?.voteRecord.epoch !== this.#groups[name]!.voteRecord.epoch)) this.#send();
   }
 
-  #newsOf(group: string, { voteRecord: theirs, intent, served }: GroupNews): GroupNews {
+  #newsOf(group: string, { voteRecord: theirs, intent, served }: HeartbeatGroup): HeartbeatGroup {
     const { name, agent, activeServerOf } = this.parts;
     const holder = activeServerOf(group);
     const voteRecord = holder === agent.name ? theirs : { epoch: 1, holder, won: true, released: false };

@@ -15,7 +15,7 @@ import { isLoopback } from "../base/ip_address.ts";
 import { resolver } from "../base/resolver.ts";
 import { Engine, type EngineStart } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
-import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
+import { isInForce, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import { type Trouble, troublesForHeartbeat } from "../cluster/protocol/trouble.ts";
@@ -296,7 +296,7 @@ export class Agent {
       new ListenWatch({ ...shared, findPort: portFinder(os) }),
       new StandbyProbe({
         ...shared,
-        frozenHere: (group) => isOn(engine.state().durable.pins[group]?.[server] ?? NO_PIN),
+        frozenHere: (group) => isInForce(engine.state().durable.pins[group]?.[server] ?? NO_PIN),
         suspended: (monitor) => engine.queries.suspended(monitor),
       }),
       standbyFaults,

@@ -4,7 +4,7 @@
  * @module
  */
 import type { GroupState } from "../cluster/groups/group_state.ts";
-import { endMs } from "../cluster/stopping/stop_budget.ts";
+import { agentExitMs } from "../cluster/stopping/stop_budget.ts";
 import { MAX_POWER_MS } from "./power/machine_end.ts";
 
 // The service manager uses the exit status of `baton run` to decide whether to restart the agent. docs/setup.md has the
@@ -59,7 +59,7 @@ const LEASED: readonly GroupState["phase"][] = ["activating", "online", "deactiv
 
 /** Returns the time that an agent has to close everything, in milliseconds. */
 export function closeTimeoutMs(ended: AgentExit, stopMs: number): number {
-  return isGracefulExit(ended) ? CLOSE_TIMEOUT_MS : Math.min(FORCED_CLOSE_TIMEOUT_MS, endMs(stopMs));
+  return isGracefulExit(ended) ? CLOSE_TIMEOUT_MS : Math.min(FORCED_CLOSE_TIMEOUT_MS, agentExitMs(stopMs));
 }
 
 /**

@@ -7,7 +7,7 @@
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
-import type { FileNews, Heartbeat } from "../cluster/protocol/message.ts";
+import type { Heartbeat, HeartbeatConfig } from "../cluster/protocol/message.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import type { ClusterConfig, ServerConfig } from "../config/config.ts";
 import type { ConfigSource } from "../config/load.ts";
@@ -83,7 +83,7 @@ export interface Extension {
   /** Returns its fields of the status. */
   view?(): Partial<AgentView>;
   /** Returns this server's configuration version, for the heartbeats. */
-  configVersion?(): FileNews;
+  configVersion?(): HeartbeatConfig;
   receive?(heartbeat: Heartbeat): void;
   /** The agent has switched to a new configuration. */
   reconfigured?(): void;

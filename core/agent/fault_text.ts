@@ -5,7 +5,7 @@
  * @module
  */
 import { isTimeout } from "../base/deadline.ts";
-import { numbered, shownCode } from "../cluster/numbers.ts";
+import { formatWithCode, shownCode } from "../cluster/numbers.ts";
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { defined } from "../base/defined.ts";
@@ -43,7 +43,7 @@ function symptomOf(thrown: unknown): string | undefined {
 
 /** Returns, for example, "(5 : the VPC does not exist; correct its id)". */
 export function faultText(thrown: unknown): string {
-  return numbered(faultCodeOf(thrown), messageOf(thrown));
+  return formatWithCode(faultCodeOf(thrown), messageOf(thrown));
 }
 
 /**

@@ -20,7 +20,7 @@
 import { afterIo, later, soon } from "../base/callbacks.ts";
 import { elapsed } from "../base/deadline.ts";
 import { type Event, isFencingProgress } from "../cluster/events.ts";
-import { type Heartbeat, ofOneLife } from "../cluster/protocol/message.ts";
+import { type Heartbeat, isSameIncarnation } from "../cluster/protocol/message.ts";
 
 /** The share of the time that steps get in the long run. */
 const STEP_TIME_SHARE = 0.03;
@@ -79,7 +79,7 @@ export class Inbox {
   put(event: Event): void {
     if (event.type !== "heartbeat") this.#results.push(event);
     else {
-      const same = this.#heartbeats.findIndex((other) => ofOneLife(event.heartbeat, other));
+      const same = this.#heartbeats.findIndex((other) => isSameIncarnation(event.heartbeat, other));
       if (same === -1) this.#heartbeats.push(event.heartbeat);
       else if (event.heartbeat.sequence > this.#heartbeats[same]!.sequence) this.#heartbeats[same] = event.heartbeat;
     }
@@ -91,7 +91,7 @@ export class Inbox {
   hasStateChanged(heartbeat: Heartbeat): boolean {
     const before = this.#latest.get(heartbeat.from);
     // Unchanged state is the same object as before (`interconnect/news.ts`).
-    return before === undefined || !ofOneLife(before, heartbeat) || before.groups !== heartbeat.groups ||
+    return before === undefined || !isSameIncarnation(before, heartbeat) || before.groups !== heartbeat.groups ||
       heartbeat.signs !== undefined;
   }
 

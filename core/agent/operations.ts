@@ -8,7 +8,7 @@
 import * as z from "zod/mini";
 import { atMost, elapsed } from "../base/deadline.ts";
 import type { Engine } from "../cluster/engine.ts";
-import { monitorsMeant } from "../cluster/protocol/standing.ts";
+import { monitorsMatching } from "../cluster/protocol/standing.ts";
 import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import type { Field, PassedRequest, Values } from "../operations/operation.ts";
@@ -213,7 +213,7 @@ export class Operations {
    */
   #split(request: PassedRequest): PassedRequest[] {
     if (request.op !== "suspend" && request.op !== "resume") return [request];
-    const meant = monitorsMeant(this.engine.view().monitors, request.monitor);
+    const meant = monitorsMatching(this.engine.view().monitors, request.monitor);
     return meant.length > 0 ? meant.map(({ name }) => ({ ...request, monitor: name })) : [request];
   }
 

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { FileNews } from "../cluster/protocol/message.ts";
-import type { FailedChange, FileWait } from "../cluster/reasons/file.ts";
+import type { HeartbeatConfig } from "../cluster/protocol/message.ts";
+import type { FailedChange, ReloadWait } from "../cluster/reasons/file.ts";
 import type { Finding } from "../plugin/finding.ts";
 import type { OutageEvidence } from "../sentences/outage.ts";
 import type { Worded } from "../sentences/view.ts";
@@ -71,19 +71,19 @@ export interface Readiness {
  *
  * @api File
  */
-export interface FileView extends FileNews {
+export interface FileView extends HeartbeatConfig {
   /** The operator who applied the configuration, or the reason for a rollback. */
   by: string;
   /** Present if the configuration is the automatic undo of a change with which a group did not start. */
   undoes?: FailedChange;
   /** The condition that the agent waits for before it runs the new configuration; null if there is none. */
-  waits: Worded<FileWait> | null;
+  waits: Worded<ReloadWait> | null;
   /** The configuration state that each other server last reported. */
   others: PeerFile[];
 }
 
 /** Another server's configuration version, as it last reported it. */
-export interface PeerFile extends FileNews {
+export interface PeerFile extends HeartbeatConfig {
   /** The name of the other server. */
   server: string;
 }

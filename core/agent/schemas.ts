@@ -7,14 +7,14 @@
  */
 import * as z from "zod/mini";
 import type { DataRecord } from "../cluster/copies/data_record.ts";
-import { type ConfigRevision, RETIMED, type Stamp } from "../cluster/files/edition.ts";
+import { type ConfigRevision, FINAL_RETIMING_STAGE, type Stamp } from "../cluster/files/edition.ts";
 import type { GroupPins } from "../cluster/freeze/pin.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../cluster/numbers.ts";
-import type { GroupNews, Heartbeat, Pulse } from "../cluster/protocol/message.ts";
+import type { Heartbeat, HeartbeatGroup, HeartbeatHeader } from "../cluster/protocol/message.ts";
 import { MAX_OBSTACLES, type Obstacle, OBSTACLE_KINDS } from "../cluster/protocol/obstacle.ts";
 import { type Standing, STANDING_KINDS, type StandingKind } from "../cluster/protocol/standing.ts";
 import { STRAY_KINDS, type Trouble, TROUBLE_KINDS } from "../cluster/protocol/trouble.ts";
-import type { Asker, Condition } from "../cluster/reasons/why.ts";
+import type { Condition, Requester } from "../cluster/reasons/why.ts";
 import { checkTiming } from "../cluster/timing.ts";
 import { type DurableState, FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { MachineFacts } from "../os/os.ts";
@@ -121,7 +121,7 @@ const intent = z.object({
     forMs: z.exactOptional(clockMs),
     lastedMs: z.exactOptional(clockMs),
   })),
-  by: z.union([operatorText, reasonSchema<Exclude<Asker, string>>()]),
+  by: z.union([operatorText, reasonSchema<Exclude<Requester, string>>()]),
 });
 const standingRequest = z.object({
   version: count,
@@ -170,7 +170,7 @@ const revisionRecord = {
   cleared: marks,
   met: count,
   voided: z.array(text(300).check(z.regex(/^\d{1,15} /))),
-  stage: count.check(z.maximum(RETIMED)),
+  stage: count.check(z.maximum(FINAL_RETIMING_STAGE)),
 };
 /** The stamp, which stores the configuration revision in a witness record. */
 export const stamp = schemaOf<Stamp>()(z.strictObject({
@@ -226,7 +226,7 @@ export const undoBar = z.catch(z.enum(["servers", "storage"]), "servers");
 export const failedChange = z.object({ group: name, server: name, name: z.string(), message: z.string() });
 
 /** The header of a heartbeat: the timestamps and acknowledgements, which change each time. */
-export const heartbeatHeaderSchema = schemaOf<Pulse>()(z.object({
+export const heartbeatHeaderSchema = schemaOf<HeartbeatHeader>()(z.object({
   from: name,
   incarnation: name,
   sequence: count,
@@ -236,7 +236,7 @@ export const heartbeatHeaderSchema = schemaOf<Pulse>()(z.object({
 }));
 
 /** The name of a group, and its state in a heartbeat. */
-export const groupLineSchema = schemaOf<[string, GroupNews]>()(z.tuple([
+export const groupLineSchema = schemaOf<[string, HeartbeatGroup]>()(z.tuple([
   name,
   z.object({
     voteRecord,
@@ -276,7 +276,7 @@ export const groupLineSchema = schemaOf<[string, GroupNews]>()(z.tuple([
  * The rest of a heartbeat: the state of the server itself. Among the standing requests, only a suspension has `via`.
  */
 export const serverStateSchema = schemaOf<
-  Omit<Heartbeat, keyof Pulse | "groups">,
+  Omit<Heartbeat, keyof HeartbeatHeader | "groups">,
   `.standing.${"drain" | "reset"}.*.via`
 >()(z.object({
   votes: z.array(name).check(z.maxLength(64)),

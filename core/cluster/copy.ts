@@ -7,10 +7,10 @@
 
 /** Copies plain objects, arrays, maps, sets of strings, and primitives. Objects under `Object.freeze` are shared. */
 export function copyOf<Data>(data: Data): Data {
-  return (typeof data === "object" && data !== null ? copied(data) : data) as Data;
+  return (typeof data === "object" && data !== null ? copyObject(data) : data) as Data;
 }
 
-function copied(data: object): unknown {
+function copyObject(data: object): unknown {
   if (Object.isFrozen(data)) return data;
   if (Array.isArray(data)) return data.map(copyOf);
   if (data instanceof Map) {
@@ -22,7 +22,7 @@ function copied(data: object): unknown {
   const copy: Record<string, unknown> = { ...data };
   for (const key of Object.keys(copy)) {
     const value = copy[key];
-    if (typeof value === "object" && value !== null) copy[key] = copied(value);
+    if (typeof value === "object" && value !== null) copy[key] = copyObject(value);
   }
   return copy;
 }

@@ -17,7 +17,7 @@
  * @module
  */
 import type { Event, OperatorRequest, Output } from "./events.ts";
-import { adoptable, rebuilt, specInUse } from "./files/adopt.ts";
+import { groupsToRebuild, isReloadable, specInUse } from "./files/adopt.ts";
 import { type ConfigRevisionRecord, NO_REVISION } from "./files/edition.ts";
 import type { Proposals } from "./files/proposals.ts";
 import type { Queries } from "./queries.ts";
@@ -30,9 +30,16 @@ import { error } from "./reasons.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { isStanding } from "./standing_requests.ts";
 import { switchActedMs } from "./stopping/stop_budget.ts";
-import { type EngineStart, type EngineState, extend, forkOf, newState } from "./state.ts";
-import { type GroupTiming, groupTiming, hasSameLease, HURRY, ROUND_TRIP_MS, type Timing } from "./timing.ts";
-import { outdate, shorten } from "./votes/lease_record.ts";
+import { type EngineStart, type EngineState, forkOf, newState, reconfigureState } from "./state.ts";
+import {
+  AT_RISK_HEARTBEAT_FACTOR,
+  type GroupTiming,
+  groupTiming,
+  hasSameLease,
+  ROUND_TRIP_MS,
+  type Timing,
+} from "./timing.ts";
+import { markTimingStale, shorten } from "./votes/lease_record.ts";
 import { isReleasedBySwitch } from "./votes/switch_release.ts";
 import { type View, view } from "./view.ts";
 import { voterSetOf } from "./votes/voter_set.ts";
@@ -51,18 +58,18 @@ export class Engine {
   /** The components that operate on the state. They are recreated when the configuration changes. */
   #parts: Parts;
   /** The configuration, and the revision record with which the components' spec was derived from it (`specInUse`). */
-  #file: { spec: ClusterSpec; record: ConfigRevisionRecord };
+  #config: { spec: ClusterSpec; record: ConfigRevisionRecord };
 
   /** Starts a new engine, or forks an existing one. */
   constructor(from: EngineStart | Engine) {
     if (from instanceof Engine) {
       this.#state = forkOf(from.#state);
       this.#parts = partsOf(from.#parts.local.spec, this.#state);
-      this.#file = from.#file;
+      this.#config = from.#config;
     } else {
       this.#state = newState(from);
       this.#parts = partsOf(from.spec, this.#state);
-      this.#file = { spec: from.spec, record: NO_REVISION };
+      this.#config = { spec: from.spec, record: NO_REVISION };
     }
   }
 
@@ -93,7 +100,7 @@ export class Engine {
 
   /** True while this server sees a majority of the votes. */
   get hasQuorum(): boolean {
-    return this.#parts.votes.visible().length >= this.#parts.local.majority;
+    return this.#parts.votes.reachable().length >= this.#parts.local.majority;
   }
 
   /** True if a majority has recently been slow to acknowledge this server's heartbeats. */
@@ -113,30 +120,30 @@ export class Engine {
   step(event: Event, nowMs: number, earlier: readonly Event[] = []): Output {
     const { local } = this.#state;
     local.nowMs = Math.max(local.nowMs, nowMs);
-    const mayRest = this.#isRoutine(event) && earlier.every((one) => this.#isRoutine(one));
+    const maySkipDecisions = this.#isRoutine(event) && earlier.every((one) => this.#isRoutine(one));
     // 1. Self-fence where a lease has expired, before a late heartbeat could renew it.
     this.#enforceLeases(event, earlier);
     // 2. Handle the events.
     this.#handleAll(event, earlier);
-    if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
+    if (maySkipDecisions && this.#isIdle()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
     // 3. Settle the configuration in use. This may replace all components.
-    this.#followConfiguration();
+    this.#updateConfiguration();
     // 4. Settle which votes count, and for how long they are promised.
     this.#updateMembership();
     // 5. Give up all groups if a server that can't see this one may start them.
-    this.#yield();
+    this.#yieldToBlindServer();
     // 6. Update what depends only on the passage of time.
-    this.#followTime();
+    this.#updateTimers();
     // 7. Win or lose the open claims with the votes that have arrived.
     this.#settleClaims();
     // 8. Resume or give up the groups that have self-fenced.
-    this.#followFencedGroups();
+    this.#advanceFencedGroups();
     // 9. Advance operators' requests: restarts, freezes, the shutdown and resets.
-    this.#followOperators();
+    this.#advanceOperatorRequests();
     // 10. Decide for each group whether it starts, stays, moves or stops here.
     this.#placeGroups();
     // 11. Start and stop the monitors accordingly.
-    this.#parts.monitors.follow(this.#parts.leave.leaving);
+    this.#parts.monitors.update(this.#parts.leave.leaving);
     // 12. Send what these decisions need from the fence, the witness and the other voters.
     this.#requestVotes();
     // 13. Record the outcome: which replicas are current, and which services are served or under maintenance.
@@ -176,24 +183,24 @@ export class Engine {
       case "tick":
         return;
       case "heartbeat":
-        resumeCheck.settle();
+        resumeCheck.resumeIfFenced();
         if (!this.#parts.replacements.admits(event.heartbeat)) return;
-        if (resumeCheck.pending) peers.overheard(event.heartbeat);
-        else this.#receive(event.heartbeat);
+        if (resumeCheck.withholdsHeartbeats) peers.recordArrivalOnly(event.heartbeat);
+        else this.#handleHeartbeat(event.heartbeat);
         return;
       case "release":
-        return resumeCheck.pending ? undefined : this.#parts.switchReleases.receive(event.release);
+        return resumeCheck.withholdsHeartbeats ? undefined : this.#parts.switchReleases.receive(event.release);
       case "unclear":
         return presence.recordSign(event);
       case "written":
-        return disk.ended(event.number);
+        return disk.finishWrite(event.number);
       case "tie-breaker":
-        return tieBreaker.observe(event.startedMs, event.reached, event.message);
+        return tieBreaker.recordProbe(event.startedMs, event.reached, event.message);
       case "operator":
-        return this.#requested(event.request);
+        return this.#handleOperatorRequest(event.request);
       case "file":
-        if (event.tieBreakers) tieBreaker.anew();
-        this.#adopt(event.spec, event.rebuilt);
+        if (event.tieBreakers) tieBreaker.resetForNewTarget();
+        this.#reload(event.spec, event.rebuilt);
         return event.redefined?.forEach((group) => this.#forgetFailures(group));
       case "generation":
         return this.#parts.editions.updateGenerations(event);
@@ -202,9 +209,9 @@ export class Engine {
       case "vacate":
         return this.#parts.editions.vacate(event.groups);
       case "joins":
-        return this.#parts.replacements.knocks(event.server);
+        return this.#parts.replacements.noteReplacement(event.server);
       case "gone":
-        return this.#parts.replacements.gone(event.server);
+        return this.#parts.replacements.markGone(event.server);
       case "suspended":
         return resumeCheck.handleSleep(event);
       case "copy":
@@ -212,13 +219,13 @@ export class Engine {
       case "verdict":
         return this.#parts.verdicts.receive(event.monitor, event.verdict);
       case "service-report":
-        return this.#parts.maintenance.reported(event.resource, event.report);
+        return this.#parts.maintenance.handleReport(event.resource, event.report);
       case "repaired":
-        return this.#parts.verdicts.repaired(event.monitor, event.tookMs);
+        return this.#parts.verdicts.handleRepaired(event.monitor, event.tookMs);
       case "start-time":
         return monitors.recallStartTime(event.monitor, event.tookMs);
       case "script-done":
-        return monitors.ran(event.monitor, event.request, event.failure);
+        return monitors.scriptEnded(event.monitor, event.request, event.failure);
       case "obstacles":
         this.#state.local.obstacles = event.obstacles;
         this.#state.local.urgent = true;
@@ -227,46 +234,46 @@ export class Engine {
         this.#state.blocks.newResources = event.resources;
         return;
       case "power-actions":
-        return finalActions.counted(event.count);
+        return finalActions.setPowerActionCount(event.count);
       case "adopted":
-        return this.#parts.freeze.adopted(event);
+        return this.#parts.freeze.handleAdoptionResult(event);
       case "inherited":
         return this.#parts.restarts.inherit(event);
       case "guarded":
-        return this.#parts.freeze.guarded(event);
+        return this.#parts.freeze.handleArmResult(event);
       case "fenced":
-        return fencing.answered(event);
+        return fencing.handleResult(event);
       case "terminated":
-        return resumeCheck.pending ? undefined : this.#parts.terminations.receive(event);
+        return resumeCheck.withholdsHeartbeats ? undefined : this.#parts.terminations.receive(event);
       default:
-        return this.#answered(event);
+        return this.#handleGroupResult(event);
     }
   }
 
   /** Reloads the configuration. Throws if the change requires a restart of the engine. */
-  #adopt(file: ClusterSpec, more: readonly string[] = []): void {
+  #reload(config: ClusterSpec, alsoRebuilt: readonly string[] = []): void {
     const { local, groups, editions: revisions, monitors } = this.#parts;
-    const anew = [...more, ...rebuilt(this.#file.spec, file)];
-    const isUp = groups.some(({ name, active }) => active && anew.includes(name));
-    if (isUp || !file.servers.includes(local.me) || !adoptable(this.#file.spec, file)) {
+    const resetGroups = [...alsoRebuilt, ...groupsToRebuild(this.#config.spec, config)];
+    const isUp = groups.some(({ name, active }) => active && resetGroups.includes(name));
+    if (isUp || !config.servers.includes(local.me) || !isReloadable(this.#config.spec, config)) {
       throw new Error("the running agent can't apply this configuration without a restart");
     }
-    const isBack = ({ name, spec }: GroupRun) => spec.removed && file.groups.some((group) => group.name === name);
-    const again = groups.filter((run) => anew.includes(run.name) || isBack(run));
-    for (const run of again) if (run.phase === "claiming") run.release(run.why);
-    monitors.end(file.monitors);
+    const isReadded = ({ name, spec }: GroupRun) => spec.removed && config.groups.some((group) => group.name === name);
+    const affected = groups.filter((run) => resetGroups.includes(run.name) || isReadded(run));
+    for (const run of affected) if (run.phase === "claiming") run.release(run.why);
+    monitors.stopRemoved(config.monitors);
     revisions.vacate([]);
     // A removed group needs no startup cleanup, because it was down.
-    const toCleanUp = again.filter(({ name }) => file.groups.some((group) => group.name === name));
-    this.#follow(file, toCleanUp.map(({ name }) => name));
+    const toCleanUp = affected.filter(({ name }) => config.groups.some((group) => group.name === name));
+    this.#rebuildParts(config, toCleanUp.map(({ name }) => name));
   }
 
   #handleAll(event: Event, earlier: readonly Event[]): void {
     for (const [index, one] of earlier.entries()) {
       this.#handle(one);
       // The event may have withdrawn the tie-breaker's vote, and the next event must start nothing under that lease.
-      const mayEndLease = this.#file.spec.tieBreaker && (one.type === "heartbeat" || one.type === "tie-breaker");
-      if (mayEndLease && (earlier[index + 1] ?? event).type !== "heartbeat") this.#watchLeases(event, earlier);
+      const mayEndLease = this.#config.spec.tieBreaker && (one.type === "heartbeat" || one.type === "tie-breaker");
+      if (mayEndLease && (earlier[index + 1] ?? event).type !== "heartbeat") this.#checkLeases(event, earlier);
     }
     this.#handle(event);
   }
@@ -277,30 +284,30 @@ export class Engine {
   }
 
   /** Recreates the components for the configuration under the current revision. `resetGroups` get a fresh state. */
-  #follow(file: ClusterSpec, anew: readonly string[]): void {
+  #rebuildParts(config: ClusterSpec, resetGroups: readonly string[]): void {
     const { local: { spec: before }, editions: { record }, groups, leases } = this.#parts;
-    const spec = specInUse(file, record);
-    const isSame = file === this.#file.spec && (spec === before || JSON.stringify(spec) === JSON.stringify(before));
-    this.#file = { spec: file, record };
+    const spec = specInUse(config, record);
+    const isSame = config === this.#config.spec && (spec === before || JSON.stringify(spec) === JSON.stringify(before));
+    this.#config = { spec: config, record };
     if (isSame) return;
     for (const run of groups) {
       const group = spec.groups.find(({ name }) => name === run.name);
       if (group === undefined && run.phase === "claiming") run.release(run.why);
       if (group === undefined || run.lease === null) continue;
       if (spec.servers.join() !== before.servers.join()) leases.carryOver(run.lease, voterSetOf(spec));
-      if (!hasSameLease(groupTiming(before, run.spec), groupTiming(spec, group))) outdate(run.lease);
+      if (!hasSameLease(groupTiming(before, run.spec), groupTiming(spec, group))) markTimingStale(run.lease);
     }
-    extend(this.#state, spec, anew);
+    reconfigureState(this.#state, spec, resetGroups);
     const { peers, detectionPromise } = this.#parts = partsOf(spec, this.#state);
-    if (spec.timing.detectionMs !== before.timing.detectionMs && detectionPromise.retime()) peers.startAnew();
-    peers.follow();
+    if (spec.timing.detectionMs !== before.timing.detectionMs && detectionPromise.retime()) peers.resetSilence();
+    peers.applyConfiguration();
     this.#state.heartbeats.nextMs = Math.min(this.#state.heartbeats.nextMs, this.#state.local.nowMs);
   }
 
-  #requested(request: OperatorRequest): void {
+  #handleOperatorRequest(request: OperatorRequest): void {
     const { local, leave, fencing, monitors, intents, standing, groups, candidates, freezeRequests } = this.#parts;
     const { replacements, dependencies, witness } = this.#parts;
-    if (isStanding(request)) return void (local.refused = standing.ask(request));
+    if (isStanding(request)) return void (local.refused = standing.handleRequest(request));
     switch (request.op) {
       case "leave":
         return leave.begin({ kind: "asked-to-leave", by: request.by }, request.keep);
@@ -308,17 +315,17 @@ export class Engine {
         // A server that holds this server's vote may return with a majority, so a new witness record would not help.
         const away = this.#parts.voteTransfer.explain();
         const holder = away?.kind === "vote-given" ? away.to : undefined;
-        const isAwaited = replacements.waits(request.server) || (witness.lacksRecord && !holder);
+        const isAwaited = replacements.isReplacementWaiting(request.server) || (witness.lacksRecord && !holder);
         local.refused = fencing.confirm(request.server, request.by, isAwaited);
         if (local.refused?.kind === "nothing-waits" && holder) local.refused = { kind: "vote-is-away", holder };
         if (local.refused !== undefined) return;
-        witness.vouch(request.server);
-        if (replacements.waits(request.server)) replacements.gone(request.server);
-        return freezeRequests.isOff(request.server, request.by);
+        witness.confirmOff(request.server);
+        if (replacements.isReplacementWaiting(request.server)) replacements.markGone(request.server);
+        return freezeRequests.endPinsOfStoppedServer(request.server, request.by);
       }
       case "freeze":
       case "thaw":
-        return freezeRequests.ask(request);
+        return freezeRequests.handleRequest(request);
       case "restart":
         local.refused = restartInPlace(this.#parts, request);
         return;
@@ -338,7 +345,7 @@ export class Engine {
       }
       case "discard": {
         const run = groups.find(({ name }) => name === request.group);
-        local.refused = this.#parts.discards.ask(request, run);
+        local.refused = this.#parts.discards.handleRequest(request, run);
         return;
       }
       default: {
@@ -349,7 +356,7 @@ export class Engine {
         const obstacle = run && request.op === "move" && !request.force
           ? candidates.obstacle(run, request.to)
           : undefined;
-        return intents.ask(
+        return intents.handleRequest(
           request,
           run && candidates.of(run),
           stays ? undefined : dependencies.holdsBack(run),
@@ -360,26 +367,26 @@ export class Engine {
   }
 
   /** Handles the result of a group's command, or of its request to the witness. */
-  #answered(event: Extract<Event, { group: string }>): void {
+  #handleGroupResult(event: Extract<Event, { group: string }>): void {
     const { groupByName, witness, voter, finalActions } = this.#parts;
     const run = groupByName.get(event.group);
     if (!run) return;
     switch (event.type) {
       case "witness": {
-        if (event.strained) this.#parts.starts.strained();
-        const news = witness.answered(event, run.lease);
-        if (news) voter.read(event.group, news);
+        if (event.strained) this.#parts.starts.recordOverload();
+        const news = witness.handleResponse(event, run.lease);
+        if (news) voter.learnFromWitness(event.group, news);
         return;
       }
       case "switch-fired":
         // The switch takes the group down anyway. Nothing may start again under this epoch.
-        if (run.doomed || !run.leased) return;
+        if (run.isPastResuming || !run.leased) return;
         this.#parts.local.log(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
         return run.selfFence({ kind: "switch-fired" });
       case "retimed":
-        return this.#parts.retiming.answered(run, event.request, event.failure);
+        return this.#parts.retiming.handleRetimed(run, event.request, event.failure);
       case "unseen":
-        return run.unseen();
+        return run.requireFullStopTime();
       case "swept":
         return run.swept(event.failure, event.seen === true, event.resources);
       case "activated":
@@ -401,7 +408,7 @@ export class Engine {
     }
   }
 
-  #receive(received: Heartbeat): void {
+  #handleHeartbeat(received: Heartbeat): void {
     const {
       local,
       peers,
@@ -419,12 +426,12 @@ export class Engine {
     } = this.#parts;
     const heartbeat = peers.admit(received);
     if (!heartbeat) return;
-    presence.heard(heartbeat);
+    presence.clearSigns(heartbeat);
     this.#parts.waits.receive(heartbeat);
     this.#parts.editions.receive(heartbeat);
     this.#parts.replacements.receive(heartbeat);
-    fencing.heard(heartbeat.from);
-    this.#parts.witness.heard(heartbeat.from);
+    fencing.markAlive(heartbeat.from);
+    this.#parts.witness.cancelConfirmedOff(heartbeat.from);
     // A transferred vote comes with the pins (freeze records) of the server that gave it.
     local.data.doubtFrozen(heartbeat, local.pins);
     local.pins.receive(heartbeat);
@@ -434,7 +441,7 @@ export class Engine {
     voter.learn(heartbeat);
     voteTransfer.receive(heartbeat);
     // A server without a vote has nothing to promise.
-    if (voteTransfer.votes.length > 0 && !leave.left) voter.answer(heartbeat);
+    if (voteTransfer.votes.length > 0 && !leave.left) voter.voteOnClaims(heartbeat);
     intents.receive(heartbeat);
     reminders.receive(heartbeat);
     standing.receive(heartbeat);
@@ -443,37 +450,39 @@ export class Engine {
   }
 
   #isRoutine(event: Event): boolean {
-    return event.type === "heartbeat" && event.unchanged === true && this.#parts.peers.mutual(event.heartbeat.from);
+    return event.type === "heartbeat" && event.unchanged === true &&
+      this.#parts.peers.isMutuallyReachable(event.heartbeat.from);
   }
 
   /** Returns whether nothing is due, waits for a vote, or has to be sent, logged, persisted or executed. */
-  #isAtRest(): boolean {
+  #isIdle(): boolean {
     const { local, starts } = this.#state;
-    return local.nowMs < starts.dueMs && !local.urgent && !local.dirty && !this.#parts.resumeCheck.pending &&
+    return local.nowMs < starts.dueMs && !local.urgent && !local.dirty &&
+      !this.#parts.resumeCheck.withholdsHeartbeats &&
       local.commands.length + local.reasons.length === 0 &&
       this.#parts.groups.every(({ phase }) => phase === "online" || phase === "offline");
   }
 
   #enforceLeases(event: Event, earlier: readonly Event[]): void {
     const { resumeCheck, starts } = this.#parts;
-    const sleptMs = resumeCheck.step(event);
-    starts.stepped();
-    this.#watchLeases(event, earlier);
-    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
+    const sleptMs = resumeCheck.detectStall(event);
+    starts.recordStep();
+    this.#checkLeases(event, earlier);
+    if (sleptMs !== undefined) resumeCheck.handleLongStall(sleptMs);
   }
 
-  #watchLeases(event: Event, earlier: readonly Event[]): void {
+  #checkLeases(event: Event, earlier: readonly Event[]): void {
     const { local, groups, leases, leaseReport, lateness, finalActions } = this.#parts;
     for (const run of groups) {
       // If this step brings the report that the group is fenced, a power action could not fence it any sooner.
       const isFenced = provesFenced(event, run) || earlier.some((answer) => provesFenced(answer, run));
       if (!isFenced) run.checkSelfFencingDeadline(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
-      const untilMs = run.lease ? leases.count(run.lease) : -Infinity;
+      const untilMs = run.lease ? leases.recordImplicitVotes(run.lease) : -Infinity;
       if (run.lease) shorten(run.lease, untilMs - local.nowMs);
       if (local.nowMs < untilMs) continue;
       const why = { kind: "lease-ended", group: run.name, why: leaseReport.explain(run.lease) } as const;
-      if (run.lease) lateness.lost(run.lease, untilMs - run.timing.leaseMs);
+      if (run.lease) lateness.recordLostLease(run.lease, untilMs - run.timing.leaseMs);
       const switchAgoMs = switchActedMs(local.nowMs - untilMs, local.spec.timing.pauseMs);
       const pauses = switchAgoMs === null && this.#shouldPause(run);
       local.log(
@@ -491,71 +500,71 @@ export class Engine {
     return run.canPause && !leave.leaving && !(lateness.slow && alternatives.backing(run).othersReady);
   }
 
-  #followConfiguration(): void {
+  #updateConfiguration(): void {
     const { editions: revisions, witness, retiming } = this.#parts;
-    revisions.watch((key) => witness.shows(key));
+    revisions.voidAbandonedStamps((key) => witness.hasStamp(key));
     retiming.advance();
-    if (revisions.record !== this.#file.record) this.#follow(this.#file.spec, []);
+    if (revisions.record !== this.#config.record) this.#rebuildParts(this.#config.spec, []);
   }
 
   #updateMembership(): void {
     const { terminations, version, waits, replacements, voteTransfer, retiming, regrouping } = this.#parts;
-    terminations.watch();
-    version.watch();
-    waits.watch();
-    replacements.watch();
-    voteTransfer.watch();
-    retiming.watch();
-    regrouping.watch();
+    terminations.withdrawSuperseded();
+    version.negotiate();
+    waits.updatePromises();
+    replacements.forgetRemovedServers();
+    voteTransfer.reclaimIfAlone();
+    retiming.retimeLeases();
+    regrouping.update();
   }
 
   /**
    * Stops all groups, even frozen ones, before a server that can't read this one's heartbeats starts them
    * (`presence.ts`).
    */
-  #yield(): void {
+  #yieldToBlindServer(): void {
     const { local, presence, groups } = this.#parts;
-    const is = presence.yields();
+    const is = presence.whyMustYield();
     if (is === undefined) return;
     for (const run of groups) {
-      if (run.doomed || !(run.active || run.phase === "claiming")) continue;
+      if (run.isPastResuming || !(run.active || run.phase === "claiming")) continue;
       local.log(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is }));
       run.selfFence({ kind: "server", server: local.me, is });
     }
   }
 
-  #followTime(): void {
+  #updateTimers(): void {
     const { standing, reminders, disk, lateness, detectionPromise, peers, presence } = this.#parts;
-    standing.watch();
-    reminders.watch();
-    disk.watch();
-    lateness.watch();
-    detectionPromise.watch();
-    peers.watch((server) => presence.there(server));
+    standing.expireSuspensions();
+    reminders.updateDurations();
+    disk.logSlowness();
+    lateness.measure();
+    detectionPromise.expirePromises();
+    peers.logUnreachable((server) => presence.unusablePacketsFrom(server));
   }
 
   #settleClaims(): void {
     const { discards, claims, groups, leave, headStart } = this.#parts;
-    discards.watch(groups);
-    claims.watch(groups, leave.power);
-    headStart.watch();
+    discards.expire(groups);
+    claims.resolvePending(groups, leave.hasPowerAction);
+    headStart.trackQuorum();
   }
 
-  #followFencedGroups(): void {
+  #advanceFencedGroups(): void {
     const { groups, waivers, cleanups, pauses, leave } = this.#parts;
     for (const run of groups) {
-      waivers.watch(run);
-      cleanups.watch(run);
-      pauses.watch(run, leave.leaving);
+      waivers.updateWaiver(run);
+      cleanups.retryOrEscalate(run);
+      pauses.resumeOrEnd(run, leave.leaving);
     }
   }
 
-  #followOperators(): void {
+  #advanceOperatorRequests(): void {
     const { restarts, freeze, leave, standing } = this.#parts;
-    restarts.watch(leave.leaving);
-    freeze.watch(leave.leaving);
+    restarts.advance(leave.leaving);
+    freeze.advance(leave.leaving);
     leave.proceed();
-    for (const name of standing.freshResets()) this.#forgetFailures(name);
+    for (const name of standing.takeNewResets()) this.#forgetFailures(name);
   }
 
   #placeGroups(): void {
@@ -563,41 +572,41 @@ export class Engine {
     // After a disk loss, peers may still record an earlier incarnation of this server as the holder. It no longer runs.
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
     for (const run of groups) {
-      if (run.phase === "sweeping" && run.spec.removed) this.#outlive(run);
+      if (run.phase === "sweeping" && run.spec.removed) this.#awaitRemovedGroup(run);
       if (run.phase === "sweeping") run.holdWhileSweeping();
-      if (!leave.leaving) adoption.watch(run);
-      blocks.watch(run);
-      finalActions.watch(run);
-      draining.watch(run);
+      if (!leave.leaving) adoption.advance(run);
+      blocks.advance(run);
+      finalActions.superviseStop(run);
+      draining.trackArrival(run);
       decisions.decide(run, leave.leaving);
-      if (!leave.leaving) draining.proceed(run);
+      if (!leave.leaving) draining.moveIfDrained(run);
     }
   }
 
   #requestVotes(): void {
     const { groups, leave, fencing, witness, voter, claims } = this.#parts;
-    if (!leave.leaving) fencing.defend();
-    for (const run of groups) witness.proceed(run);
-    voter.watch(groups);
+    if (!leave.leaving) fencing.fencePreemptively();
+    for (const run of groups) witness.sendDueRequest(run);
+    voter.announceOpenGroups(groups);
     // If a new claim needs no more votes than this server already has, it is won at once.
-    claims.watch(groups, leave.power);
+    claims.resolvePending(groups, leave.hasPowerAction);
   }
 
   #recordOutcome(): void {
     const { copies: replicas, groups, leases, written, serving, maintenance } = this.#parts;
-    replicas.watch(groups, leases, written);
-    serving.follow();
-    maintenance.follow();
+    replicas.update(groups, leases, written);
+    serving.logChanges();
+    maintenance.updateTracking();
   }
 
   /**
    * No startup cleanup is possible for a group that is no longer configured. Its release therefore waits for the full
    * time that the previous agent's dead man's switch may need, including any extension for an agent restart.
    */
-  #outlive(run: GroupRun): void {
+  #awaitRemovedGroup(run: GroupRun): void {
     const { local, voter, waits, detectionPromise, restarts } = this.#parts;
     if (restarts.of(run.name)?.server === local.me) return;
-    const waitMs = waits.waitMs(run.name) + detectionPromise.moreMs;
+    const waitMs = waits.waitMs(run.name) + detectionPromise.excessMs;
     const mayBeUp = (!local.remembers || voter.holds(run.name)) && local.nowMs - local.startedMs < waitMs;
     if (!mayBeUp) run.release({ kind: "never-active" });
   }
@@ -605,22 +614,24 @@ export class Engine {
   #output(): Output {
     const { local, heartbeats } = this.#state;
     const { disk, ending, leave, resumeCheck, starts, local: { spec: { timing } } } = this.#parts;
-    const output: Output = { commands: ending.ripe(local.commands), reasons: local.reasons, wakeMs: 0 };
-    const write = disk.next(leave.left);
+    const output: Output = { commands: ending.dueCommands(local.commands), reasons: local.reasons, wakeMs: 0 };
+    const write = disk.nextWrite(leave.left);
     if (write) output.persist = write;
-    resumeCheck.settle();
-    if ((local.urgent || local.nowMs >= heartbeats.nextMs) && !resumeCheck.pending && !disk.brief) {
+    resumeCheck.resumeIfFenced();
+    if (
+      (local.urgent || local.nowMs >= heartbeats.nextMs) && !resumeCheck.withholdsHeartbeats && !disk.holdsHeartbeat
+    ) {
       // Until the first write, this server has not persisted its detection time, so a heartbeat could count for
       // nothing.
       if (disk.written.detectionMs >= timing.detectionMs || heartbeats.sequence > 0) {
         if (!this.#parts.waivers.keepsSilent) output.heartbeat = this.#heartbeat();
       }
-      heartbeats.nextMs = local.nowMs + timing.intervalMs / (this.#isLeaseAtRisk() ? HURRY : 1);
+      heartbeats.nextMs = local.nowMs + timing.intervalMs / (this.#isLeaseAtRisk() ? AT_RISK_HEARTBEAT_FACTOR : 1);
     }
-    local.urgent &&= disk.brief;
+    local.urgent &&= disk.holdsHeartbeat;
     if (local.refused !== undefined) output.refused = local.refused;
     output.wakeMs = this.#wakeMs();
-    starts.due(output.wakeMs);
+    starts.setNextStepDue(output.wakeMs);
     local.commands = [];
     local.reasons = [];
     local.refused = undefined;
@@ -637,7 +648,9 @@ export class Engine {
     const dueMs = 2 * spec.timing.intervalMs + ROUND_TRIP_MS;
     return groups.some((run) => {
       const { holder, released } = voter.voteRecord(run.name);
-      if (run.paused || (holder !== null && peers.news(holder, run.name)?.paused && peers.fresh(holder))) return true;
+      if (run.paused || (holder !== null && peers.groupReport(holder, run.name)?.paused && peers.isReachable(holder))) {
+        return true;
+      }
       if (holder === null || released || run.frozen || !(run.spec.endsAtOnce || run.spec.stopTimeMs)) return false;
       const { leaseMs, killsFirst } = run.timing;
       const agoMs = nowMs - (holder === me ? leases.untilMs(run.lease) - leaseMs : peers.confirmedMs(holder));
@@ -648,21 +661,21 @@ export class Engine {
   #wakeMs(): number {
     const { local: { nowMs, startedMs, spec }, disk, tieBreaker, witness, fencing, voter, leases, resumeCheck } =
       this.#parts;
-    const heartbeatMs = disk.brief ? disk.wakeMs : this.#state.heartbeats.nextMs;
+    const heartbeatMs = disk.holdsHeartbeat ? disk.wakeMs : this.#state.heartbeats.nextMs;
     const times = [startedMs + spec.timing.detectionMs, witness.wakeMs()];
     times.push(fencing.wakeMs(), disk.wakeMs, this.#state.headStart.untilMs, this.#parts.restarts.wakeMs());
     for (const run of this.#parts.groups) {
       times.push(voter.opensAtMs(run.name), run.nextClaimMs, run.selfFencingDeadlineMs);
       if (spec.tieBreaker) times.push(tieBreaker.supportsAtMs(this.#parts.waits.waitMs(run.name)));
-      if (run.lease) times.push(leases.count(run.lease));
+      if (run.lease) times.push(leases.recordImplicitVotes(run.lease));
     }
-    const first = resumeCheck.pending ? resumeCheck.untilMs : heartbeatMs;
+    const first = resumeCheck.withholdsHeartbeats ? resumeCheck.untilMs : heartbeatMs;
     return times.reduce((wakeMs, ms) => ms > nowMs && ms < wakeMs ? ms : wakeMs, first);
   }
 
   #heartbeat(): Heartbeat {
     const { local, heartbeats } = this.#state;
-    this.#parts.tieBreaker.sent();
+    this.#parts.tieBreaker.recordHeartbeatSent();
     local.sentMs = local.nowMs;
     return heartbeatOf(this.#parts, ++heartbeats.sequence);
   }

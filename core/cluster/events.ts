@@ -9,14 +9,14 @@
  */
 import type { Replica } from "./copies/copy.ts";
 import type { DataRecord } from "./copies/data_record.ts";
-import type { ConfigRevision, PreparedFile, Proposal, Stamp } from "./files/edition.ts";
+import type { ConfigRevision, PreparedConfig, Proposal, Stamp } from "./files/edition.ts";
 import type { GroupPins } from "./freeze/pin.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Write } from "./votes/durable.ts";
 import type { Frozen, Heartbeat, Moment, SwitchRelease } from "./protocol/message.ts";
 import type { Reason } from "./reasons.ts";
 import type { ReportedFailure } from "./reasons/kinds.ts";
-import type { Obscurity, Why } from "./reasons/why.ts";
+import type { UnusableCause, Why } from "./reasons/why.ts";
 import type { VoteRecord } from "./votes/vote_record.ts";
 import type { ClusterSpec, RecoveryStep } from "./spec.ts";
 import type { LeaseExtension } from "./votes/lease_record.ts";
@@ -119,7 +119,7 @@ export function isFencingProgress(event: Event): event is FencingProgress {
   return event.type === "self-fenced" || event.type === "paused" || event.type === "pause-failed";
 }
 
-const WAITING: readonly Event["type"][] = [
+const BATCHABLE_EVENTS: readonly Event["type"][] = [
   "heartbeat",
   "witness",
   "activated",
@@ -130,7 +130,8 @@ const WAITING: readonly Event["type"][] = [
 
 /** Returns whether an event may be queued and batched with others. Its sender must not rely on an immediate effect. */
 export function canWait(event: Event): boolean {
-  return WAITING.includes(event.type) || isFencingProgress(event) || (event.type === "swept" && !event.failure);
+  return BATCHABLE_EVENTS.includes(event.type) || isFencingProgress(event) ||
+    (event.type === "swept" && !event.failure);
 }
 
 /** An input to the engine. */
@@ -156,7 +157,15 @@ export type Event =
    * sender has received from this server). `blind`: the packet has a key of this cluster, and its sender considers this
    * server silent.
    */
-  | { type: "unclear"; server: string; cause: Obscurity; message: string; moment?: Moment; echo?: Moment; blind?: true }
+  | {
+    type: "unclear";
+    server: string;
+    cause: UnusableCause;
+    message: string;
+    moment?: Moment;
+    echo?: Moment;
+    blind?: true;
+  }
   /** The result of a probe of the tie-breaker that began at `startedMs`, on this server's clock. */
   | { type: "tie-breaker"; startedMs: number; reached: boolean; message: string }
   /**
@@ -240,7 +249,7 @@ export type Event =
     runs: number;
     digest?: string;
     edition?: ConfigRevision;
-    prepared?: PreparedFile;
+    prepared?: PreparedConfig;
     commits?: true;
   }
   /**

@@ -168,7 +168,7 @@ export class Local {
   }
 
   /** Notes that the write that begins now contains all changes so far. */
-  saved(): void {
+  clearDirty(): void {
     this.state.dirty = false;
   }
 

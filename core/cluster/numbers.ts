@@ -30,7 +30,7 @@ export function hasNext(count: number): boolean {
 export const WARNING_OFFSET = 100;
 
 /** Returns, for example, "(5 : the VPC does not exist)"; without a code, only the message in parentheses. */
-export function numbered(code: number | null | undefined, message: string): string {
+export function formatWithCode(code: number | null | undefined, message: string): string {
   return code === undefined || code === null ? `(${message})` : `(${code} : ${message})`;
 }
 

@@ -27,16 +27,16 @@ import { Claims } from "./groups/claims.ts";
 import { Decisions } from "./groups/decisions.ts";
 import { Dependencies } from "./groups/dependencies.ts";
 import { Draining } from "./groups/draining.ts";
-import { Ending } from "./groups/ending.ts";
+import { ExitDelay } from "./groups/ending.ts";
 import { Fitness } from "./groups/fitness.ts";
 import { GroupRun } from "./groups/group.ts";
 import { HeadStart } from "./groups/head_start.ts";
 import { Intents } from "./groups/intents.ts";
 import { Leave } from "./groups/leave.ts";
-import { Others } from "./groups/others.ts";
+import { PeerCandidates } from "./groups/others.ts";
 import { Precedence } from "./groups/precedence.ts";
 import { Restraints } from "./groups/restraints.ts";
-import { Starts } from "./groups/starts.ts";
+import { StartThrottle } from "./groups/starts.ts";
 import { Succession } from "./groups/succession.ts";
 import { Local } from "./local.ts";
 import { ClusterVersion } from "./protocol/cluster_version.ts";
@@ -63,7 +63,7 @@ import { Absence } from "./votes/absence.ts";
 import { Ballot } from "./votes/ballot.ts";
 import { Disk } from "./votes/disk.ts";
 import { SplitBrain } from "./votes/dual_active.ts";
-import { FurtherVote } from "./votes/further_vote.ts";
+import { ExternalVote } from "./votes/further_vote.ts";
 import { Leases } from "./votes/lease.ts";
 import { LeaseReport } from "./votes/lease_report.ts";
 import { SwitchReleases } from "./votes/switch_release.ts";
@@ -105,9 +105,9 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     () => revisions.has,
   );
   const groups = state.groups.map((group) => {
-    const file = spec.groups.find(({ name }) => name === group.name);
-    if (!file) throw new Error(`the configuration has no group ${group.name}`);
-    return new GroupRun(file, group, local, voter, waits);
+    const groupSpec = spec.groups.find(({ name }) => name === group.name);
+    if (!groupSpec) throw new Error(`the configuration has no group ${group.name}`);
+    return new GroupRun(groupSpec, group, local, voter, waits);
   });
   const resumeCheck = new ResumeCheck(state.resume, local, peers, groups);
   const intents = new Intents(state.intents, local);
@@ -122,7 +122,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const written = new WrittenVotes(local, disk, peers, voteTransfer, witness);
   const replicas = new Replicas(state.copies, local, peers, tieBreaker, fencing);
   const replicaFitness = new ReplicaFitness(state.copies, local, peers, tieBreaker, fencing, witness, voteTransfer);
-  const furtherVote = new FurtherVote(local, waits, tieBreaker, witness);
+  const furtherVote = new ExternalVote(local, waits, tieBreaker, witness);
   const absence = new Absence(peers, fencing);
   const leaseReport = new LeaseReport(local, peers, furtherVote, leases, absence);
   const votes = new Votes(local, peers, furtherVote, fencing, voter, voteTransfer);
@@ -141,14 +141,14 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     state.monitors,
     state.leave,
   );
-  const others = new Others(local, peers, absence);
+  const others = new PeerCandidates(local, peers, absence);
   const headStart = new HeadStart(state.headStart, local, peers, voter, votes, fencing);
   const precedence = new Precedence(local, peers, voter, intents, restraints, headStart);
   const adoption = new Adoption(state.adoption, local, peers, voter, intents);
   const candidates = new Candidates(local, voter, intents, fitness, others, precedence, adoption);
   const dependencies = new Dependencies(state.dependencies, local, peers, intents, candidates, regrouping, groups);
   const draining = new Draining(state.draining, local, standing, intents, candidates, dependencies, groups);
-  const starts = new Starts(state.starts, local, groups, leases, lateness);
+  const starts = new StartThrottle(state.starts, local, groups, leases, lateness);
   const ballot = new Ballot(local, disk, peers, voter, witness, leases);
   const succession = new Succession(local, votes, fencing, absence);
   const claims = new Claims(
@@ -208,7 +208,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const serving = new Serving(state.serving, local, groups, state.monitors);
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
   const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups, voteTransfer, revisions, ballot);
-  const ending = new Ending(state.ending, local, disk, groups);
+  const ending = new ExitDelay(state.ending, local, disk, groups);
   return {
     local,
     disk,

@@ -16,7 +16,7 @@ import type { StandingRequests } from "./standing_requests.ts";
 import type { Restarts } from "./freeze/restarts.ts";
 import type { EngineVerdict } from "./events.ts";
 import type { Trouble } from "./protocol/trouble.ts";
-import type { Inquiry, Maintenance } from "./recovery/maintenance.ts";
+import type { Maintenance, ServiceQuery } from "./recovery/maintenance.ts";
 import type { Serving } from "./recovery/serving.ts";
 
 /** What the latest heartbeat of a peer shows. */
@@ -98,7 +98,7 @@ export class Queries {
 
   /** Returns the groups that another server is handing over to this one. */
   expected(): string[] {
-    return this.groups.filter((run) => this.candidates.isExpected(run)).map(({ name }) => name);
+    return this.groups.filter((run) => this.candidates.isNextAfterHandover(run)).map(({ name }) => name);
   }
 
   /** Returns whether the server is drained, as far as is known here. */
@@ -117,7 +117,7 @@ export class Queries {
   }
 
   /** Returns what the agent must query from the service manager before the engine can judge a check result. */
-  inquiry(monitor: string, verdict: EngineVerdict): Inquiry {
+  inquiry(monitor: string, verdict: EngineVerdict): ServiceQuery {
     return this.maintenance.inquiry(monitor, verdict);
   }
 
@@ -130,7 +130,7 @@ export class Queries {
   lastHeard(server: string): LastHeard | undefined {
     const last = this.peers.heartbeat(server);
     if (!last) return undefined;
-    const silentMs = this.peers.fresh(server) ? null : this.peers.quietMs(server);
+    const silentMs = this.peers.isReachable(server) ? null : this.peers.sinceLastHeartbeatMs(server);
     return { incarnation: last.incarnation, instance: last.instance, silentMs };
   }
 

@@ -15,7 +15,7 @@ import type { Local } from "./local.ts";
 import { hasNext } from "./numbers.ts";
 import type { AdmittedHeartbeat } from "./protocol/message.ts";
 import {
-  monitorsMeant,
+  monitorsMatching,
   replaces,
   type Standing,
   STANDING_KINDS,
@@ -29,20 +29,20 @@ import type { ClusterSpec } from "./spec.ts";
 import type { DurableState } from "./votes/durable.ts";
 
 /** An operator's request that this component handles. */
-type AskedStanding = Extract<OperatorRequest, { op: typeof STANDING_OPS[number] }>;
+type StandingOperation = Extract<OperatorRequest, { op: typeof STANDING_OPS[number] }>;
 
 /** A request about one server, monitor or group. */
-type Change = AskedStanding & Pick<StandingRequest, "via">;
+type Change = StandingOperation & Pick<StandingRequest, "via">;
 
 const STANDING_OPS = ["drain", "undrain", "suspend", "resume", "reset"] as const;
 
 /** Returns whether a request is a standing request. */
-export function isStanding(request: OperatorRequest): request is AskedStanding {
+export function isStanding(request: OperatorRequest): request is StandingOperation {
   return (STANDING_OPS as readonly string[]).includes(request.op);
 }
 
 /** The remaining time of a suspension is persisted at least this often, in milliseconds. */
-const NOTED_MS = 60_000;
+const PERSIST_INTERVAL_MS = 60_000;
 
 /** The state that is lost when the agent restarts. The requests themselves are in the durable state. */
 export interface StandingState {
@@ -80,7 +80,7 @@ export class StandingRequests {
   }
 
   /** Returns the groups that were reset since the last call. */
-  freshResets(): string[] {
+  takeNewResets(): string[] {
     const fresh = Object.entries(this.local.durable.standing?.reset ?? {})
       .filter(([group, { version }]) => version > (this.state.resets.get(group) ?? 0));
     for (const [group, { version }] of fresh) this.state.resets.set(group, version);
@@ -88,7 +88,7 @@ export class StandingRequests {
   }
 
   /** Returns the requests for the heartbeat; undefined if there have been none. */
-  news(): Standing | undefined {
+  forHeartbeat(): Standing | undefined {
     const { standing } = this.local.durable;
     if (standing?.suspend === undefined || this.state.untilMs.size === 0) return standing;
     const suspend = Object.fromEntries(
@@ -112,19 +112,19 @@ export class StandingRequests {
       for (const [name, theirs] of Object.entries(standing[kind] ?? {})) {
         const mine = this.#of(kind, name);
         if (!namesOf(this.local.spec, kind).includes(name)) continue;
-        if (replaces(theirs, mine)) this.#take(kind, name, theirs);
+        if (replaces(theirs, mine)) this.#adopt(kind, name, theirs);
         else if (mine !== undefined && !replaces(mine, theirs)) this.#shorten(name, mine, theirs);
       }
     }
   }
 
   /** Ends the suspensions that have expired, and periodically persists the remaining time of the others. */
-  watch(): void {
+  expireSuspensions(): void {
     for (const monitor of this.state.untilMs.keys()) {
       const request = this.#of("suspend", monitor);
       if (request?.leftMs === undefined) continue;
       const leftMs = Math.round(this.#leftMs(monitor, request));
-      if (leftMs > 0 && request.leftMs - leftMs < NOTED_MS) continue;
+      if (leftMs > 0 && request.leftMs - leftMs < PERSIST_INTERVAL_MS) continue;
       this.#put("suspend", monitor, { ...request, leftMs });
       if (leftMs > 0) continue;
       this.state.untilMs.delete(monitor);
@@ -133,23 +133,23 @@ export class StandingRequests {
   }
 
   /** Handles an operator's request. Returns why it is refused; undefined if it is accepted. */
-  ask(request: AskedStanding): Why | undefined {
-    if (request.op !== "suspend" && request.op !== "resume") return this.#ask(request);
+  handleRequest(request: StandingOperation): Why | undefined {
+    if (request.op !== "suspend" && request.op !== "resume") return this.#applyChange(request);
     const monitors = this.local.spec.monitors.map((spec) => {
       const { target } = spec.recovery;
       return { ...spec, group: "group" in target ? target.group : null };
     });
     // One request for each monitor, because earlier releases ignore other names.
-    const meant = monitorsMeant(monitors, request.monitor);
-    if (meant.length === 0) return this.#ask(request);
+    const meant = monitorsMatching(monitors, request.monitor);
+    if (meant.length === 0) return this.#applyChange(request);
     const changes = meant.map((monitor) => this.#changeOf(monitor, request));
-    return changes.map((change) => this.#ask(change)).find((why) => why !== undefined);
+    return changes.map((change) => this.#applyChange(change)).find((why) => why !== undefined);
   }
 
   /** Returns the effect of a request on one monitor, given the other suspensions that include it. */
   #changeOf(
     { name, group, covers }: { name: string; group: string | null; covers?: readonly string[] },
-    request: Extract<AskedStanding, { monitor: string }>,
+    request: Extract<StandingOperation, { monitor: string }>,
   ): Change {
     const asked = request.monitor;
     const current = this.suspension(name);
@@ -179,10 +179,10 @@ export class StandingRequests {
     return Math.min(...requests.map(([monitor, request]) => this.#leftMs(monitor, request)));
   }
 
-  #ask(request: Change): Why | undefined {
+  #applyChange(request: Change): Why | undefined {
     const { kind, name, on } = subjectOf(request);
     const names = namesOf(this.local.spec, kind);
-    if (!names.includes(name)) return unknown(kind, name, names);
+    if (!names.includes(name)) return unknownNameRefusal(kind, name, names);
     const before = this.#of(kind, name);
     const inForce = kind === "suspend" ? this.suspension(name) : before?.on ? before : undefined;
     // There is nothing to withdraw.
@@ -195,7 +195,7 @@ export class StandingRequests {
     if ("force" in request && request.force) next.force = true;
     if ("forMs" in request && request.forMs !== undefined) next.leftMs = request.forMs;
     if (request.via?.some((other) => other !== name)) next.via = request.via;
-    this.#take(kind, name, next);
+    this.#adopt(kind, name, next);
     return undefined;
   }
 
@@ -208,7 +208,7 @@ export class StandingRequests {
     return untilMs === undefined ? leftMs : Math.max(0, untilMs - this.local.nowMs);
   }
 
-  #take(kind: StandingKind, name: string, request: StandingRequest): void {
+  #adopt(kind: StandingKind, name: string, request: StandingRequest): void {
     this.#put(kind, name, request);
     if (kind === "suspend") {
       this.state.untilMs.delete(name);
@@ -264,7 +264,7 @@ export function forgetUnknown(durable: DurableState, spec: ClusterSpec): void {
   }
 }
 
-function subjectOf(request: AskedStanding): { kind: StandingKind; name: string; on: boolean } {
+function subjectOf(request: StandingOperation): { kind: StandingKind; name: string; on: boolean } {
   switch (request.op) {
     case "drain":
     case "undrain":
@@ -282,7 +282,7 @@ function namesOf({ servers, monitors, groups }: ClusterSpec, kind: StandingKind)
   return (kind === "suspend" ? monitors : groups).map(({ name }) => name);
 }
 
-function unknown(kind: StandingKind, name: string, names: readonly string[]): Why {
+function unknownNameRefusal(kind: StandingKind, name: string, names: readonly string[]): Why {
   if (kind === "drain") return { kind: "unknown-server", server: name, servers: names };
   if (kind === "suspend") return { kind: "no-monitor", monitor: name, monitors: names };
   return { kind: "no-group", group: name, groups: names };

@@ -18,19 +18,19 @@ import { copyOf } from "./copy.ts";
 import { type ConfigRevisionsState, newRevisions } from "./files/editions.ts";
 import { newReplacements, type ReplacementsState } from "./files/replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
-import { type FreezeState, mayRun, newFreeze } from "./freeze/freeze.ts";
+import { type FreezeState, mayStillRunFrozen, newFreeze } from "./freeze/freeze.ts";
 import { type AdoptionState, newAdoption, type Preexisting } from "./groups/adoption.ts";
 import { type BlocksState, newBlocks } from "./groups/blocks.ts";
 import { type ClaimsState, newClaims } from "./groups/claims.ts";
 import { type DecisionsState, newDecisions } from "./groups/decisions.ts";
 import { type DependenciesState, newDependencies } from "./groups/dependencies.ts";
 import { type DrainingState, newDraining } from "./groups/draining.ts";
-import { type EndingState, newEnding } from "./groups/ending.ts";
+import { type ExitDelayState, newExitDelay } from "./groups/ending.ts";
 import { type GroupState, newGroup } from "./groups/group_state.ts";
 import { type HeadStartState, newHeadStart } from "./groups/head_start.ts";
 import { type IntentsState, newIntents } from "./groups/intents.ts";
 import { type LeaveState, newLeave } from "./groups/leave.ts";
-import { newStarts, type StartsState } from "./groups/starts.ts";
+import { newStartThrottle, type StartThrottleState } from "./groups/starts.ts";
 import { Local, type LocalState, newLocal } from "./local.ts";
 import { type ClusterVersionState, newClusterVersion } from "./protocol/cluster_version.ts";
 import { type GroupWaitsState, newGroupWaits } from "./protocol/group_waits.ts";
@@ -53,7 +53,7 @@ import { newTieBreaker, type TieBreakerState } from "./votes/tie_breaker.ts";
 import { newVoterSet, type VoterSetState } from "./votes/voter_set.ts";
 import { newVoter, type VoterState } from "./votes/voter.ts";
 import { newVoteTransfer, type VoteTransferState } from "./votes/vote_transfer.ts";
-import { newPage, newWitness, type WitnessState } from "./votes/witness.ts";
+import { newRecordView, newWitness, type WitnessState } from "./votes/witness.ts";
 import { newRestarts, type RestartsState } from "./freeze/restarts.ts";
 
 /** The values with which an engine starts. */
@@ -121,9 +121,9 @@ export interface EngineState {
   headStart: HeadStartState;
   decisions: DecisionsState;
   dependencies: DependenciesState;
-  starts: StartsState;
+  starts: StartThrottleState;
   leave: LeaveState;
-  ending: EndingState;
+  ending: ExitDelayState;
   /** In the order of the configuration. */
   monitors: MonitorState[];
   maintenance: MaintenanceState;
@@ -155,7 +155,7 @@ export function newState(start: EngineStart): EngineState {
   forgetUnknown(durable, spec);
   const voterSet = newVoterSet(local);
   const detectionPromise = newDetectionPromise(local);
-  own.droppedMs += new DetectionPromise(detectionPromise, local).moreMs;
+  own.droppedMs += new DetectionPromise(detectionPromise, local).excessMs;
   const state: EngineState = {
     local: own,
     durable,
@@ -179,7 +179,7 @@ export function newState(start: EngineStart): EngineState {
     blocks: newBlocks(),
     restarts: newRestarts(),
     copies: newReplicas(),
-    groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayRun(local, name))),
+    groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayStillRunFrozen(local, name))),
     intents: newIntents(),
     adoption: newAdoption(local, start.preexisting),
     standing: newStanding(local),
@@ -188,9 +188,9 @@ export function newState(start: EngineStart): EngineState {
     headStart: newHeadStart(),
     decisions: newDecisions(),
     dependencies: newDependencies(),
-    starts: newStarts(),
+    starts: newStartThrottle(),
     leave: newLeave(),
-    ending: newEnding(),
+    ending: newExitDelay(),
     monitors: spec.monitors.map(({ name }) => newMonitor(name)),
     maintenance: newMaintenance(),
     repairs: new Map(),
@@ -213,20 +213,20 @@ export function forkOf(state: EngineState): EngineState {
  * Updates the state to the groups and monitors of a reloaded `spec` (`files/adopt.ts`). `resetGroups` get a fresh
  * state.
  */
-export function extend(state: EngineState, spec: ClusterSpec, anew: readonly string[]): void {
+export function reconfigureState(state: EngineState, spec: ClusterSpec, resetGroups: readonly string[]): void {
   forgetUnknown(state.durable, spec);
   const names = new Set(spec.groups.map(({ name }) => name));
-  state.groups = state.groups.filter(({ name }) => names.has(name) && !anew.includes(name));
+  state.groups = state.groups.filter(({ name }) => names.has(name) && !resetGroups.includes(name));
   for (const name of state.adoption.keys()) {
     // The agent runs the startup cleanup for a group that is reset.
     if (!names.has(name)) state.adoption.delete(name);
-    else if (anew.includes(name)) state.adoption.set(name, "stopping");
+    else if (resetGroups.includes(name)) state.adoption.set(name, "stopping");
   }
   for (const name of state.witness.pages.keys()) if (!names.has(name)) state.witness.pages.delete(name);
   for (const { name } of spec.groups) {
     if (state.groups.some((group) => group.name === name)) continue;
     state.groups.push(newGroup(name, state.local.nowMs));
-    if (spec.witness && !state.witness.pages.has(name)) state.witness.pages.set(name, newPage());
+    if (spec.witness && !state.witness.pages.has(name)) state.witness.pages.set(name, newRecordView());
   }
   const order = [...names];
   state.groups.sort((a, b) => order.indexOf(a.name) - order.indexOf(b.name));

@@ -15,7 +15,7 @@
 import type { EngineState } from "./state.ts";
 
 /** The fields that are durations, not timestamps. */
-const LENGTHS: ReadonlySet<string> = new Set([
+const DURATION_FIELDS: ReadonlySet<string> = new Set([
   "detectionMs",
   "intervalMs",
   "killStopMs",
@@ -86,7 +86,7 @@ const FIELDS = new Map<string, Field>();
 function fieldOf(name: string): Field {
   const known = FIELDS.get(name);
   if (known) return known;
-  const isTime = name.endsWith("Ms") && !LENGTHS.has(name);
+  const isTime = name.endsWith("Ms") && !DURATION_FIELDS.has(name);
   const field = {
     label: `${JSON.stringify(name)}:`,
     isTime,
@@ -101,7 +101,7 @@ function fieldOf(name: string): Field {
 /**
  * Returns the names in alphabetical order. Sorting is most of the work, so the previous result is reused if possible.
  */
-function inOrder(names: readonly string[], field: Field): readonly string[] {
+function sortedNames(names: readonly string[], field: Field): readonly string[] {
   if (names.length !== field.names.length || names.some((name, index) => name !== field.names[index])) {
     field.names = names;
     field.sorted = names.toSorted();
@@ -166,7 +166,7 @@ class Writer {
   ): void {
     let separator = "";
     this.text += "{";
-    for (const name of inOrder(names, above)) {
+    for (const name of sortedNames(names, above)) {
       const value = of(name);
       if (value === undefined) continue;
       const field = fieldOf(name);

@@ -72,7 +72,7 @@ export const CLOCK_DRIFT = 0.001;
 export const LOST_HEARTBEATS = 2;
 
 /** Heartbeats are sent this many times as often while an extended lease (see {@linkcode groupTiming}) is at risk. */
-export const HURRY = 8;
+export const AT_RISK_HEARTBEAT_FACTOR = 8;
 
 /** The tolerated network round trip, in milliseconds. It is far above anything inside one region. */
 export const ROUND_TRIP_MS = 50;

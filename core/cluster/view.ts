@@ -10,10 +10,10 @@ import type { GroupRun } from "./groups/group.ts";
 import type { Parts } from "./parts.ts";
 import type { VersionView } from "./protocol/cluster_version.ts";
 import type { Intent } from "./protocol/message.ts";
-import { silencerOf, type StandingKind } from "./protocol/standing.ts";
+import { type StandingKind, suspendedVia } from "./protocol/standing.ts";
 import type { MonitorSpec } from "./spec.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
-import type { Condition, Obscurity, Why } from "./reasons/why.ts";
+import type { Condition, UnusableCause, Why } from "./reasons/why.ts";
 import type { MonitorStatus } from "./recovery/monitor_run.ts";
 import { uncutStopMs } from "./stopping/stop_budget.ts";
 import type { VoteRecord } from "./votes/vote_record.ts";
@@ -82,14 +82,14 @@ export interface View {
     slow: Condition | null;
   };
   /** The remaining work of a configuration change; absent if there is none. */
-  files?: FilesView;
+  files?: ConfigChangeView;
   servers: ServerView[];
   groups: GroupView[];
   monitors: MonitorView[];
 }
 
 /** The progress of a configuration change. */
-export interface FilesView {
+export interface ConfigChangeView {
   /** The generation of the configuration that removed this server. */
   removedBy: number | null;
   /** A newer configuration than this server has; null if none is known. */
@@ -125,7 +125,7 @@ export interface ServerView {
      *
      * @open
      */
-    cause: Obscurity;
+    cause: UnusableCause;
     /** A description of the unusable packets. */
     message: string;
   } | null;
@@ -357,7 +357,7 @@ export interface SuspensionView {
 /** Returns the cluster as this server sees it. */
 export function view(parts: Parts): View {
   const { local, disk, tieBreaker, voteTransfer, witness, fencing } = parts;
-  const visible = parts.votes.visible();
+  const visible = parts.votes.reachable();
   return {
     me: local.me,
     leaving: parts.leave.leaving,
@@ -373,7 +373,7 @@ export function view(parts: Parts): View {
     witness: local.spec.witness ? { ...witness.view(), weak: false } : null,
     fence: local.spec.fence ? { required: fencing.required, targets: fencing.view() } : null,
     disk: { lastMs: disk.lastMs, waitingMs: disk.waitingMs, slow: disk.slow ?? null },
-    ...filesOf(parts),
+    ...configChangeOf(parts),
     servers: local.spec.servers.map((name) => ({ ...serverView(parts, name), ...obstaclesOf(parts, name) })),
     groups: parts.groups.filter(({ spec }) => !spec.removed).map((run) => groupView(parts, run)),
     monitors: parts.monitors.monitors.map(({ spec, state, escalation }) => ({
@@ -388,7 +388,7 @@ export function view(parts: Parts): View {
       scripts: state.escalation.scripts,
       reactivations: state.escalation.reactivations,
       failovers: state.escalation.failovers,
-      begun: escalation.begun,
+      begun: escalation.recoveriesLastHour,
       recoveries: state.escalation.recoveries,
       forcedBy: state.forcedBy,
       ...spec.covers && { covers: [...spec.covers] },
@@ -404,7 +404,7 @@ function serverView(parts: Parts, name: string): ServerView {
   const speaks = parts.version.speaks(name);
   const version = {
     ...(speaks === undefined ? {} : { speaks }),
-    ...(parts.replacements.waits(name) ? { replacement: true as const } : {}),
+    ...(parts.replacements.isReplacementWaiting(name) ? { replacement: true as const } : {}),
   };
   if (name === local.me) {
     return {
@@ -420,10 +420,10 @@ function serverView(parts: Parts, name: string): ServerView {
     };
   }
   const heard = peers.everHeard(name);
-  const there = presence.there(name) !== undefined;
-  const status = peers.fresh(name) && !peers.left(name)
+  const sendsUnusable = presence.unusablePacketsFrom(name) !== undefined;
+  const status = peers.isReachable(name) && !peers.left(name)
     ? "online"
-    : there || !(heard || peers.left(name))
+    : sendsUnusable || !(heard || peers.left(name))
     ? "unknown"
     : "offline";
   return {
@@ -462,14 +462,14 @@ function drainOf(parts: Parts, server: string): { drained?: DrainView } {
     if (status !== "online") return [{ group: run.name, why: null }];
     return [{
       group: run.name,
-      why: draining.frozenOn(run, server) ?? (force ? null : draining.stays(run, server) ?? null),
+      why: draining.frozenOn(run, server) ?? (force ? null : draining.whyStays(run, server) ?? null),
     }];
   });
-  return { drained: { by, reason, force, known: !unheardBy(parts, "drain", server).includes(server), left } };
+  return { drained: { by, reason, force, known: !serversUnaware(parts, "drain", server).includes(server), left } };
 }
 
 function suspensionOf(parts: Parts, spec: MonitorSpec): { suspended?: SuspensionView } {
-  const monitor = silencerOf(parts.local.durable.standing, spec) ?? spec.name;
+  const monitor = suspendedVia(parts.local.durable.standing, spec) ?? spec.name;
   const suspension = parts.standing.suspension(monitor);
   if (!suspension) return {};
   const { by, reason = null, leftMs = null } = suspension;
@@ -478,21 +478,21 @@ function suspensionOf(parts: Parts, spec: MonitorSpec): { suspended?: Suspension
       by,
       reason,
       leftMs,
-      unheard: unheardBy(parts, "suspend", monitor),
+      unheard: serversUnaware(parts, "suspend", monitor),
       ...monitor !== spec.name && { with: monitor },
     },
   };
 }
 
 /** Returns the servers that are not known to have received the latest standing request about `name`. */
-function unheardBy({ local, peers, standing }: Parts, kind: StandingKind, name: string): string[] {
+function serversUnaware({ local, peers, standing }: Parts, kind: StandingKind, name: string): string[] {
   return local.others.filter((server) => {
-    const heartbeat = peers.fresh(server) ? peers.heartbeat(server) : undefined;
+    const heartbeat = peers.isReachable(server) ? peers.heartbeat(server) : undefined;
     return !heartbeat || !standing.isKnownTo(heartbeat, kind, name);
   });
 }
 
-function filesOf(
+function configChangeOf(
   { editions: revisions, regrouping: { uncleared }, retiming: { awaited } }: Parts,
 ): Pick<View, "files"> {
   const { removedBy = null, unknown, unknown: [stamp], record: { edition: revision }, has } = revisions;
@@ -509,13 +509,13 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   const untilMs = parts.leases.untilMs(run.lease);
   const states = new Map<string, GroupStatus | "unknown">(local.spec.servers.map((server) => {
     if (server === local.me) return [server, run.status] as const;
-    const known = peers.fresh(server) && !peers.left(server);
-    const news = known ? peers.news(server, run.name) : undefined;
+    const known = peers.isReachable(server) && !peers.left(server);
+    const news = known ? peers.groupReport(server, run.name) : undefined;
     return [server, news?.paused ? "offline-pending" : news?.status ?? "unknown"] as const;
   }));
   // Prefer the server that serves the group: another one may not have finished stopping yet.
-  const serves = local.spec.servers.find((server) => states.get(server) === "online");
-  const activeServer = serves ?? local.spec.servers.find((server) => {
+  const servingServer = local.spec.servers.find((server) => states.get(server) === "online");
+  const activeServer = servingServer ?? local.spec.servers.find((server) => {
     const state = states.get(server) ?? "unknown";
     return state !== "unknown" && mayBeActive(state);
   }) ?? null;
@@ -523,9 +523,9 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   // A frozen group keeps running although its server is unreachable.
   const restarting = activeServer === null ? parts.restarts.of(run.name) : undefined;
   const pinned = local.pins.holder(run.name) ?? restarting?.server;
-  const away = activeServer === null ? [pinned ?? local.me].filter((one) => absentOf(parts, one)) : [];
-  const waiting = decisions.waitingOf(run.name) ?? parts.freeze.waitsFor(run) ?? null;
-  const seesAll = parts.votes.visible().length >= local.majority && witnessedActiveServer(waiting) === null;
+  const away = activeServer === null ? [pinned ?? local.me].filter((one) => isAbsent(parts, one)) : [];
+  const waiting = decisions.waitReason(run.name) ?? parts.freeze.waitsFor(run) ?? null;
+  const seesAll = parts.votes.reachable().length >= local.majority && witnessedActiveServer(waiting) === null;
   const known = away.length === 0 && (absent.length === 0 || (seesAll && !mayIgnoreStop(parts, run, absent)));
   const frozen = frozenView(parts, run);
   const blockedOn = local.pins.blockedOn(run.name);
@@ -541,17 +541,17 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     lastKnown: known ? null : lastActiveServer(parts, run, away.length > 0 ? away : absent),
     forMs: Math.max(0, Math.round(local.nowMs - run.sinceMs)),
     leaseLeftMs: run.leased && !run.fenced && untilMs > local.nowMs ? Math.round(untilMs - local.nowMs) : null,
-    took: run.took,
+    took: run.lastDurations,
     uncutStopMs: uncutStopMs(run.timing, local.spec.emergencyStop),
     ...(run.spec.maxPauseMs !== undefined && !run.lease?.isUnseen && { pausable: true }),
     why: run.why,
     waiting,
     voteRecord: voter.voteRecord(run.name),
     ...(frozen ? { frozen } : {}),
-    ...(blockedOn && { blocked: { server: blockedOn, settled: run.blocked && parts.blocks.isSettled(run) } }),
+    ...(blockedOn && { blocked: { server: blockedOn, settled: run.blocked && parts.blocks.mayRedefine(run) } }),
     ...(restarting && { restarting }),
     ...pauseOf(parts, run),
-    ...failbackOf(parts, run, serves),
+    ...failbackOf(parts, run, servingServer),
     ...(apartFrom.length > 0 && { apartFrom }),
     ...(preexisting.length > 0 && { preexisting }),
     intent: reminders.intent(run.name),
@@ -599,7 +599,7 @@ function failbackOf(parts: Parts, run: GroupRun, active: string | undefined): Pi
   const index = all.findIndex(({ server }) => server === active);
   for (const { server: to, alive, errors } of all.slice(0, Math.max(0, index))) {
     if (!alive) continue;
-    const news = to === parts.local.me ? parts.fitness.news(run) : parts.peers.news(to, run.name);
+    const news = to === parts.local.me ? parts.fitness.forHeartbeat(run) : parts.peers.groupReport(to, run.name);
     const is = news?.why ?? news?.unwell;
     if (is?.kind === "unwell") return { failback: { to, monitor: is.monitor, passesMs: null } };
     if (is?.kind === "unchecked") return { failback: { to, monitor: is.monitor, passesMs: is.forMs ?? null } };
@@ -613,14 +613,14 @@ function failbackOf(parts: Parts, run: GroupRun, active: string | undefined): Pi
 function pauseOf({ local, peers }: Parts, run: GroupRun): Pick<GroupView, "paused"> {
   const leftMs = Math.max(0, Math.round(run.sinceMs + (run.spec.maxPauseMs ?? 0) - local.nowMs));
   if (run.paused) return { paused: { server: local.me, leftMs } };
-  const server = local.others.find((other) => peers.fresh(other) && peers.news(other, run.name)?.paused);
+  const server = local.others.find((other) => peers.isReachable(other) && peers.groupReport(other, run.name)?.paused);
   return server === undefined ? {} : { paused: { server, leftMs: null } };
 }
 
 function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun): FrozenView | undefined {
   const { pins } = local;
   const server = pins.holder(name) ?? null;
-  const wanted = pins.wanted(name);
+  const wanted = pins.isFreezeRequested(name);
   if (server === null && !wanted) return undefined;
   const { number } = pins.of(name, server ?? local.me);
   const written = server === null ? undefined : disk.pins(name)[server];
@@ -628,8 +628,8 @@ function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun
   const missing = server === null
     ? []
     : local.spec.servers.filter((other) =>
-      other === local.me ? (written?.number ?? 0) < number : peers.fresh(other) &&
-        (peers.news(other, name)?.pins?.[server]?.number ?? 0) < number
+      other === local.me ? (written?.number ?? 0) < number : peers.isReachable(other) &&
+        (peers.groupReport(other, name)?.pins?.[server]?.number ?? 0) < number
     );
   // Only a persisted confirmation counts: a holder that forgets it would not leave the group running.
   const confirmed = written?.number === number && written.boot !== undefined;
@@ -637,22 +637,22 @@ function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun
 }
 
 /** Returns whether a server's agent is unreachable or has shut down. */
-function absentOf({ local, peers }: Parts, server: string): boolean {
-  return server !== local.me && (!peers.fresh(server) || peers.left(server));
+function isAbsent({ local, peers }: Parts, server: string): boolean {
+  return server !== local.me && (!peers.isReachable(server) || peers.left(server));
 }
 
 /** Returns the servers of a group whose current state is unknown. */
 function absentServers({ local, peers, fencing }: Parts, { spec: { servers } }: GroupRun): string[] {
   return servers.filter((server) =>
-    server !== local.me && !peers.fresh(server) && !peers.left(server) && !fencing.stopped(server)
+    server !== local.me && !peers.isReachable(server) && !peers.left(server) && !fencing.isConfirmedOff(server)
   );
 }
 
 /** Returns the absent server that most recently reported running the group. */
 function lastActiveServer({ peers }: Parts, { name }: GroupRun, absent: readonly string[]): GroupView["lastKnown"] {
   const [last] = absent
-    .filter((server) => mayBeActive(peers.news(server, name)?.status ?? "offline"))
-    .map((server) => ({ server, agoMs: Math.round(peers.quietMs(server)) }))
+    .filter((server) => mayBeActive(peers.groupReport(server, name)?.status ?? "offline"))
+    .map((server) => ({ server, agoMs: Math.round(peers.sinceLastHeartbeatMs(server)) }))
     .sort((a, b) => a.agoMs - b.agoMs);
   return last ?? null;
 }

@@ -32,7 +32,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { Asker } from "../cluster/reasons/why.ts";
+import type { Requester } from "../cluster/reasons/why.ts";
 
 type Fields = Record<string, unknown>;
 
@@ -52,7 +52,7 @@ const RECORD_NAMES: Names = { servesMs: "detectionMs" };
  * The preview stored the author of every intent (a request to run or stop a group) as free text. Free text now means an
  * operator, and a group that an operator has stopped is not an outage. So the automatic authors must be recognized.
  */
-const AUTHORS: readonly (readonly [RegExp, (...parts: string[]) => Asker])[] = [
+const AUTHORS: readonly (readonly [RegExp, (...parts: string[]) => Requester])[] = [
   [/^the failback policy$/, () => ({ kind: "failback" })],
   [/^the recovery of (.+) on (\S+)$/, (monitor, server) => ({ kind: "recovery", monitor, server })],
   [/^the final action on (\S+)$/, (server) => ({ kind: "final-action", server })],
@@ -109,7 +109,7 @@ function currentIntents(intents: unknown): unknown {
   );
 }
 
-function authorOf(words: string): Asker {
+function authorOf(words: string): Requester {
   for (const [pattern, author] of AUTHORS) {
     const match = pattern.exec(words);
     if (match) return author(...match.slice(1));

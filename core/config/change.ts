@@ -10,7 +10,7 @@
  * @module
  */
 import { plainText } from "../base/plain_text.ts";
-import { adoptable } from "../cluster/files/adopt.ts";
+import { isReloadable } from "../cluster/files/adopt.ts";
 import type { DownWhy } from "../cluster/reasons/file.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { voterSetOf } from "../cluster/votes/voter_set.ts";
@@ -164,7 +164,7 @@ function restartsFor(before: ClusterConfig, after: ClusterConfig, server: string
   const [old, next] = [before, after].map((config) => meaningOn([server], opened(config, server)));
   const mirrors = ({ groups }: ClusterConfig, of: ClusterConfig) =>
     JSON.stringify(groups.filter((one) => isMirrored(one) && names(of.groups).includes(one.name)).map(types));
-  return old !== next || !adoptable(toSpec(before), toSpec(after)) || otherRights(before, after) ||
+  return old !== next || !isReloadable(toSpec(before), toSpec(after)) || otherRights(before, after) ||
     otherOptions(before, after) || mirrors(before, after) !== mirrors(after, before);
 }
 

@@ -6,7 +6,13 @@
  */
 import { duration, noLess, noMore } from "../base/durations.ts";
 import { SELF_FENCING_SHARE } from "../cluster/stopping/emergency_stop.ts";
-import { agentSelfFenceMs, endMs, powerMs, selfFencingBudget, switchMs } from "../cluster/stopping/stop_budget.ts";
+import {
+  agentExitMs,
+  agentSelfFenceMs,
+  powerMs,
+  selfFencingBudget,
+  switchMs,
+} from "../cluster/stopping/stop_budget.ts";
 import {
   CLOCK_DRIFT,
   LOST_HEARTBEATS,
@@ -86,7 +92,7 @@ function describeSelfFencing({ timing: { stopMs }, emergencyStop: action }: Clus
   const wholeMs = agentSelfFenceMs(Math.floor(stopMs * SELF_FENCING_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = selfFencingBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `the agent gives up and exits within ${noMore(endMs(stopMs))} (\`emergencyStop: ${action}\`). A helper ` +
+    ? `the agent gives up and exits within ${noMore(agentExitMs(stopMs))} (\`emergencyStop: ${action}\`). A helper ` +
       `process then has ${noMore(switchMs(stopMs, action))} to stop the resource`
     : `Baton ${action === "reboot" ? "reboots" : "shuts down"} the machine (\`emergencyStop: ${action}\`), and ` +
       `allows ${noMore(powerMs(stopMs))} for that`;

@@ -7,7 +7,13 @@
 import { duration, noMore } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { isKilledAtOnce, isPausable } from "../cluster/stopping/stop_plan.ts";
-import { groupTiming, HURRY, MAX_DETECTION_MS, ROUND_TRIP_MS, type Timing } from "../cluster/timing.ts";
+import {
+  AT_RISK_HEARTBEAT_FACTOR,
+  groupTiming,
+  MAX_DETECTION_MS,
+  ROUND_TRIP_MS,
+  type Timing,
+} from "../cluster/timing.ts";
 import { isReleasedBySwitch } from "../cluster/votes/switch_release.ts";
 import type { ResourceTraits } from "../plugin/contract.ts";
 import { isDropIn, traitsOf } from "../plugin/stop_plan.ts";
@@ -211,6 +217,6 @@ function gain(config: ClusterConfig, now: Timing): string {
 export function blipMs(times: Timing & { killsFirst?: boolean }): number {
   // The last acknowledgement may be two intervals old when the outage begins. After the outage, the next heartbeat
   // follows within one interval, or sooner for a group with a long lease.
-  const afterMs = times.killsFirst ? times.intervalMs / HURRY : times.intervalMs;
+  const afterMs = times.killsFirst ? times.intervalMs / AT_RISK_HEARTBEAT_FACTOR : times.intervalMs;
   return Math.max(0, Math.floor(times.leaseMs - 2 * times.intervalMs - afterMs - ROUND_TRIP_MS));
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Difference, differenceOf, type Outline } from "../cluster/files/difference.ts";
+import { type ConfigOutline, type Difference, differenceOf } from "../cluster/files/difference.ts";
 import { voterSetOf } from "../cluster/votes/voter_set.ts";
 import { claimedBy } from "./claims.ts";
 import type { ClusterConfig, ResourceConfig } from "./config.ts";
@@ -37,7 +37,7 @@ export function meaningOn(servers: readonly string[], value: unknown): string {
   });
 }
 
-function outlineOf(config: ClusterConfig, common: readonly string[]): Outline {
+function outlineOf(config: ClusterConfig, common: readonly string[]): ConfigOutline {
   const { timing, killStopMs, witness, servers, groups } = config;
   return {
     votes: voterSetOf(toSpec(config)),

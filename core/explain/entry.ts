@@ -5,7 +5,7 @@
  * @module
  */
 import type { Symptom } from "../base/symptom.ts";
-import type { Obscurity } from "../cluster/reasons/why.ts";
+import type { UnusableCause } from "../cluster/reasons/why.ts";
 
 /** The area in which a cause lies. */
 export type Area = "aws" | "network" | "stores" | "machine";
@@ -18,7 +18,7 @@ export interface Cause {
    * The symptoms that indicate this cause; for code 51, why a server's packets can't be read. Absent if no symptom
    * indicates it.
    */
-  symptoms?: readonly (Symptom | Obscurity)[];
+  symptoms?: readonly (Symptom | UnusableCause)[];
   /** Absent if the cause applies to every plugin type that reports the code. */
   area?: Area;
   /** How to find out whether this is the cause. */

@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { FileRefusal } from "../cluster/reasons/file.ts";
+import type { ApplyRefusal } from "../cluster/reasons/file.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { explained, FAULT_CODES } from "../base/fault.ts";
 import { text } from "./fields.ts";
@@ -39,7 +39,7 @@ export class Refused extends Error {
   constructor(
     readonly status: RefusalStatus,
     message: string,
-    readonly details: { why?: Why | FileRefusal; headers?: Readonly<Record<string, string>> } = {},
+    readonly details: { why?: Why | ApplyRefusal; headers?: Readonly<Record<string, string>> } = {},
   ) {
     super(message);
   }

@@ -1,5 +1,5 @@
 /** Detects failing monitors, and problems of the monitors themselves. `problem.ts` describes each kind. */
-import type { Kept } from "../cluster/reasons/recovery.ts";
+import type { KeepReason } from "../cluster/reasons/recovery.ts";
 import type { MonitorView } from "../cluster/view.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
 import type { Seen } from "./seen.ts";
@@ -27,7 +27,7 @@ function foundProblems(
   { status, code, message, failures, forcedBy }: MonitorView,
   subject: Subject,
   isHere: boolean,
-  kept: Kept | undefined,
+  kept: KeepReason | undefined,
 ): Problem[] {
   if (forcedBy) return [problem("monitor-forced", subject, { by: forcedBy })];
   const failure = code === null ? { message } : { code, message };

@@ -1,5 +1,5 @@
 /** Summarizes a group's state across the cluster as one word and the servers that it applies to. */
-import type { Asker } from "../cluster/reasons/why.ts";
+import type { Requester } from "../cluster/reasons/why.ts";
 import type { GroupView } from "../cluster/view.ts";
 
 /** The state of a group in the whole cluster, as one server knows it. */
@@ -35,6 +35,6 @@ export function placeOf(group: GroupView): Place {
  * Returns who made the latest request to run or stop a group. In a view with texts added (`core/sentences/view.ts`),
  * `by` is a text and the structured author is in `because`.
  */
-export function authorOf({ intent }: GroupView): Asker {
-  return (intent as { because?: Asker }).because ?? intent.by;
+export function authorOf({ intent }: GroupView): Requester {
+  return (intent as { because?: Requester }).because ?? intent.by;
 }

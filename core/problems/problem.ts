@@ -12,11 +12,11 @@
  */
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { Stray } from "../cluster/protocol/trouble.ts";
-import type { FileWait } from "../cluster/reasons/file.ts";
+import type { ReloadWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
-import type { Kept } from "../cluster/reasons/recovery.ts";
+import type { KeepReason } from "../cluster/reasons/recovery.ts";
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
-import type { ActiveServer, Asker, Condition, Obscurity, Why } from "../cluster/reasons/why.ts";
+import type { ActiveServer, Condition, Requester, UnusableCause, Why } from "../cluster/reasons/why.ts";
 import type { GroupStatus } from "../cluster/groups/status.ts";
 import type { DrainView, FailbackView, FrozenView, SuspensionView } from "../cluster/view.ts";
 
@@ -49,7 +49,7 @@ export interface Away {
   left: boolean;
   /** The time since its last heartbeat; null if none was ever received. */
   silentMs: number | null;
-  unclear: { cause: Obscurity; message: string } | null;
+  unclear: { cause: UnusableCause; message: string } | null;
   /** Addresses from which its packets arrive, although it does not receive the local server's. */
   arriving: string[];
 }
@@ -119,7 +119,7 @@ export interface Unfenced {
 
 /** A group that is frozen for maintenance, is about to be, or has been thawed but is still frozen. */
 export interface Frozen extends FrozenView {
-  by: Asker;
+  by: Requester;
   reason: string | null;
   /** The server on which the group is frozen, if it is not online; else null. */
   away: Away | null;
@@ -134,7 +134,7 @@ export type Outage =
   | { kind: "first-start"; votes: MissingVotes }
   | { kind: "dual-active"; carriers: readonly ActiveServer[]; servers: string[] }
   /** The cluster itself has stopped the group, and will not restart it. */
-  | { kind: "given-up"; by: Exclude<Asker, string> }
+  | { kind: "given-up"; by: Exclude<Requester, string> }
   /** `alone`: no other server of the group is reachable. */
   | { kind: "asked-server-leaves"; server: string; alone?: true }
   | { kind: "asked-elsewhere"; server: string; servers: string[] }
@@ -184,7 +184,7 @@ export interface Problems {
    * `server`: the active server, if the local server knows of the error only from it. Then there may have been more
    * `failures`. `kept`: why the group stays up anyway.
    */
-  "monitor-error": { failure: ReportedFailure; failures: number; server?: string; kept?: Kept };
+  "monitor-error": { failure: ReportedFailure; failures: number; server?: string; kept?: KeepReason };
   /**
    * No check of the group has passed on its active server for a long time. `unserved`: the service does not respond to
    * this check.
@@ -209,7 +209,7 @@ export interface Problems {
   "witness-read-only": { servers: string[]; obstacle: Obstacle };
   "fence-failed": { said: Why | string };
   "fence-unready": { fence: string; status: string; found: ReportedFailure };
-  "server-unclear": { cause: Obscurity; message: string };
+  "server-unclear": { cause: UnusableCause; message: string };
   "server-silent": { me: string; away: Away };
   "server-not-ready": { unready: Unready };
   "instance-off": Pick<Instance, "id" | "state">;
@@ -226,7 +226,7 @@ export interface Problems {
   /**
    * `other`: the server has a different configuration. `before`: it has the same one, but still runs the previous one.
    */
-  "file-differs": { is: "other" | "before"; generation: number; waits: FileWait | null };
+  "file-differs": { is: "other" | "before"; generation: number; waits: ReloadWait | null };
   /** The server has another version of these files in `plugins`. */
   "drop-ins-differ": { files: readonly string[] };
   /**

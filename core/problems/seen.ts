@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { FileWait } from "../cluster/reasons/file.ts";
+import type { ReloadWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
@@ -35,7 +35,7 @@ export interface Seen {
     readiness: readonly { group: string; server: string; ready: boolean | null; message: string }[];
   };
   /** The configurations of the servers; null if the agent does not accept configuration changes. */
-  file?: (FileSeen & { waits: FileWait | null; others: readonly (FileSeen & { server: string })[] }) | null;
+  file?: (FileSeen & { waits: ReloadWait | null; others: readonly (FileSeen & { server: string })[] }) | null;
   keys?: { accepted: number; waiting: string[] };
   dropIns?: readonly { type: string; outdated: string | null }[];
   noPower?: { withheld: readonly { text: string }[] } | null;

@@ -2,7 +2,7 @@
  * Detects problems with votes: no quorum, and an unreachable witness or tie-breaker. `problem.ts` describes each kind.
  */
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
-import { within } from "../cluster/reasons/within.ts";
+import { findReason } from "../cluster/reasons/within.ts";
 import type { GroupView, View } from "../cluster/view.ts";
 import { awayServers } from "./away.ts";
 import { type MissingVotes, type Problem, problem } from "./problem.ts";
@@ -46,7 +46,7 @@ function findMissingVotes(seen: Seen): MissingVotes {
 /** Returns the servers that the local server must contact once before it votes, because it has no saved state. */
 export function unheardOf({ me }: View, { waiting, servers }: GroupView): readonly string[] {
   const mine = servers.find(({ name }) => name === me);
-  return within(waiting, "no-memory")?.unheard ?? within(mine?.why, "vote-forgotten")?.unheard ?? [];
+  return findReason(waiting, "no-memory")?.unheard ?? findReason(mine?.why, "vote-forgotten")?.unheard ?? [];
 }
 
 /** Returns the problems with votes. */

@@ -5,16 +5,16 @@
  * @module
  */
 import type {
+  ApplyObstacle,
+  ApplyObstacles,
+  ApplyRefusal,
+  ApplyRefusals,
+  ConfigMistake,
   DownWhy,
   FailedChange,
-  FileObstacle,
-  FileObstacles,
-  FileRefusal,
-  FileRefusals,
-  FileWait,
-  FileWaits,
-  Mistake,
   ReloadedChanges,
+  ReloadWait,
+  ReloadWaits,
   Rollback,
   StartFailure,
 } from "../cluster/reasons/file.ts";
@@ -43,7 +43,7 @@ const BEFORE = {
   "without-vote": "has not fully rejoined the cluster yet",
 } as const;
 
-const waits = (me: string): Wording<FileWaits> => ({
+const waits = (me: string): Wording<ReloadWaits> => ({
   "comes-before": ({ server, is }) =>
     `the servers switch to the new configuration one at a time; ${server} comes before ${me}, and ${BEFORE[is]}`,
   "no-majority": () => `${me} needs quorum before it can switch to the new configuration`,
@@ -95,7 +95,7 @@ const waits = (me: string): Wording<FileWaits> => ({
 });
 
 /** Returns the progress line for a wait of `me` that ends by itself; undefined if the wait needs its full text. */
-export function briefFileWait(wait: FileWait, me: string): string | undefined {
+export function briefFileWait(wait: ReloadWait, me: string): string | undefined {
   switch (wait.kind) {
     case "comes-before":
       return wait.is === "behind" ? `Waiting for ${wait.server} to switch first.` : undefined;
@@ -123,7 +123,7 @@ export function cannotStartText(groups: readonly string[], absent: readonly stri
     `of a new group. If you are sure that the machine is off, run \`baton confirm-stopped ${absent[0]} --yes\``;
 }
 
-export function mistakeText({ kind, server, name, message }: Mistake): string {
+export function mistakeText({ kind, server, name, message }: ConfigMistake): string {
   if (kind === "script") return `the drop-in plugin "${name}" does not parse on ${server}: ${message}`;
   return kind === "check"
     ? `the new check "${name}" fails on ${server}: ${message}`
@@ -131,7 +131,7 @@ export function mistakeText({ kind, server, name, message }: Mistake): string {
 }
 
 /** Returns what an agent is waiting for before it switches to the configuration on its disk. */
-export function fileWaitText(wait: FileWait, server = "the server"): string {
+export function fileWaitText(wait: ReloadWait, server = "the server"): string {
   return worded(waits(server), wait);
 }
 
@@ -188,7 +188,7 @@ function named(kind: string, names: readonly string[]): string {
   return `the ${kind}${names.length === 1 ? "" : "s"} ${list(names)}`;
 }
 
-const OBSTACLES: Wording<FileObstacles> = {
+const OBSTACLES: Wording<ApplyObstacles> = {
   "unheard": ({ server }) =>
     `${server} is unreachable: start its agent, or skip it with --without ${server} if it is down`,
   "frozen": ({ group }) => `${group} is frozen: first run \`baton thaw ${group}\``,
@@ -268,7 +268,7 @@ const OBSTACLES: Wording<FileObstacles> = {
 };
 
 /** Describes an obstacle to a configuration change, which an operator has to remove or override. */
-export function obstacleText(obstacle: FileObstacle): string {
+export function obstacleText(obstacle: ApplyObstacle): string {
   return worded(OBSTACLES, obstacle);
 }
 
@@ -280,7 +280,7 @@ function startFirst(servers: readonly string[]): string {
   return `first start Baton on ${list(servers)}, or remove ${list(servers)} from the cluster in a separate change`;
 }
 
-const REFUSALS: Wording<FileRefusals> = {
+const REFUSALS: Wording<ApplyRefusals> = {
   "applying": ({ by }) =>
     `the agent is already applying a configuration at the request of ${by}; ` +
     "wait until that has finished, and apply again",
@@ -319,6 +319,6 @@ const REFUSALS: Wording<FileRefusals> = {
 };
 
 /** Returns why a configuration was not applied. */
-export function fileRefusalText(why: FileRefusal): string {
+export function fileRefusalText(why: ApplyRefusal): string {
   return worded(REFUSALS, why);
 }

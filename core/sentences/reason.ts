@@ -6,8 +6,8 @@
  */
 import { duration, exactly, measured } from "../base/durations.ts";
 import type { Reason } from "../cluster/reasons.ts";
-import type { DrillHow, DrillJournalEvents, DrillResult } from "../cluster/reasons/drill.ts";
-import type { Credentials, HistoryTrouble, JournalEvents, Refusals } from "../cluster/reasons/happening.ts";
+import type { DrillJournalEvents, DrillMethod, DrillResult } from "../cluster/reasons/drill.ts";
+import type { Credentials, HistoryTrouble, JournalEvents, TrafficRefusals } from "../cluster/reasons/happening.ts";
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import type { NotifyJournalEvents } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
@@ -55,7 +55,7 @@ function few(names: readonly string[]): string {
 }
 
 /** What each kind of drill does to the active server, as the end of a sentence. */
-const DEEDS: Readonly<Record<DrillHow, (activeServer: string, forMs: number | null) => string>> = {
+const DEEDS: Readonly<Record<DrillMethod, (activeServer: string, forMs: number | null) => string>> = {
   move: (activeServer) => `the group is moved away from ${activeServer}`,
   agent: (activeServer) => `the agent on ${activeServer} is killed`,
   isolation: (activeServer, forMs) => `${activeServer} is isolated for ${measured(forMs ?? 0)}`,
@@ -128,7 +128,7 @@ const ACCESS_MESSAGES: Wording<
     withFullStop(`The API keeps using its previous tokens and certificate: ${message}`),
 };
 
-const REFUSALS: Wording<Refusals> = {
+const REFUSALS: Wording<TrafficRefusals> = {
   "other-version": () => "it comes from an incompatible version of Baton",
   "no-key": () => "its sender does not have this cluster's key, or it is meant for another server",
   "unreadable": ({ message }) => message,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Asker, Condition, Why } from "../cluster/reasons/why.ts";
+import type { Condition, Requester, Why } from "../cluster/reasons/why.ts";
 import type { DrainView, GroupView, ServerView, View } from "../cluster/view.ts";
 import { asker, clause, predicate, reasonText } from "./why.ts";
 
@@ -28,7 +28,7 @@ export interface DescribedGroup extends GroupView {
      *
      * @opaque
      */
-    because?: Exclude<Asker, string>;
+    because?: Exclude<Requester, string>;
   };
   servers: (Omit<GroupView["servers"][number], "why"> & { why: Worded<Condition> | null })[];
 }

@@ -7,13 +7,13 @@
  */
 import type {
   ActiveServer,
-  Asker,
-  Askers,
   Condition,
   Conditions,
   FenceWait,
+  Requester,
+  Requesters,
   Step,
-  Unclear,
+  UnusablePacket,
   Why,
   Whys,
 } from "../cluster/reasons/why.ts";
@@ -435,7 +435,7 @@ export function predicate(is: Condition): string {
   return worded(CONDITIONS, is);
 }
 
-const ASKERS: Wording<Askers> = {
+const ASKERS: Wording<Requesters> = {
   "failback": () => "the failback policy",
   "recovery": ({ monitor, server }) => `the recovery action of monitor ${monitor} on ${server}`,
   "final-action": ({ server }) => `a failure on ${server} that automatic recovery could not fix`,
@@ -450,7 +450,7 @@ const ASKERS: Wording<Askers> = {
 };
 
 /** Describes who requested that a group run, stop or move: an operator or a part of the cluster. */
-export function asker(by: Asker): string {
+export function asker(by: Requester): string {
   return typeof by === "string" ? by : worded(ASKERS, by);
 }
 
@@ -475,7 +475,7 @@ export function stepText(step: Step): string {
 }
 
 /** Returns why the packets of a running server can't be used. */
-export function unclearText(unclear: Unclear): string {
+export function unclearText(unclear: UnusablePacket): string {
   return unclear.cause === "impossible" ? "its heartbeats contain impossible values" : unclear.message;
 }
 

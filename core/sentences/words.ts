@@ -4,7 +4,7 @@
  * @module
  */
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
-import { numbered } from "../cluster/numbers.ts";
+import { formatWithCode } from "../cluster/numbers.ts";
 
 /** Maps each kind of reason to the function that formats its facts. */
 export type Wording<Kinds> = { readonly [Kind in keyof Kinds]: (facts: Kinds[Kind]) => string };
@@ -49,5 +49,5 @@ export function list(names: readonly string[]): string {
 
 /** Formats an external error message with its numeric code: "(5 : the VPC does not exist)". */
 export function quoted({ code, message }: ReportedFailure): string {
-  return numbered(code, message);
+  return formatWithCode(code, message);
 }

@@ -7,8 +7,8 @@
  */
 import { Engine } from "../cluster/engine.ts";
 import { type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
-import { rebuilt } from "../cluster/files/adopt.ts";
-import type { ConfigRevision, PreparedFile } from "../cluster/files/edition.ts";
+import { groupsToRebuild } from "../cluster/files/adopt.ts";
+import type { ConfigRevision, PreparedConfig } from "../cluster/files/edition.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
@@ -73,7 +73,7 @@ export class Machine implements Server {
   /** The generation and revision of the committed configuration, and the location of its witness (see `place`). */
   applied: { generation: number; revision?: ConfigRevision | undefined; place: number } = { generation: 0, place: 0 };
   /** A newer configuration on its disk that it could commit, and the agent run in which it coordinates that change. */
-  prepared: PreparedFile & { ownInLife?: number } | undefined;
+  prepared: PreparedConfig & { ownInLife?: number } | undefined;
   /** The location of the witness that it uses. Each number stands for a separate set of records. */
   place = 0;
   /** The identifiers of the machine, such as its instance ID. Undefined: it can't be distinguished from another. */
@@ -277,7 +277,7 @@ export class Machine implements Server {
 
   /** Applies the committed configuration to the running agent, without a restart. */
   adopt(): void {
-    const anew = rebuilt(this.file, this.spec);
+    const anew = groupsToRebuild(this.file, this.spec);
     this.spec = this.file;
     this.deliver({ type: "file", spec: this.file });
     if (this.applied.generation > 0) this.reportGeneration();

@@ -5,7 +5,7 @@
  * @module
  */
 import { canWait, type Event } from "../cluster/events.ts";
-import { type Heartbeat, ofOneLife } from "../cluster/protocol/message.ts";
+import { type Heartbeat, isSameIncarnation } from "../cluster/protocol/message.ts";
 import type { Server } from "./scene.ts";
 
 /** The event queue of one server. */
@@ -45,7 +45,9 @@ export class SlowProcessor {
    * false if none is queued.
    */
   #known(heartbeat: Heartbeat): boolean {
-    const same = this.#row.findIndex((event) => event.type === "heartbeat" && ofOneLife(event.heartbeat, heartbeat));
+    const same = this.#row.findIndex((event) =>
+      event.type === "heartbeat" && isSameIncarnation(event.heartbeat, heartbeat)
+    );
     const waiting = this.#row[same];
     if (waiting?.type !== "heartbeat") return false;
     if (heartbeat.sequence > waiting.heartbeat.sequence) this.#row[same] = { type: "heartbeat", heartbeat };

@@ -7,11 +7,11 @@
  */
 import type { Event } from "../cluster/events.ts";
 import type { Heartbeat, Moment } from "../cluster/protocol/message.ts";
-import type { Obscurity } from "../cluster/reasons/why.ts";
+import type { UnusableCause } from "../cluster/reasons/why.ts";
 import { FIRST_VERSION } from "../cluster/votes/durable.ts";
 import type { Server } from "./scene.ts";
 
-const MESSAGES: Readonly<Record<Obscurity, string>> = {
+const MESSAGES: Readonly<Record<UnusableCause, string>> = {
   key: "it uses a different cluster key",
   name: "a second server of that name",
   size: "only small packets pass",
@@ -87,6 +87,6 @@ function readBy({ speaks }: Server, heartbeat: Heartbeat): Heartbeat {
   return { ...known, groups: Object.fromEntries(older) };
 }
 
-function unclear(server: string, cause: Obscurity): Extract<Event, { type: "unclear" }> {
+function unclear(server: string, cause: UnusableCause): Extract<Event, { type: "unclear" }> {
   return { type: "unclear", server, cause, message: MESSAGES[cause] };
 }

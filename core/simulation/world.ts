@@ -9,8 +9,8 @@ import { Engine } from "../cluster/engine.ts";
 import type { Event, Output } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
-import { MOST_RELAXATIONS } from "../cluster/stopping/last_resort.ts";
-import { acquainted } from "../cluster/votes/durable.ts";
+import { MAX_RELAXATIONS } from "../cluster/stopping/last_resort.ts";
+import { joinedDurableState } from "../cluster/votes/durable.ts";
 import { Cloud } from "./cloud.ts";
 import { CALM, type Conditions } from "./conditions.ts";
 import { Fence } from "./fence.ts";
@@ -279,7 +279,7 @@ export class World implements Surroundings {
   /** Gives servers that have never run a stored state as if they had already been in contact with each other. */
   acquaint(): void {
     const version = Math.min(...this.machines.map(({ installed }) => installed));
-    for (const machine of this.machines) machine.disk ??= acquainted(machine.as, version);
+    for (const machine of this.machines) machine.disk ??= joinedDurableState(machine.as, version);
   }
 
   /** Returns the servers on which the group is online, according to their engines. */
@@ -372,7 +372,7 @@ class Patience {
       else if (reason.kind === "won") stops.relaxed.delete(reason.group);
       else if (reason.kind === "emergency-stop-relaxed") {
         stops.relaxed.set(reason.group, (stops.relaxed.get(reason.group) ?? 0) + 1);
-        if (stops.relaxed.get(reason.group)! > MOST_RELAXATIONS) this.#expectNobodyWaits(machine, reason.group);
+        if (stops.relaxed.get(reason.group)! > MAX_RELAXATIONS) this.#expectNobodyWaits(machine, reason.group);
       } else if (reason.kind === "emergency-stopped") stops.sinceMs.delete(reason.group);
       else if (reason.kind === "final-action") stops.ends = true;
       // The machine slept and its clock missed some time, so the times of earlier heartbeats are wrong.
@@ -384,7 +384,7 @@ class Patience {
     for (const [group, sinceMs] of stops.sinceMs) {
       const untilMs = engine.leaseUntilMs(group);
       if (untilMs <= machine.clockMs || untilMs - engine.timing(group).leaseMs < sinceMs + LATER_MS) continue;
-      if (!machine.active(group) || (stops.relaxed.get(group) ?? 0) >= MOST_RELAXATIONS) continue;
+      if (!machine.active(group) || (stops.relaxed.get(group) ?? 0) >= MAX_RELAXATIONS) continue;
       throw new Violation(
         `${machine.name} is confirmed, and still cuts off the stop of ${group}, at ${this.world.nowMs.toFixed(1)} ms`,
       );

@@ -6,7 +6,7 @@
  */
 import { ago, exactly, measured } from "../base/durations.ts";
 import { bareClock, localTime } from "../base/local_time.ts";
-import { numbered } from "../cluster/numbers.ts";
+import { formatWithCode } from "../cluster/numbers.ts";
 import type { Severity } from "../problems/problem.ts";
 import type { Verdict } from "../problems/problems.ts";
 import { voters } from "../sentences/why.ts";
@@ -193,7 +193,7 @@ function monitorRow(
   style: Style,
 ): Cell[] {
   const { at } = report;
-  const found = code === null ? message : numbered(code, message);
+  const found = code === null ? message : formatWithCode(code, message);
   const ageMs = checkedAt === null ? 0 : Date.parse(at) - Date.parse(checkedAt);
   const value = found !== "" && ageMs > FRESH_MS ? `${ago(ageMs)}: ${found}` : found;
   // Failures that have not reached the error threshold yet.

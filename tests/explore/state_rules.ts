@@ -2,7 +2,7 @@
  * How each field of an engine's state enters the explorer's fingerprint (`fingerprint.ts`). A field that is not named
  * here is hashed as it is. So a new field can only make equivalent states look different, which only costs time.
  */
-import { MOST_RELAXATIONS, patienceMs } from "../../core/cluster/stopping/last_resort.ts";
+import { MAX_RELAXATIONS, maxStopDelayMs } from "../../core/cluster/stopping/last_resort.ts";
 import { SMALL_TIMING } from "./clusters.ts";
 
 const { intervalMs, leaseMs, detectionMs } = SMALL_TIMING;
@@ -85,7 +85,7 @@ const OVER_AFTER_MS: Readonly<Record<string, number>> = {
   "groups.endedMs": 0,
   "groups.nextClaimMs": 0,
   "groups.promisingMs": leaseMs,
-  "groups.relaxedMs": patienceMs({ stopTimeMs: 0 }),
+  "groups.relaxedMs": maxStopDelayMs({ stopTimeMs: 0 }),
   "groups.sinceMs": 0,
   "heartbeats.nextMs": 0,
   "lateness.latestMs": detectionMs,
@@ -159,7 +159,7 @@ export interface Branch {
 /**
  * Beyond these counts, one more attempt makes no difference (`last_resort.ts`, and the longest delay of `fencing.ts`).
  */
-const FEW: Readonly<Record<string, number>> = { tries: 3, relaxations: MOST_RELAXATIONS, failures: 5 };
+const FEW: Readonly<Record<string, number>> = { tries: 3, relaxations: MAX_RELAXATIONS, failures: 5 };
 const WORDS = new Map<string, number>();
 /** Returns a number for a word, the same in every process. */
 export function word(text: string): number {

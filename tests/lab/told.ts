@@ -6,7 +6,7 @@
 import { findOutageReport } from "../../core/features/history/find_story.ts";
 import { renderWhyReport } from "../../core/features/history/why_text.ts";
 import { styleFor } from "../../core/base/style.ts";
-import { SWITCH_NEWS } from "../../core/cluster/stopping/stop_budget.ts";
+import { SWITCH_UPDATE_SHARE } from "../../core/cluster/stopping/stop_budget.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { buildWhyReport } from "../../core/features/history/story/story.ts";
 import { apartMs, meantBy, spanText } from "../../sandbox/demo/told_outage.ts";
@@ -23,7 +23,7 @@ const TOLERANCE_MS = 100;
  */
 const UNHEARD_MS = TIMING_PRESETS.fast.intervalMs;
 /** The same for the dead man's switch, which may act a little later than computed. */
-const SWITCH_MS = TIMING_PRESETS.fast.pauseMs * SWITCH_NEWS;
+const SWITCH_MS = TIMING_PRESETS.fast.pauseMs * SWITCH_UPDATE_SHARE;
 /**
  * Baton dates an outage from its stop command, but the client is served until `ip` has run, at most this much later.
  */

@@ -5,7 +5,7 @@
  *
  * A *revision* summarizes the applied changes (`editions.ts`); a *stamp* stores it in a witness record.
  */
-import { adoptable, rebuilt } from "../../core/cluster/files/adopt.ts";
+import { groupsToRebuild, isReloadable } from "../../core/cluster/files/adopt.ts";
 import { type Difference, differenceOf } from "../../core/cluster/files/difference.ts";
 import type { ConfigRevision, Proposal } from "../../core/cluster/files/edition.ts";
 import { waitsForGivers, waitsForServers } from "../../core/cluster/files/take_up.ts";
@@ -183,7 +183,7 @@ export class Applies {
     const keepsAll = presented && before.spec.servers.every((server) => servers.includes(server));
     const isReady = (one: Machine) =>
       one.running && !one.stalled && (one === machine || this.#hears(machine, one)) && !one.poses &&
-      !this.#isHeld(one) && (one.isPrevious || !one.engine!.proposals.keepsPrepared([me, ...gone])) &&
+      !this.#isHeld(one) && (one.isPrevious || !one.engine!.proposals.whyKeepPrepared([me, ...gone])) &&
       (one.isPrevious || !decision.proposal?.strict || !one.engine!.view().leaving) &&
       (keepsAll || this.#isNear(one, file)) &&
       this.#meetsDemands(one, one.spec === one.file ? difference : differenceTo(file, one), decision.proposal !== null);
@@ -510,7 +510,7 @@ export class Applies {
   /** Returns whether fetching this generation would make the server forget a later one that may be committed. */
   #awaitsLater(machine: Machine, generation: number): boolean {
     return (machine.prepared?.generation ?? 0) > generation && !machine.isPrevious &&
-      (this.#isHeld(machine) || machine.engine!.proposals.keepsPrepared([]) !== undefined);
+      (this.#isHeld(machine) || machine.engine!.proposals.whyKeepPrepared([]) !== undefined);
   }
 
   /** Commits or drops a prepared configuration without its coordinator. */
@@ -520,8 +520,8 @@ export class Applies {
     const { proposals } = machine.engine!;
     const isKnown = machine.engine!.state().durable.editions?.edition.digest === version.revision!.digest;
     if (!isKnown && this.#isHeld(machine) && this.#hears(machine, from!)) return;
-    if (isKnown || proposals.preparedFate === "counts") this.#commit(machine, version);
-    else if (proposals.preparedFate === "superseded") this.#drop(machine, version);
+    if (isKnown || proposals.preparedOutcome === "counts") this.#commit(machine, version);
+    else if (proposals.preparedOutcome === "superseded") this.#drop(machine, version);
   }
 
   #takeUp(machine: Machine): void {
@@ -529,8 +529,8 @@ export class Applies {
     const view = engine!.view();
     if (view.leaving) return;
     const stays = file.servers.includes(me);
-    const goesOn = stays && adoptable(spec, file) && machine.place === machine.applied.place;
-    const groups = goesOn ? rebuilt(spec, file) : spec.groups.map(({ name }) => name);
+    const goesOn = stays && isReloadable(spec, file) && machine.place === machine.applied.place;
+    const groups = goesOn ? groupsToRebuild(spec, file) : spec.groups.map(({ name }) => name);
     // On a slow processor the configuration would reach the engine after this poll, which never happens in a real
     // agent.
     const mayStart = (name: string) => machine.isBusy && !engine!.state().editions.vacated.includes(name);

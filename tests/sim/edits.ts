@@ -1,5 +1,5 @@
 /** The edits that an operator makes to the configuration of a simulated cluster. */
-import type { Outline } from "../../core/cluster/files/difference.ts";
+import type { ConfigOutline } from "../../core/cluster/files/difference.ts";
 import type { ClusterSpec, GroupSpec, MonitorSpec, ResourceSpec } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS, timingFor } from "../../core/cluster/timing.ts";
 import { voterSetOf } from "../../core/cluster/votes/voter_set.ts";
@@ -30,7 +30,7 @@ function withResources(group: GroupSpec, more: readonly ResourceSpec[]): GroupSp
  * Returns the parts that determine ownership. A simulated resource claims its name; those with an even number claim
  * nothing.
  */
-export function outlineOf({ spec, place }: File): Outline {
+export function outlineOf({ spec, place }: File): ConfigOutline {
   const { timing, killStopMs } = spec;
   return {
     votes: voterSetOf(spec),

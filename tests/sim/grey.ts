@@ -10,9 +10,9 @@
  * rely on that. And of four servers, two healthy ones have no majority without the tie-breaker, which waits for both
  * slow ones. So in those cases the links are less slow.
  */
-import { MOST_RELAXATIONS } from "../../core/cluster/stopping/last_resort.ts";
+import { MAX_RELAXATIONS } from "../../core/cluster/stopping/last_resort.ts";
 import { failService } from "../../core/simulation/services.ts";
-import type { Asker } from "../../core/cluster/reasons/why.ts";
+import type { Requester } from "../../core/cluster/reasons/why.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { describeView } from "../../core/sentences/view.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
@@ -219,7 +219,7 @@ function ordered(world: World, group: string): boolean {
   });
 }
 
-function isFailback(by: Asker): boolean {
+function isFailback(by: Requester): boolean {
   return typeof by === "object" && by.kind === "failback";
 }
 
@@ -247,6 +247,6 @@ function excuses(world: World): string {
 function confirmedStopMs({ machines }: World, group: string): number {
   return Math.max(...machines.map(({ engine }) => {
     const relaxations = engine?.state().groups.find(({ name }) => name === group)?.emergency.relaxations ?? 0;
-    return relaxations && Math.min(relaxations, MOST_RELAXATIONS) * engine!.timing(group).leaseMs;
+    return relaxations && Math.min(relaxations, MAX_RELAXATIONS) * engine!.timing(group).leaseMs;
   }));
 }

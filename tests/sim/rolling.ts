@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { adoptable } from "../../core/cluster/files/adopt.ts";
+import { isReloadable } from "../../core/cluster/files/adopt.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { withServers } from "../../core/simulation/with_servers.ts";
 import type { World } from "../../core/simulation/world.ts";
@@ -62,7 +62,7 @@ export function takeFile(world: World, machine: Machine): void {
   if (machine.spec === world.spec && machine.running) return;
   // Only `baton apply` gives a running agent other servers or times.
   const isAlike = machine.spec.servers === world.spec.servers && machine.spec.timing === world.spec.timing;
-  if (machine.running && !machine.stalled && isAlike && adoptable(machine.spec, world.spec)) return machine.adopt();
+  if (machine.running && !machine.stalled && isAlike && isReloadable(machine.spec, world.spec)) return machine.adopt();
   world.note(machine, `The agent is restarted with the file that names ${world.spec.servers.join(", ")}.`);
   machine.kill();
   machine.start();

@@ -3,9 +3,16 @@
  * `core/cluster/files/undo.ts`. Also tracks the facts against which an undo is checked. A resource that a group gains
  * counts as new, and as storage if it is a database.
  */
-import { afterNews, afterStep, allowsUndo, newsOf, undoOf, type Watch } from "../../core/cluster/files/undo.ts";
+import {
+  afterHeartbeat,
+  afterStep,
+  allowsUndo,
+  forHeartbeat,
+  undoOf,
+  type Watch,
+} from "../../core/cluster/files/undo.ts";
 import type { Event, Output } from "../../core/cluster/events.ts";
-import type { Heartbeat, WatchNews } from "../../core/cluster/protocol/message.ts";
+import type { Heartbeat, HeartbeatConfigWatch } from "../../core/cluster/protocol/message.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
@@ -30,7 +37,7 @@ interface WatchReport {
   generation: number;
   digest: string;
   running: string;
-  watch: WatchNews | undefined;
+  watch: HeartbeatConfigWatch | undefined;
 }
 
 /** The state of one agent. */
@@ -103,7 +110,7 @@ export class Watches {
       const report = event.type === "heartbeat" && this.#reports.get(keyOf(event.heartbeat));
       if (!report) continue;
       agent.board.set(report.server, report);
-      if (own?.change.generation === report.generation) own.watch = afterNews(own.watch, report.watch);
+      if (own?.change.generation === report.generation) own.watch = afterHeartbeat(own.watch, report.watch);
     }
     if (own?.change.spec === machine.spec) own.watch = afterStep(own.watch, machine.as, machine.engine!.state());
     const change = this.#changes.get(machine.spec);
@@ -130,7 +137,7 @@ export class Watches {
       generation: machine.applied.generation,
       digest: "committed",
       running,
-      watch: own && newsOf(own.watch),
+      watch: own && forHeartbeat(own.watch),
     };
   }
 

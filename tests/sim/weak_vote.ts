@@ -4,7 +4,7 @@
  * hear each other again, both stop, and neither starts until an operator has intervened.
  */
 import { strict as assert } from "node:assert";
-import { within } from "../../core/cluster/reasons/within.ts";
+import { findReason } from "../../core/cluster/reasons/within.ts";
 import { clusterOf } from "./kinds.ts";
 import type { Line } from "../../core/simulation/trace.ts";
 import { World } from "../../core/simulation/world.ts";
@@ -46,7 +46,7 @@ export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteResult {
   for (const server of world.spec.servers) {
     const told = world.trace.some(({ server: who, reason }) =>
       who === server &&
-      (reason.code === "dual-active" || (reason.kind === "deactivating" && within(reason, "dual-active")))
+      (reason.code === "dual-active" || (reason.kind === "deactivating" && findReason(reason, "dual-active")))
     );
     assert.ok(told, `${server} says why it stops`);
   }
@@ -56,7 +56,7 @@ export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteResult {
   const views = world.machines.map((machine) => machine.engine?.view().groups[0]);
   for (const view of views) {
     assert.equal(view?.waiting?.kind, "stopped");
-    assert.ok(within(view.waiting, "dual-active"), "by the discovery of two carriers");
+    assert.ok(findReason(view.waiting, "dual-active"), "by the discovery of two carriers");
   }
 
   world.tolerated = null;

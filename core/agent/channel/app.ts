@@ -13,7 +13,7 @@
 import { type Context, Hono } from "hono";
 import { Buffer } from "node:buffer";
 import { createHash, randomBytes, randomUUID } from "node:crypto";
-import type { Refusal, Trouble } from "../../cluster/reasons/happening.ts";
+import type { TrafficError, TrafficRefusal } from "../../cluster/reasons/happening.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import type { Handler } from "./question.ts";
 import type { Sealer } from "./sealer.ts";
@@ -42,7 +42,7 @@ export interface AppParts {
   /** Aborts when the agent stops. */
   signal: AbortSignal;
   /** Reports a refusal; `from` is the address of the request. */
-  refused(trouble: Trouble, from: string): void;
+  refused(trouble: TrafficError, from: string): void;
 }
 
 /** What the HTTP server provides with each request. */
@@ -61,7 +61,7 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
   const tickets = new Tickets(sealer);
   const handlers = new Map(parts.handlers.map((handler) => [handler.name, handler]));
   const app = new Hono<{ Bindings: Bindings }>();
-  const refuse = (context: Context<{ Bindings: Bindings }>, status: number, why: Refusal) => {
+  const refuse = (context: Context<{ Bindings: Bindings }>, status: number, why: TrafficRefusal) => {
     refused({ kind: "traffic-refused", what: "question", why }, context.env.from);
     return new Response(null, { status });
   };

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { Trouble } from "../../cluster/reasons/happening.ts";
+import type { TrafficError } from "../../cluster/reasons/happening.ts";
 import { type HttpLimits, HttpServer } from "../../base/http_server.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
@@ -27,7 +27,7 @@ export interface ChannelSettings {
   peers: ReadonlyMap<string, readonly Endpoint[]>;
   handlers: readonly Handler[];
   /** Reports a refusal. Any sender can cause one, any number of times; `from` is the source address. */
-  refused(trouble: Trouble, from: string): void;
+  refused(trouble: TrafficError, from: string): void;
   /** Returns whether a drill isolates this server, which then accepts no connections. Default: never. */
   isolated?: () => boolean;
   limits?: Partial<HttpLimits>;

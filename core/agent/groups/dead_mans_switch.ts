@@ -70,7 +70,7 @@ import {
   type SelfFencingAction,
   selfFencingBudget,
   type StopTiming,
-  SWITCH_NEWS,
+  SWITCH_UPDATE_SHARE,
   switchBudget,
 } from "../../cluster/stopping/stop_budget.ts";
 import { inStopOrder } from "../../cluster/stopping/stop_plan.ts";
@@ -278,7 +278,7 @@ export class GroupSwitch {
     const [armed, leftMs, minChangeMs] = [
       this.#armed,
       this.contexts.leaseLeftMs(this.group.name),
-      pauseMs * SWITCH_NEWS,
+      pauseMs * SWITCH_UPDATE_SHARE,
     ];
     const ms = this.#deadlineOf(armed, leftMs);
     const isExtended = leftMs > 0 && leftMs < Infinity && performance.now() + ms > this.#deadlineMs + minChangeMs;

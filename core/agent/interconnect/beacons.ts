@@ -12,7 +12,7 @@
  */
 import type { Event } from "../../cluster/events.ts";
 import type { Heartbeat, Moment } from "../../cluster/protocol/message.ts";
-import type { Obscurity } from "../../cluster/reasons/why.ts";
+import type { UnusableCause } from "../../cluster/reasons/why.ts";
 import { previewSender, RUNS_THE_PREVIEW } from "../../compat/preview_packet.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
@@ -151,7 +151,7 @@ export class Beacons {
    * Notes a packet that could not be read; `why` gives the reason. If it came from the address of a configured server,
    * that server counts as alive.
    */
-  noteUnreadable(cause: Obscurity, why: string, { host, port }: Endpoint): void {
+  noteUnreadable(cause: UnusableCause, why: string, { host, port }: Endpoint): void {
     // Unknown sources are dropped first, because they may send any number of packets.
     const servers = this.#byHost.get(host);
     if (!servers) return;
@@ -212,7 +212,7 @@ export class Beacons {
 
   #reportUnclear(
     server: string,
-    cause: Obscurity,
+    cause: UnusableCause,
     message: string,
     more: Pick<UnclearEvent, "moment" | "echo" | "blind"> = {},
   ): boolean {

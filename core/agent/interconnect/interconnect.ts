@@ -14,8 +14,8 @@ import { afterIo, later, runNamed } from "../../base/callbacks.ts";
 import { defined } from "../../base/defined.ts";
 import { BindError } from "../../base/http_server.ts";
 import { elapsed } from "../../base/deadline.ts";
-import type { FileNews, Heartbeat, SwitchRelease } from "../../cluster/protocol/message.ts";
-import type { JournalEvent, Refusal } from "../../cluster/reasons/happening.ts";
+import type { Heartbeat, HeartbeatConfig, SwitchRelease } from "../../cluster/protocol/message.ts";
+import type { JournalEvent, TrafficRefusal } from "../../cluster/reasons/happening.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { ReleasePacket } from "../../os/send_release.ts";
 import type { Endpoint } from "../../plugin/options.ts";
@@ -45,7 +45,7 @@ export interface InterconnectSettings {
   /** Gets the releases of dead man's switches. If absent, they are dropped. */
   onRelease?(release: SwitchRelease): void;
   /** Returns this server's configuration version, for the heartbeats. If absent, they omit it. */
-  file?: () => FileNews;
+  file?: () => HeartbeatConfig;
   /** Returns the EC2 instance that the heartbeats name. If absent, they name none. */
   instance?: () => string | undefined;
   /** The handlers for RPCs from other servers. If absent, no RPC is served. */
@@ -442,7 +442,7 @@ export class Interconnect {
     of.reader.keep();
   }
 
-  #refuse(why: Refusal, address: string): void {
+  #refuse(why: TrafficRefusal, address: string): void {
     this.#refusals.count({ kind: "traffic-refused", what: "packet", why }, address);
   }
 }

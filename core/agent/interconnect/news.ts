@@ -10,7 +10,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { deflateSync, inflateSync } from "node:zlib";
 import { without } from "../../base/defined.ts";
-import type { GroupNews, Heartbeat, Pulse } from "../../cluster/protocol/message.ts";
+import type { Heartbeat, HeartbeatGroup, HeartbeatHeader } from "../../cluster/protocol/message.ts";
 import { condition, firstProblem, groupLineSchema, name, serverStateSchema, truncateReason } from "../schemas.ts";
 
 /**
@@ -32,7 +32,7 @@ const DEFLATED = 0x78;
 const REASONS = ["why", "crowded", "unwell", "slow"] as const;
 
 /** A heartbeat without its header. */
-export type HeartbeatState = Omit<Heartbeat, keyof Pulse>;
+export type HeartbeatState = Omit<Heartbeat, keyof HeartbeatHeader>;
 
 /** A state that is ready to be sent. */
 export interface EncodedState {
@@ -58,7 +58,7 @@ export function encodeState(heartbeat: Heartbeat, before?: EncodedState): Encode
  * Truncates the reasons, which are only for display and may contain a plugin's output. An oversized one would make the
  * heartbeat fit no packet, and the other servers would consider a healthy server dead.
  */
-function shortened(state: GroupNews): GroupNews {
+function shortened(state: HeartbeatGroup): HeartbeatGroup {
   let short = state;
   for (const key of REASONS) {
     const reason = state[key];
@@ -71,7 +71,7 @@ interface DecodedState {
   digest: string;
   state: HeartbeatState;
   /** The groups by their lines. */
-  lines: Map<string, [string, GroupNews]>;
+  lines: Map<string, [string, HeartbeatGroup]>;
 }
 
 /**
@@ -104,7 +104,7 @@ export class StateReader {
     const server = serverStateSchema.safeParse(JSON.parse(first));
     if (!server.success) return firstProblem(server.error);
     const lines: DecodedState["lines"] = new Map();
-    const facts = new Map<string, GroupNews>();
+    const facts = new Map<string, HeartbeatGroup>();
     for (const line of others) {
       const group = this.#kept?.lines.get(line) ?? readGroup(line, facts);
       if (typeof group === "string") return `group ${lines.size + 1}: ${group}`;
@@ -118,7 +118,7 @@ export class StateReader {
  * Parses the line of one group, or returns an error message. Many groups differ only in their names and reasons, so the
  * other fields are validated once, and cached in `known`.
  */
-function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupNews] | string {
+function readGroup(line: string, known: Map<string, HeartbeatGroup>): [string, HeartbeatGroup] | string {
   const value = JSON.parse(line);
   const { why: _w, crowded: _c, unwell: _u, slow: _s, ...rest } = value?.[1] ?? {};
   const text = JSON.stringify(rest), facts = known.get(text);
@@ -132,7 +132,7 @@ function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupN
 }
 
 /** Returns `facts` with the reasons from `raw` added; undefined if one of them is invalid. */
-function withReasons(facts: GroupNews, raw: Record<string, unknown>): GroupNews | undefined {
+function withReasons(facts: HeartbeatGroup, raw: Record<string, unknown>): HeartbeatGroup | undefined {
   const state = { ...facts };
   for (const key of REASONS) {
     if (raw[key] === undefined) continue;

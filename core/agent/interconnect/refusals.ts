@@ -7,7 +7,7 @@
  */
 import { TokenBucket } from "../../base/token_bucket.ts";
 import { defined } from "../../base/defined.ts";
-import type { JournalEvent, Trouble } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent, TrafficError } from "../../cluster/reasons/happening.ts";
 
 /** The same refusal is logged again after this time, with the number of repetitions. */
 const REPORT_INTERVAL_MS = 60_000;
@@ -17,7 +17,7 @@ const MAX_KINDS = 20;
  * The limit on log lines: the average per second, and the burst. It holds even for a sender that causes ever new kinds.
  */
 const LINE_RATE = { perSecond: 1 / 60, atOnce: MAX_KINDS };
-const OVERFLOW_KIND: Trouble = { kind: "more-trouble" };
+const OVERFLOW_KIND: TrafficError = { kind: "more-trouble" };
 
 interface Kind {
   /** The time of the last report. */
@@ -42,7 +42,7 @@ export class RefusalLog {
    * Counts a refusal, or other trouble. Entries with equal fields are one kind. `from`, the sender's address, is logged
    * but does not make a new kind, so that spoofed addresses can't fill the journal.
    */
-  count(trouble: Trouble, from?: string): void {
+  count(trouble: TrafficError, from?: string): void {
     const nowMs = this.nowMs();
     let key = JSON.stringify(trouble);
     let kind = this.#kinds.get(key);

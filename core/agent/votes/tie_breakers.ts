@@ -7,7 +7,7 @@
  * @module
  */
 import { bounded, elapsed } from "../../base/deadline.ts";
-import { numbered } from "../../cluster/numbers.ts";
+import { formatWithCode } from "../../cluster/numbers.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { ClusterConfig, QuorumConfig } from "../../config/config.ts";
@@ -232,7 +232,7 @@ class Prober {
       const { status, message } = verdict;
       if (status === "normal") return { message, failure: null };
       const failure = verdictDetailsOf(verdict);
-      return { message: failure.code === undefined ? message : numbered(failure.code, message), failure };
+      return { message: failure.code === undefined ? message : formatWithCode(failure.code, message), failure };
     } catch (error) {
       return { message: faultText(error), failure: failureDetailsOf(error) };
     }

@@ -9,7 +9,7 @@
 import type { Command, Event, WitnessOutcome } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
-import { numbered } from "../../cluster/numbers.ts";
+import { formatWithCode } from "../../cluster/numbers.ts";
 import type { WitnessConfig } from "../../config/config.ts";
 import { soon } from "../../base/callbacks.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
@@ -248,7 +248,7 @@ export class WitnessRunner {
 }
 
 function unreached(failure: ReportedFailure): WitnessOutcome {
-  return { kind: "unreached", message: numbered(failure.code, failure.message), failure };
+  return { kind: "unreached", message: formatWithCode(failure.code, failure.message), failure };
 }
 
 /** Returns true if a value is a version. A drop-in in plain JavaScript may return anything. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { localClock } from "../../base/local_time.ts";
-import { monitorsMeant } from "../../cluster/protocol/standing.ts";
+import { monitorsMatching } from "../../cluster/protocol/standing.ts";
 import type { MonitorView, SuspensionView } from "../../cluster/view.ts";
 import { type CommandWords, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
 import { OPERATIONS } from "../../operations/table.ts";
@@ -221,7 +221,7 @@ async function printVersion(client: AgentClient, options: Options): Promise<void
 }
 
 async function printResumption(client: AgentClient, name: string, options: Options): Promise<void> {
-  const meant = monitorsMeant((await client.status()).view.monitors, name);
+  const meant = monitorsMatching((await client.status()).view.monitors, name);
   const other = meant.find(({ suspended }) => suspended);
   const text = other?.suspended?.with
     ? `monitor ${other.name} stays suspended, because it is suspended together with monitor ` +
@@ -236,7 +236,7 @@ async function printResumption(client: AgentClient, name: string, options: Optio
 
 async function printSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
   const monitors = await client.waiting.for("all servers to confirm the suspension", () => heard(client, name));
-  const meant = monitorsMeant(monitors, name);
+  const meant = monitorsMatching(monitors, name);
   // Report the shortest suspension: a monitor that another suspension also covers may stay suspended for longer.
   const leftMs = ({ suspended }: MonitorView): number => suspended?.leftMs ?? Number.MAX_VALUE;
   const suspended = meant.toSorted((a, b) => leftMs(a) - leftMs(b))[0]?.suspended;
@@ -252,7 +252,7 @@ async function printSuspension(client: AgentClient, name: string, options: Optio
   const unheard = [...new Set(meant.flatMap((one) => one.suspended?.unheard ?? []))];
   printDone(options, { about: name, state: unheard.length === 0 ? "done" : "accepted", text });
   const resource = meant.find((one) => one.name === name)?.covers?.at(-1);
-  const left = resource === undefined ? [] : monitorsMeant(monitors, resource).filter((one) => !one.suspended);
+  const left = resource === undefined ? [] : monitorsMatching(monitors, resource).filter((one) => !one.suspended);
   if (suspended && left.length > 0) {
     printMessage(
       `${names(left)} can still trigger a recovery of ${resource}; to prevent that, run baton suspend ${resource}`,
@@ -276,7 +276,7 @@ async function heard(client: AgentClient, name: string): Promise<readonly Monito
   const untilMs = performance.now() + HEARD_MS;
   for (;;) {
     const { view } = await client.status();
-    const waits = monitorsMeant(view.monitors, name).some(({ suspended }) => suspended?.unheard.length !== 0);
+    const waits = monitorsMatching(view.monitors, name).some(({ suspended }) => suspended?.unheard.length !== 0);
     if (!waits || performance.now() >= untilMs) return view.monitors;
     await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }

@@ -10,7 +10,7 @@ import { bareClock, localClock } from "../../base/local_time.ts";
 import type { TieBreakerState } from "../../agent/votes/tie_breakers.ts";
 import type { FenceState } from "../../agent/power/fence_runner.ts";
 import type { WitnessState } from "../../agent/votes/witness_runner.ts";
-import { numbered } from "../../cluster/numbers.ts";
+import { formatWithCode } from "../../cluster/numbers.ts";
 import { whereIs } from "../../explain/where.ts";
 import type { DescribedGroup, DescribedView } from "../../sentences/view.ts";
 import type { Status } from "../agent_client.ts";
@@ -160,7 +160,11 @@ function fence({ fence, view }: Status, style: Style): string[] {
       : fenced?.stopped
       ? ["off", style.good] as const
       : [ready ?? "unknown", colour(ready ?? "unknown", style)] as const;
-    const detail = fenced && fenced.message !== "" ? fenced.message : code === null ? message : numbered(code, message);
+    const detail = fenced && fenced.message !== ""
+      ? fenced.message
+      : code === null
+      ? message
+      : formatWithCode(code, message);
     const checkedText = checkedAt === null ? "" : style.dim(` (${clock(checkedAt)})`);
     lines.push(`  ${show(state.padEnd(8))} ${target.padEnd(16)} ${detail}${checkedText}`);
   }
@@ -187,7 +191,7 @@ function renderGroup(
   if (group.waiting !== null) lines.push(`  waiting: ${group.waiting.text}`);
   for (const resource of group.resources) {
     const { name, status, failure } = resource;
-    const failed = failure && status !== "online" ? ` ${numbered(failure.code, failure.message)}` : "";
+    const failed = failure && status !== "online" ? ` ${formatWithCode(failure.code, failure.message)}` : "";
     lines.push(`  ${colour(status, style)(status.padEnd(15))} ${name}${failed}`);
     lines.push(...renderStart(starts[name]).map(style.dim));
   }

@@ -18,11 +18,11 @@ import type { DataRecord } from "./data_record.ts";
 
 /** Returns the volume that a peer reports in its heartbeats; undefined if the peer is unreachable. */
 export function volumeOf(server: string, group: string, peers: Peers): string | undefined {
-  return peers.fresh(server) ? peers.news(server, group)?.copy?.volume : undefined;
+  return peers.isReachable(server) ? peers.groupReport(server, group)?.copy?.volume : undefined;
 }
 
 /** Returns whether the local replica is connected to that of `server`, whose volume does not contradict `record`. */
-export function hasMet(
+export function isSyncedWith(
   server: string,
   { group, copy: replica, record, peers }: {
     group: string;

@@ -55,11 +55,11 @@ import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
 import type { WrittenVotes } from "../votes/written_votes.ts";
 import type { Replica } from "./copy.ts";
-import type { DataRecord, Moment, OwnReplica } from "./data_record.ts";
-import { hasMet, volumeOf } from "./connected_copies.ts";
+import type { DataRecord, OwnReplica, RecordPosition } from "./data_record.ts";
+import { isSyncedWith, volumeOf } from "./connected_copies.ts";
 
 /** An operator's decision to discard the writes that only `server` has, so that this server can run the group. */
-interface Discard extends Moment {
+interface Discard extends RecordPosition {
   server: string;
   /** When it was last certain that `server` can't continue without the votes visible here, on this server's clock. */
   certainMs: number;
@@ -122,10 +122,12 @@ export class Replicas {
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + replica.together.length === 0) return;
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
-    const earlier = this.local.data.lacks(group) ? durable.lacking[group] : undefined;
+    const earlier = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
     if (hasNext(failures)) durable.failures[group] = failures;
-    const had = replica.together.map((server) => [server, this.peers.news(server, group)?.copy?.volume] as const);
+    const had = replica.together.map((server) =>
+      [server, this.peers.groupReport(server, group)?.copy?.volume] as const
+    );
     durable.lacking[group] = Object.fromEntries(
       had.filter((one): one is [string, string] =>
         one[1] !== undefined && (earlier === undefined || earlier[one[0]] === one[1])
@@ -135,7 +137,7 @@ export class Replicas {
   }
 
   /** Returns the local replica's state for the heartbeat; undefined before the mirror's first report. */
-  news(group: string): OwnReplica | undefined {
+  forHeartbeat(group: string): OwnReplica | undefined {
     const replica = this.state.seen.get(group);
     if (replica === undefined) return undefined;
     const discards = this.state.discards.get(group);
@@ -151,26 +153,26 @@ export class Replicas {
   /**
    * Runs in every step: maintains the records of the groups that run here, and marks stale local replicas as outdated.
    */
-  watch(groups: readonly GroupRun[], leases: Leases, written: WrittenVotes): void {
+  update(groups: readonly GroupRun[], leases: Leases, written: WrittenVotes): void {
     for (const run of groups) {
       const replica = run.spec.mirrored ? this.state.seen.get(run.name) : undefined;
       if (replica === undefined) continue;
-      this.#complete(run.name, replica);
+      this.#clearLackingIfResynced(run.name, replica);
       if (run.frozen || (run.lease && isWon(run.lease) && leases.untilMs(run.lease) > this.local.nowMs)) {
         this.state.carriedMs.set(run.name, this.local.nowMs);
         // A restarted agent that is only cleaning up has not verified its replica, so it can't vouch for others.
         const onlyCleansUp = run.phase === "sweeping" && replica.held === undefined;
         if (onlyCleansUp || this.#mayBeOvertaken(run)) continue;
-        this.#record(run, replica);
+        this.#updateRecord(run, replica);
         const { current = {} } = this.local.data.of(run.name) ?? {};
-        const whole = run.spec.servers.every((server) => current[server] !== undefined);
-        if (whole && run.phase === "online") this.local.data.trust(run.name);
-        this.#resume(run, replica, written);
+        const allCurrent = run.spec.servers.every((server) => current[server] !== undefined);
+        if (allCurrent && run.phase === "online") this.local.data.trust(run.name);
+        this.#resumeWrites(run, replica, written);
         this.#logRecord(run, replica);
       } else if (run.phase === "offline") {
         this.state.chosen.delete(run.name);
         this.state.untold.delete(run.name);
-        this.#outdate(run.name, replica);
+        this.#outdateIfStale(run.name, replica);
       }
     }
   }
@@ -182,7 +184,7 @@ export class Replicas {
   #mayBeOvertaken({ name, lease, frozen }: GroupRun): boolean {
     const { spec, others } = this.local;
     return spec.tieBreaker && !frozen && lease!.endedMs !== null &&
-      others.some((server) => this.peers.news(server, name)?.forgot);
+      others.some((server) => this.peers.groupReport(server, name)?.forgot);
   }
 
   /**
@@ -190,7 +192,7 @@ export class Replicas {
    * record lists other replicas, one of them is complete. Otherwise the missing writes went to the replicas that were
    * connected when this one failed, and these prove nothing if their volume has been replaced.
    */
-  #complete(group: string, replica: Replica): void {
+  #clearLackingIfResynced(group: string, replica: Replica): void {
     const { me, durable: { lacking } } = this.local;
     const record = this.local.data.of(group);
     if (lacking[group] === undefined || replica.state !== "up-to-date" || record?.current[me] !== replica.volume) {
@@ -198,22 +200,22 @@ export class Replicas {
     }
     const others = Object.keys(record.current).filter((server) => server !== me);
     const { peers } = this;
-    const isMet = (server: string) => hasMet(server, { group, copy: replica, record, peers });
+    const isSynced = (server: string) => isSyncedWith(server, { group, copy: replica, record, peers });
     const had = Object.entries(lacking[group]);
-    const isWhole = others.length > 0
-      ? others.every(isMet)
-      : had.some(([server, volume]) => isMet(server) && volumeOf(server, group, this.peers) === volume);
-    if (!isWhole) return;
+    const isComplete = others.length > 0
+      ? others.every(isSynced)
+      : had.some(([server, volume]) => isSynced(server) && volumeOf(server, group, this.peers) === volume);
+    if (!isComplete) return;
     delete lacking[group];
     this.local.remember();
   }
 
   /** Creates a new data record if the present one is out of date. */
-  #record(run: GroupRun, replica: Replica): void {
+  #updateRecord(run: GroupRun, replica: Replica): void {
     const { name: group, epoch } = run;
     const record = this.local.data.of(group);
-    const current = this.#current(run, replica, record);
-    const failures = this.#failures(run, replica, record, current);
+    const current = this.#currentReplicas(run, replica, record);
+    const failures = this.#recoveredFailures(run, replica, record, current);
     if (this.#isChosen(run, replica)) this.state.chosen.add(group);
     const isSame = record !== undefined && areSame(record.current, current);
     const isOwn = record !== undefined && record.epoch >= epoch;
@@ -238,9 +240,9 @@ export class Replicas {
     const { name: group, epoch } = run;
     if ((held !== undefined && this.state.resumed.get(group) !== held) || !this.state.untold.delete(group)) return;
     const { current = {} } = this.local.data.of(group) ?? {};
-    const whole = run.spec.servers.every((server) => current[server] !== undefined);
+    const allCurrent = run.spec.servers.every((server) => current[server] !== undefined);
     const facts = { kind: "data-current", group, epoch, current: Object.keys(current) } as const;
-    this.local.log(whole ? info(facts) : warning(facts));
+    this.local.log(allCurrent ? info(facts) : warning(facts));
   }
 
   /**
@@ -252,7 +254,7 @@ export class Replicas {
   }
 
   /** Returns the replicas that have every acknowledged write right now, as server -> volume. */
-  #current(run: GroupRun, replica: Replica, record: DataRecord | undefined): Readonly<Record<string, string>> {
+  #currentReplicas(run: GroupRun, replica: Replica, record: DataRecord | undefined): Readonly<Record<string, string>> {
     const { name: group, phase } = run;
     const { me } = this.local;
     const known = record?.current ?? {};
@@ -278,16 +280,16 @@ export class Replicas {
   #isCurrent(group: string, { state, volume, together }: Replica, record: DataRecord | undefined): boolean {
     if (state !== "up-to-date") return false;
     if (record === undefined) return true;
-    const isNamed = (server: string) => {
+    const isListed = (server: string) => {
       const known = record.current[server];
       return known !== undefined && known === volumeOf(server, group, this.peers);
     };
-    if (together.some(isNamed)) return true;
-    return record.current[this.local.me] === volume && !this.local.data.lacks(group);
+    if (together.some(isListed)) return true;
+    return record.current[this.local.me] === volume && !this.local.data.isLacking(group);
   }
 
   /** Returns, for each replica in `current`, how many of its failures it is known to have recovered from. */
-  #failures(
+  #recoveredFailures(
     run: GroupRun,
     replica: Replica,
     record: DataRecord | undefined,
@@ -295,10 +297,12 @@ export class Replicas {
   ): Record<string, number> {
     const { name: group } = run;
     const { me, durable } = this.local;
-    const isWhole = this.#isCurrent(group, replica, record);
+    const isComplete = this.#isCurrent(group, replica, record);
     const counted = (server: string) => {
-      if (server === me) return isWhole || this.#isChosen(run, replica) ? durable.failures[group] : undefined;
-      return isWhole && replica.together.includes(server) ? this.peers.news(server, group)?.copy?.failures : undefined;
+      if (server === me) return isComplete || this.#isChosen(run, replica) ? durable.failures[group] : undefined;
+      return isComplete && replica.together.includes(server)
+        ? this.peers.groupReport(server, group)?.copy?.failures
+        : undefined;
     };
     const all = Object.keys(current).map((server) =>
       [server, Math.max(counted(server) ?? 0, record?.failures?.[server] ?? 0)] as const
@@ -307,7 +311,7 @@ export class Replicas {
   }
 
   /** Lets the mirror resume writes without the lost replicas, once a majority has persisted that they are stale. */
-  #resume(run: GroupRun, replica: Replica, written: WrittenVotes): void {
+  #resumeWrites(run: GroupRun, replica: Replica, written: WrittenVotes): void {
     const { name: group } = run;
     const record = this.local.data.of(group);
     if (replica.held === undefined || this.state.resumed.get(group) === replica.held || !record) return;
@@ -316,7 +320,7 @@ export class Replicas {
       run,
       ({ data }) => data?.epoch === record.epoch && data.generation === record.generation,
     );
-    const off = this.local.others.filter((server) => this.fencing.stopped(server));
+    const off = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
     const all = new Set(this.fencing.countsVotes ? [...votes, ...off] : votes);
     if (this.local.spec.tieBreaker && this.#isTieBroken(servers, off)) all.add(TIE_BREAKER_VOTE);
     // No other server gets a frozen group unless this server is confirmed off, and that server then doubts its own
@@ -341,12 +345,14 @@ export class Replicas {
    * Marks a stale local replica as outdated, so that it stays unused even without Baton. This requires that a server
    * with a current replica is reachable; otherwise a later record may exist that lists the local replica.
    */
-  #outdate(group: string, replica: Replica): void {
+  #outdateIfStale(group: string, replica: Replica): void {
     const { current = {} } = this.local.data.of(group) ?? {};
-    const behind = this.local.data.behind(group, this.local.me, this.news(group)) !== undefined;
-    const heard = this.local.others.some((server) => current[server] !== undefined && this.peers.mutual(server));
+    const behind = this.local.data.whyBehind(group, this.local.me, this.forHeartbeat(group)) !== undefined;
+    const isCurrentPeerReachable = this.local.others.some((server) =>
+      current[server] !== undefined && this.peers.isMutuallyReachable(server)
+    );
     if (
-      !behind || !heard || replica.state !== "up-to-date" || replica.together.length > 0 ||
+      !behind || !isCurrentPeerReachable || replica.state !== "up-to-date" || replica.together.length > 0 ||
       this.state.outdated.has(group)
     ) return;
     this.state.outdated.add(group);

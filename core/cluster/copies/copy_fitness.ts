@@ -35,14 +35,14 @@ import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Witness } from "../votes/witness.ts";
-import { hasMet, volumeOf } from "./connected_copies.ts";
+import { isSyncedWith, volumeOf } from "./connected_copies.ts";
 import type { ReplicasState } from "./copies.ts";
 
 /**
  * Returns whether the tie-breaker allows two majorities that share no vote with a data record. Two majorities that
  * include the tie-breaker do share a server's vote if each contains more than half of the servers.
  */
-export function forgetsRecords({ spec, majority }: Pick<Local, "spec" | "majority">): boolean {
+export function majoritiesMayMissRecord({ spec, majority }: Pick<Local, "spec" | "majority">): boolean {
   return spec.tieBreaker && 2 * (majority - 1) <= spec.servers.length;
 }
 
@@ -61,7 +61,7 @@ export class ReplicaFitness {
   /**
    * Returns why the local replica can't be used to run the group; undefined if it can, or if the group is not mirrored.
    */
-  unready({ name, spec }: GroupRun): Condition | undefined {
+  whyNotReady({ name, spec }: GroupRun): Condition | undefined {
     if (!spec.mirrored) return undefined;
     const replica = this.state.seen.get(name);
     if (replica === undefined) return { kind: "copy-unseen" };
@@ -71,92 +71,100 @@ export class ReplicaFitness {
     if (replica.state !== "up-to-date") return { kind: "copy", state: replica.state };
     const record = this.local.data.of(name);
     const others = spec.servers.filter((server) => server !== this.local.me);
-    const unmet = others.find((server) => !hasMet(server, { group: name, copy: replica, record, peers: this.peers }));
+    const unsynced = others.find((server) =>
+      !isSyncedWith(server, { group: name, copy: replica, record, peers: this.peers })
+    );
     if (record === undefined || Object.keys(record.current).length === 0) {
-      if (unmet === undefined) return undefined;
-      return replica.together.includes(unmet) ? { kind: "copy-unsure", peer: unmet } : { kind: "copies-apart" };
+      if (unsynced === undefined) return undefined;
+      return replica.together.includes(unsynced) ? { kind: "copy-unsure", peer: unsynced } : { kind: "copies-apart" };
     }
-    const behind = this.local.data.behind(name, this.local.me, { volume: replica.volume });
+    const behind = this.local.data.whyBehind(name, this.local.me, { volume: replica.volume });
     if (behind !== undefined) return behind;
-    if (this.local.data.lacks(name)) return { kind: "copy-lacks" };
-    if (unmet === undefined && !others.some((server) => this.#isRebuilt(server, name))) return undefined;
+    if (this.local.data.isLacking(name)) return { kind: "copy-lacks" };
+    if (unsynced === undefined && !others.some((server) => this.#isRebuilt(server, name))) return undefined;
     // A server that lost its state no longer knows whether its disk had failed, so the other replica may be ahead. If
     // that volume was replaced, only an operator can discard the difference.
-    return this.local.durable.forgot[name] ? { kind: "copy-doubted" } : this.#unsure(name, spec.servers);
+    return this.local.durable.forgot[name] ? { kind: "copy-doubted" } : this.#whyPeerMayBeAhead(name, spec.servers);
   }
 
   /** Returns whether the voters would refuse this server's claim because its replica lacks acknowledged writes. */
   isBehind({ name }: GroupRun): boolean {
-    return this.local.data.behind(name, this.local.me, this.state.seen.get(name)) !== undefined;
+    return this.local.data.whyBehind(name, this.local.me, this.state.seen.get(name)) !== undefined;
   }
 
   /** Returns why the data of a group that is active here has become unusable; undefined if it is usable. */
-  broken({ name }: GroupRun): Condition | undefined {
+  whyUnusable({ name }: GroupRun): Condition | undefined {
     const replica = this.state.seen.get(name);
     if (replica === undefined) return undefined;
     if (replica.state === "diskless") return { kind: "copy", state: replica.state };
     // If the mirror holds writes, the local disk has failed and returned without the writes that the others have by
     // now. The mirror does not resynchronize data that is in use.
-    if (replica.held === undefined && !this.#isGone(name)) return undefined;
-    const lacks = this.local.data.lacks(name) ? { kind: "copy-lacks" } as const : undefined;
-    return this.local.data.behind(name, this.local.me, replica) ?? lacks;
+    if (replica.held === undefined && !this.#isDataLost(name)) return undefined;
+    const lacks = this.local.data.isLacking(name) ? { kind: "copy-lacks" } as const : undefined;
+    return this.local.data.whyBehind(name, this.local.me, replica) ?? lacks;
   }
 
   /** Returns whether a peer has lost both its state and its volume, and with them any sign that it continued alone. */
   #isRebuilt(server: string, group: string): boolean {
     const known = this.local.durable.volumes[group]?.[server];
-    const news = this.peers.news(server, group);
+    const news = this.peers.groupReport(server, group);
     return known !== undefined && news?.forgot === true && news.copy?.volume !== known;
   }
 
   /** Returns whether the latest data is lost: each listed replica has missed writes, or its volume was replaced. */
-  #isGone(group: string): boolean {
+  #isDataLost(group: string): boolean {
     const { me } = this.local;
     const current = Object.entries(this.local.data.of(group)?.current ?? {});
     return current.length > 0 && current.every(([server, volume]) => {
-      if (server === me && this.local.data.lacks(group)) return true;
+      if (server === me && this.local.data.isLacking(group)) return true;
       const present = server === me ? this.state.seen.get(group)?.volume : volumeOf(server, group, this.peers);
       return present !== undefined && present !== volume;
     });
   }
 
   /** Returns why another server may have later data that no reachable vote has a record of. */
-  #unsure(group: string, servers: readonly string[]): Condition | undefined {
+  #whyPeerMayBeAhead(group: string, servers: readonly string[]): Condition | undefined {
     const { spec, majority } = this.local;
-    const forgets = forgetsRecords(this.local);
-    if (forgets || this.fencing.countsVotes) {
-      const peer = servers.find((server) => this.#mayHaveGoneOn(server, group, forgets));
+    const mayMissRecord = majoritiesMayMissRecord(this.local);
+    if (mayMissRecord || this.fencing.countsVotes) {
+      const peer = servers.find((server) => this.#mayHaveContinuedAlone(server, group, mayMissRecord));
       if (peer === undefined) return undefined;
-      return { kind: this.peers.mutual(peer) && !this.peers.left(peer) ? "copy-unremembered" : "copy-unsure", peer };
+      return {
+        kind: this.peers.isMutuallyReachable(peer) && !this.peers.left(peer) ? "copy-unremembered" : "copy-unsure",
+        peer,
+      };
     }
     const needed = majority - (spec.tieBreaker ? 1 : 0);
-    const votes = this.#remembering(group);
+    const votes = this.#votesWithRecords(group);
     return votes.length >= needed ? undefined : { kind: "copy-forgotten", votes, needed };
   }
 
-  #mayHaveGoneOn(server: string, group: string, forgets: boolean): boolean {
+  #mayHaveContinuedAlone(server: string, group: string, mayMissRecord: boolean): boolean {
     if (server === this.local.me || this.local.durable.voteTransfer.held[server] !== undefined) return false;
-    const news = this.peers.news(server, group);
+    const news = this.peers.groupReport(server, group);
     if (news === undefined || news.forgot) return true;
-    if (this.peers.mutual(server) && !this.peers.left(server)) return false;
-    const metMs = Math.max(this.peers.confirmedMs(server), this.state.carriedMs.get(group) ?? -Infinity);
-    if (metMs === -Infinity) return true;
+    if (this.peers.isMutuallyReachable(server) && !this.peers.left(server)) return false;
+    const lastContactMs = Math.max(this.peers.confirmedMs(server), this.state.carriedMs.get(group) ?? -Infinity);
+    if (lastContactMs === -Infinity) return true;
     // With a fence, the other server would have fenced this one first.
-    return forgets && !this.fencing.contested && !this.tieBreaker.isReachedSince(metMs);
+    return mayMissRecord && !this.fencing.contested && !this.tieBreaker.isReachedSince(lastContactMs);
   }
 
   /** Returns the reachable votes that can't have lost a data record of the group. */
-  #remembering(group: string): string[] {
+  #votesWithRecords(group: string): string[] {
     const votes = this.local.durable.forgot[group] ? [] : [...this.voteTransfer.votes];
     for (const server of this.local.others) {
-      if (!this.peers.mutual(server) || this.peers.left(server) || this.peers.news(server, group)?.forgot) continue;
+      if (
+        !this.peers.isMutuallyReachable(server) || this.peers.left(server) ||
+        this.peers.groupReport(server, group)?.forgot
+      ) continue;
       for (const vote of this.peers.heartbeat(server)?.votes ?? []) if (!votes.includes(vote)) votes.push(vote);
     }
-    return this.witness.remembers(group) ? [...votes, WITNESS_VOTE] : votes;
+    return this.witness.knowsRecord(group) ? [...votes, WITNESS_VOTE] : votes;
   }
 }
 
-const KINDS: ReadonlySet<Condition["kind"]> = new Set([
+const MISSING_DATA_KINDS: ReadonlySet<Condition["kind"]> = new Set([
   "copy",
   "copy-behind",
   "copy-lacks",
@@ -169,5 +177,5 @@ const KINDS: ReadonlySet<Condition["kind"]> = new Set([
 
 /** Returns whether a condition means that a server can't run a group because its replica may be missing writes. */
 export function lacksData({ kind }: Condition): boolean {
-  return KINDS.has(kind);
+  return MISSING_DATA_KINDS.has(kind);
 }

@@ -6,7 +6,7 @@
  */
 
 /** A record's position in the order of all records of a group. */
-export interface Moment {
+export interface RecordPosition {
   /** The epoch of the active server that created the record. */
   epoch: number;
   /** Increases with each record, whichever server creates it. */
@@ -14,7 +14,7 @@ export interface Moment {
 }
 
 /** The list of a group's current replicas. */
-export interface DataRecord extends Moment {
+export interface DataRecord extends RecordPosition {
   /** Server -> its volume. These replicas have every write acknowledged so far. */
   current: Readonly<Record<string, string>>;
   /** Server -> how often its replica had failed when an active server last saw it up to date. Absent if never. */
@@ -34,11 +34,11 @@ export interface OwnReplica {
    */
   failures?: number;
   /** The latest record that an operator has overridden by discarding writes, so that this server can run the group. */
-  discards?: Moment;
+  discards?: RecordPosition;
 }
 
 /** Returns whether `a` was made after `b`. */
-export function isLater(a: Moment, b: Moment): boolean {
+export function isLater(a: RecordPosition, b: RecordPosition): boolean {
   return a.epoch > b.epoch || (a.epoch === b.epoch && a.generation > b.generation);
 }
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isOn } from "../freeze/pin.ts";
+import { isInForce } from "../freeze/pin.ts";
 import type { Pins } from "../freeze/pins.ts";
 import type { AdmittedHeartbeat } from "../protocol/message.ts";
 import type { Condition } from "../reasons/why.ts";
@@ -64,7 +64,7 @@ export class DataRecords {
   doubtFrozen({ from, groups }: AdmittedHeartbeat, pins: Pins): void {
     for (const { name, mirrored } of this.local.spec.groups) {
       if (!mirrored || !groups[name]?.forgot || this.local.durable.forgot[name]) continue;
-      if (isOn(pins.of(name, from))) this.doubt(name);
+      if (isInForce(pins.of(name, from))) this.doubt(name);
     }
   }
 
@@ -84,7 +84,7 @@ export class DataRecords {
   }
 
   /** Returns whether the local replica has had a failure that the latest record does not count yet. */
-  lacks(group: string): boolean {
+  isLacking(group: string): boolean {
     const { lacking, failures } = this.local.durable;
     const record = this.of(group);
     return lacking[group] !== undefined && record !== undefined &&
@@ -92,7 +92,7 @@ export class DataRecords {
   }
 
   /** Returns why the replica on `server` is known to lack acknowledged writes; undefined if it is not. */
-  behind(group: string, server: string, replica: OwnReplica | undefined): Condition | undefined {
+  whyBehind(group: string, server: string, replica: OwnReplica | undefined): Condition | undefined {
     const record = this.of(group);
     // An empty record is treated like no record: the replicas must then connect first (`copy_fitness.ts`).
     if (record === undefined || Object.keys(record.current).length === 0) return undefined;

@@ -44,7 +44,10 @@ export class Discards {
   }
 
   /** Handles a request to discard writes. Returns why it is refused; undefined if it is accepted. */
-  ask({ group, server, by }: Extract<OperatorRequest, { op: "discard" }>, run: GroupRun | undefined): Why | undefined {
+  handleRequest(
+    { group, server, by }: Extract<OperatorRequest, { op: "discard" }>,
+    run: GroupRun | undefined,
+  ): Why | undefined {
     const { me, spec } = this.local;
     if (!run) return { kind: "no-group", group, groups: spec.groups.map(({ name }) => name) };
     if (!run.spec.mirrored) return { kind: "not-mirrored", group };
@@ -54,12 +57,12 @@ export class Discards {
     }
     const activeServer = run.active ? me : this.#activeServer(run);
     if (activeServer !== undefined) return { kind: "discards-nothing", group, server: activeServer };
-    const able = this.#able(run);
-    if (able !== undefined) return { kind: "has-all-data", group, server: able };
+    const currentPeer = this.#currentPeer(run);
+    if (currentPeer !== undefined) return { kind: "has-all-data", group, server: currentPeer };
     // A server whose packets arrive but are unusable may still run the group and acknowledge writes.
-    const unclear = this.presence.there(server);
+    const unclear = this.presence.unusablePacketsFrom(server);
     if (unclear !== undefined) return { kind: "is-there", server, unclear };
-    const why = this.#unfenced(server) ?? this.#mayGoOn(group);
+    const why = this.#whyNotConfirmedOff(server) ?? this.#whyPeerMayWrite(group);
     if (why !== undefined) return { kind: "may-still-write", server, why };
     const { epoch, generation } = this.local.data.of(group) ?? { epoch: 0, generation: 0 };
     this.state.discards.set(group, { server, epoch, generation, certainMs: this.local.nowMs });
@@ -69,18 +72,18 @@ export class Discards {
   }
 
   /** Runs in every step, and drops the requests that have expired. */
-  watch(groups: readonly GroupRun[]): void {
+  expire(groups: readonly GroupRun[]): void {
     if (this.state.discards.size === 0) return;
     for (const run of groups) {
       const discard = this.state.discards.get(run.name);
       const record = this.local.data.of(run.name);
       if (discard === undefined) continue;
-      if (run.phase !== "offline" || this.#mayGoOn(run.name) === undefined) {
+      if (run.phase !== "offline" || this.#whyPeerMayWrite(run.name) === undefined) {
         discard.certainMs = this.local.nowMs;
       }
-      const late = this.local.nowMs - discard.certainMs >= this.local.spec.timing.leaseMs;
-      const over = record !== undefined && isLater(record, discard);
-      if (over || late || (run.phase === "offline" && this.#able(run) !== undefined)) {
+      const isExpired = this.local.nowMs - discard.certainMs >= this.local.spec.timing.leaseMs;
+      const isSuperseded = record !== undefined && isLater(record, discard);
+      if (isSuperseded || isExpired || (run.phase === "offline" && this.#currentPeer(run) !== undefined)) {
         this.state.discards.delete(run.name);
       }
     }
@@ -90,29 +93,32 @@ export class Discards {
    * Returns why another server may still run the group and acknowledge writes; undefined if none can, or if it will be
    * fenced first.
    */
-  #mayGoOn(group: string): Why | undefined {
+  #whyPeerMayWrite(group: string): Why | undefined {
     if (this.fencing.contested) return undefined;
     const { enough, missing } = this.votes.agreement(group);
     return enough ? undefined : missing;
   }
 
-  #unfenced(server: string): Why | undefined {
-    const isKnown = this.peers.mutual(server) || this.peers.left(server) || this.fencing.stopped(server);
+  #whyNotConfirmedOff(server: string): Why | undefined {
+    const isKnown = this.peers.isMutuallyReachable(server) || this.peers.left(server) ||
+      this.fencing.isConfirmedOff(server);
     return this.fencing.contested && !isKnown ? { kind: "not-off-for-certain", server } : undefined;
   }
 
   #activeServer({ name, spec }: GroupRun): string | undefined {
     return spec.servers.find((server) => {
-      const news = this.peers.fresh(server) ? this.peers.news(server, name) : undefined;
+      const news = this.peers.isReachable(server) ? this.peers.groupReport(server, name) : undefined;
       return news !== undefined && mayBeActive(news.status);
     });
   }
 
   /** Returns a reachable peer whose replica is current. */
-  #able({ name, spec }: GroupRun): string | undefined {
+  #currentPeer({ name, spec }: GroupRun): string | undefined {
     const current = this.local.data.of(name)?.current ?? {};
     return spec.servers.find((server) => {
-      const news = this.peers.mutual(server) && !this.peers.left(server) ? this.peers.news(server, name) : undefined;
+      const news = this.peers.isMutuallyReachable(server) && !this.peers.left(server)
+        ? this.peers.groupReport(server, name)
+        : undefined;
       if (news?.copy === undefined || current[server] !== news.copy.volume) return false;
       return news.ready || (news.why !== undefined && !lacksData(news.why));
     });

@@ -19,20 +19,23 @@ import { type ConfigRevisionRecord, isUncleared } from "./edition.ts";
 import { timesInUse } from "./retiming.ts";
 
 /** Returns whether an engine that runs with `before` can reload `after`. */
-export function adoptable(before: ClusterSpec, after: ClusterSpec): boolean {
-  const promised = ({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing }: ClusterSpec) =>
-    text({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing });
-  const kept = ({ startup, mirrored, servers }: GroupSpec) => text([startup, mirrored && servers]);
-  return promised(before) === promised(after) && before.groups.every((group) => {
+export function isReloadable(before: ClusterSpec, after: ClusterSpec): boolean {
+  const fixedOfCluster = ({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing }: ClusterSpec) =>
+    toJson({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing });
+  const fixedOfGroup = ({ startup, mirrored, servers }: GroupSpec) => toJson([startup, mirrored && servers]);
+  return fixedOfCluster(before) === fixedOfCluster(after) && before.groups.every((group) => {
     const next = after.groups.find(({ name }) => name === group.name);
-    return next === undefined ? !group.mirrored : kept(group) === kept(next);
+    return next === undefined ? !group.mirrored : fixedOfGroup(group) === fixedOfGroup(next);
   });
 }
 
 /** Returns the groups of `before` that `after` removes, or gives other resources. They must be down for a reload. */
-export function rebuilt(before: ClusterSpec, after: ClusterSpec): string[] {
-  const parts = (group: GroupSpec | undefined) => text(group?.resources.map(({ name, address }) => [name, address]));
-  return before.groups.filter((group) => parts(group) !== parts(after.groups.find(({ name }) => name === group.name)))
+export function groupsToRebuild(before: ClusterSpec, after: ClusterSpec): string[] {
+  const resourcesOf = (group: GroupSpec | undefined) =>
+    toJson(group?.resources.map(({ name, address }) => [name, address]));
+  return before.groups.filter((group) =>
+    resourcesOf(group) !== resourcesOf(after.groups.find(({ name }) => name === group.name))
+  )
     .map(({ name }) => name);
 }
 
@@ -40,16 +43,16 @@ export function rebuilt(before: ClusterSpec, after: ClusterSpec): string[] {
  * Returns the configuration as the engine uses it now: with the timing of the current stage (`retiming.ts`), and with
  * placeholders for the removed groups that are not yet confirmed down.
  */
-export function specInUse(file: ClusterSpec, record: ConfigRevisionRecord): ClusterSpec {
-  const { killStopMs: _, ...rest } = file;
-  const times = timesInUse(file, record);
+export function specInUse(config: ClusterSpec, record: ConfigRevisionRecord): ClusterSpec {
+  const { killStopMs: _, ...rest } = config;
+  const times = timesInUse(config, record);
   const removed = record.edition.removed.filter((name) =>
-    isUncleared(record, name) && !file.groups.some((group) => group.name === name)
+    isUncleared(record, name) && !config.groups.some((group) => group.name === name)
   );
-  if (times === file && removed.length === 0) return file;
-  const remains = removed.map((name): GroupSpec => ({
+  if (times === config && removed.length === 0) return config;
+  const placeholders = removed.map((name): GroupSpec => ({
     name,
-    servers: file.servers,
+    servers: config.servers,
     startup: "manual",
     failover: "auto",
     failback: "manual",
@@ -57,9 +60,14 @@ export function specInUse(file: ClusterSpec, record: ConfigRevisionRecord): Clus
     removed: true,
   }));
   const { timing, killStopMs } = times;
-  return { ...rest, timing, ...(killStopMs === undefined ? {} : { killStopMs }), groups: [...file.groups, ...remains] };
+  return {
+    ...rest,
+    timing,
+    ...(killStopMs === undefined ? {} : { killStopMs }),
+    groups: [...config.groups, ...placeholders],
+  };
 }
 
-function text(value: unknown): string | undefined {
+function toJson(value: unknown): string | undefined {
   return JSON.stringify(value);
 }

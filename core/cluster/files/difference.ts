@@ -24,7 +24,7 @@ export interface GroupOutline {
 }
 
 /** The parts of a configuration that are compared. */
-export interface Outline {
+export interface ConfigOutline {
   votes: readonly string[];
   /** Where the witness stores its records; undefined without a witness. */
   witness: string | undefined;
@@ -59,10 +59,10 @@ export interface Difference {
 }
 
 /** Compares two configurations. */
-export function differenceOf(before: Outline, after: Outline): Difference {
+export function differenceOf(before: ConfigOutline, after: ConfigOutline): Difference {
   const [old, next] = [byName(before), byName(after)];
   const [lost, gained] = [missingIn(next, before), missingIn(old, after)];
-  const passes = (from: readonly Owned[], to: readonly Owned[]) =>
+  const groupsWithMoves = (from: readonly GroupedResource[], to: readonly GroupedResource[]) =>
     groupsOf(from.filter((one) => to.some((other) => other.group !== one.group && mayBeSame(one, other))));
   const witness = before.witness !== undefined && after.witness !== undefined && before.witness !== after.witness;
   const otherVotes = new Set(before.votes).symmetricDifference(new Set(after.votes)).size;
@@ -81,25 +81,25 @@ export function differenceOf(before: Outline, after: Outline): Difference {
     ).map(({ name }) => name),
     losers: groupsOf(lost),
     gainers: groupsOf(gained),
-    givers: passes(lost, gained),
-    heirs: passes(gained, lost),
+    givers: groupsWithMoves(lost, gained),
+    heirs: groupsWithMoves(gained, lost),
   };
 }
 
-type Owned = ResourceOutline & { group: string };
+type GroupedResource = ResourceOutline & { group: string };
 
-function byName({ groups }: Outline): Map<string, GroupOutline> {
+function byName({ groups }: ConfigOutline): Map<string, GroupOutline> {
   return new Map(groups.map((group) => [group.name, group]));
 }
 
-function groupsOf(resources: readonly Owned[]): string[] {
+function groupsOf(resources: readonly GroupedResource[]): string[] {
   return [...new Set(resources.map(({ group }) => group))];
 }
 
 /** Returns the resources of `config` that are missing from the group of the same name in `other`. */
-function missingIn(other: ReadonlyMap<string, GroupOutline>, file: Outline): Owned[] {
+function missingIn(other: ReadonlyMap<string, GroupOutline>, config: ConfigOutline): GroupedResource[] {
   const identity = ({ type, claims, start }: ResourceOutline) => JSON.stringify([type, claims.length ? claims : start]);
-  return file.groups.flatMap(({ name: group, resources }) => {
+  return config.groups.flatMap(({ name: group, resources }) => {
     const kept = new Set(other.get(group)?.resources.map(identity));
     return resources.filter((one) => !kept.has(identity(one))).map((one) => ({ ...one, group }));
   });

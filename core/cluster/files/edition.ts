@@ -12,7 +12,7 @@ import type { ClusterTimes } from "../timing.ts";
 import type { Difference } from "./difference.ts";
 
 /** A generation for each group: its own entry in `of`, or `all` if that is later. */
-export interface Marks {
+export interface GroupGenerations {
   all: number;
   of: Record<string, number>;
 }
@@ -25,9 +25,9 @@ export interface ConfigRevision {
   digest: string;
   servers: readonly string[];
   /** A server needs a configuration of at least this generation on its disk to claim the group. */
-  changed: Marks;
+  changed: GroupGenerations;
   /** A server must also run at least this generation, and the group must be confirmed down under all earlier ones. */
-  closed: Marks;
+  closed: GroupGenerations;
   /** Groups that have lost a resource which no other group has gained so far. */
   losers: readonly string[];
   /**
@@ -51,7 +51,7 @@ export interface ConfigRevision {
 export interface ConfigRevisionRecord {
   edition: ConfigRevision;
   /** The group is confirmed down under all generations before this one. */
-  cleared: Marks;
+  cleared: GroupGenerations;
   /** All servers have reported that they run at least this generation. */
   met: number;
   /** The keys (`stampKey`) of the stamps whose configuration was never committed. */
@@ -82,10 +82,10 @@ export interface Proposal {
 }
 
 /** A configuration that a server has prepared, identified as in the stamps of its proposal. */
-export type PreparedFile = Pick<Stamp, "generation" | "servers" | "asked"> & Pick<Proposal, "strict">;
+export type PreparedConfig = Pick<Stamp, "generation" | "servers" | "asked"> & Pick<Proposal, "strict">;
 
 /** The last stage of a change of timing. */
-export const RETIMED = 3;
+export const FINAL_RETIMING_STAGE = 3;
 
 /** The record of a cluster that has no revision yet. */
 export const NO_REVISION: ConfigRevisionRecord = {
@@ -107,31 +107,35 @@ export const NO_REVISION: ConfigRevisionRecord = {
 };
 
 /** Returns the generation for a group. */
-export function markOf({ all, of }: Marks, group: string): number {
+export function generationOf({ all, of }: GroupGenerations, group: string): number {
   return Object.hasOwn(of, group) ? Math.max(all, of[group]!) : all;
 }
 
 /** Returns the later generation for each group. */
-export function later(a: Marks, b: Marks): Marks {
+export function mergeGenerations(a: GroupGenerations, b: GroupGenerations): GroupGenerations {
   const all = Math.max(a.all, b.all);
   const groups = [...new Set([...Object.keys(a.of), ...Object.keys(b.of)])].sort();
-  const marks = groups.map((group) => [group, Math.max(markOf(a, group), markOf(b, group))] as const);
+  const marks = groups.map((group) => [group, Math.max(generationOf(a, group), generationOf(b, group))] as const);
   return { all, of: Object.fromEntries(marks.filter(([, generation]) => generation > all)) };
 }
 
 /** Returns `marks` with `generation` for these groups. */
-export function marked(marks: Marks, groups: readonly string[] | "all", generation: number): Marks {
-  if (groups === "all") return later(marks, { all: generation, of: {} });
-  return later(marks, { all: 0, of: Object.fromEntries(groups.map((group) => [group, generation])) });
+export function withGeneration(
+  marks: GroupGenerations,
+  groups: readonly string[] | "all",
+  generation: number,
+): GroupGenerations {
+  if (groups === "all") return mergeGenerations(marks, { all: generation, of: {} });
+  return mergeGenerations(marks, { all: 0, of: Object.fromEntries(groups.map((group) => [group, generation])) });
 }
 
 /** Returns whether the group may still run somewhere under an earlier configuration. */
 export function isUncleared({ edition: revision, cleared }: ConfigRevisionRecord, group: string): boolean {
-  return markOf(cleared, group) < markOf(revision.closed, group);
+  return generationOf(cleared, group) < generationOf(revision.closed, group);
 }
 
 /** Returns the key that identifies a stamp: its generation, followed by its coordinator. */
-export function keyOf({ generation, asked }: Pick<Stamp, "generation" | "asked">): string {
+export function stampKey({ generation, asked }: Pick<Stamp, "generation" | "asked">): string {
   return `${generation} ${asked[0]}`;
 }
 
@@ -147,15 +151,15 @@ export function nextRevision(
   const waiting = uncleared(revision.givers);
   // The revision does not record which resources earlier changes removed, so any new resource may be one of them.
   const earlier = gainers.length === 0 ? [] : [...revision.losers, ...uncleared(revision.removed)];
-  const givers = joined(difference.givers, earlier);
-  const closing = joined(givers, removed);
+  const givers = unionOf(difference.givers, earlier);
+  const closing = unionOf(givers, removed);
   const everything = votes || difference.replaced.length > 0 || difference.times !== undefined;
   const witness = difference.disjoint
     ? generation
     : record.met < (revision.witness ?? 0)
     ? revision.witness
     : undefined;
-  const unfinished = record.stage < RETIMED ? revision.times : undefined;
+  const unfinished = record.stage < FINAL_RETIMING_STAGE ? revision.times : undefined;
   // A configuration that has not run here has given no lease more than the bridge to its timing (`retiming.ts`).
   const before = unfinished?.before ?? difference.times;
   const times = difference.times && before ? { generation, before } : unfinished;
@@ -163,21 +167,25 @@ export function nextRevision(
     generation,
     digest,
     servers,
-    changed: marked(revision.changed, everything ? "all" : joined(closing, difference.changed, added), generation),
-    closed: marked(revision.closed, votes ? "all" : closing, generation),
-    losers: joined(revision.losers, difference.losers).filter((group) => !closing.includes(group)),
-    givers: joined(givers, waiting),
-    heirs: joined(
+    changed: withGeneration(
+      revision.changed,
+      everything ? "all" : unionOf(closing, difference.changed, added),
+      generation,
+    ),
+    closed: withGeneration(revision.closed, votes ? "all" : closing, generation),
+    losers: unionOf(revision.losers, difference.losers).filter((group) => !closing.includes(group)),
+    givers: unionOf(givers, waiting),
+    heirs: unionOf(
       difference.heirs,
       earlier.length + waiting.length > 0 ? gainers : [],
       waiting.length > 0 ? revision.heirs : [],
     ),
-    removed: joined(uncleared(revision.removed), removed).filter((group) => !added.includes(group)),
+    removed: unionOf(uncleared(revision.removed), removed).filter((group) => !added.includes(group)),
     ...(witness === undefined ? {} : { witness }),
     ...(times === undefined ? {} : { times }),
   };
 }
 
-function joined(...lists: (readonly string[])[]): string[] {
+function unionOf(...lists: (readonly string[])[]): string[] {
   return [...new Set(lists.flat())];
 }

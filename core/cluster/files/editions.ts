@@ -76,13 +76,13 @@ import { REVISIONS_VERSION } from "../votes/durable.ts";
 import {
   type ConfigRevision,
   type ConfigRevisionRecord,
-  keyOf,
-  later,
-  markOf,
+  generationOf,
+  mergeGenerations,
   NO_REVISION,
-  type PreparedFile,
+  type PreparedConfig,
   type Proposal,
   type Stamp,
+  stampKey,
 } from "./edition.ts";
 
 /** The state that is lost when the agent restarts. The revision itself is in the durable state. */
@@ -93,7 +93,7 @@ export interface ConfigRevisionsState {
   /** The digest of the running configuration, as it appears in heartbeats; null until the agent reports it. */
   digest: string | null;
   proposal: Proposal | null;
-  prepared: PreparedFile | null;
+  prepared: PreparedConfig | null;
   /** The generation of a configuration that this server proposed and left prepared. A later draft replaces it. */
   abandoned?: number;
   /** True while the agent is committing a configuration. */
@@ -105,7 +105,7 @@ export interface ConfigRevisionsState {
 }
 
 /** A prepared configuration of which only its coordinator knows whether it was committed. */
-export interface Doubt {
+export interface InDoubtConfig {
   generation: number;
   coordinator: string;
 }
@@ -167,29 +167,29 @@ export class ConfigRevisions {
   }
 
   /** True if this server has received a revision with the generation of its proposal, or a later one. */
-  get isOutdone(): boolean {
+  get isProposalSuperseded(): boolean {
     return this.record.edition.generation >= (this.state.proposal?.edition.generation ?? Infinity);
   }
 
   /**
    * What the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
    */
-  get preparedFate(): "counts" | "superseded" | undefined {
+  get preparedOutcome(): "counts" | "superseded" | undefined {
     const { prepared } = this.state;
     if (prepared === null) return undefined;
-    const stamps = this.unknown.filter((stamp) => stamp.generation >= prepared.generation && !this.#isSilent(stamp));
+    const stamps = this.unknown.filter((stamp) => stamp.generation >= prepared.generation && !this.#isAmbiguous(stamp));
     if (this.#isVoid(prepared) || stamps.some((stamp) => !this.#isPrepared(stamp))) return "superseded";
     const isNext = prepared.generation > this.record.edition.generation;
     return stamps.length > 0 && isNext && !prepared.strict ? "counts" : undefined;
   }
 
   /** The prepared configuration, if its coordinator is unreachable and may have committed it without a stamp. */
-  get doubt(): Doubt | undefined {
+  get doubt(): InDoubtConfig | undefined {
     const { prepared } = this.state, { me, spec } = this.local;
     if (prepared === null || prepared.generation <= this.record.edition.generation) return undefined;
     const { generation, strict, asked: [coordinator = me] } = prepared;
-    const isKnown = coordinator === me || this.peers.mutual(coordinator) || (strict && spec.witness) ||
-      this.preparedFate === "superseded";
+    const isKnown = coordinator === me || this.peers.isMutuallyReachable(coordinator) || (strict && spec.witness) ||
+      this.preparedOutcome === "superseded";
     return isKnown ? undefined : { generation, coordinator };
   }
 
@@ -246,10 +246,10 @@ export class ConfigRevisions {
     if (prepared?.asked[0] === this.local.me) this.state.abandoned = prepared.generation;
     // Only this server's commit could have decided the change, and the agent that proposed it has exited or given up.
     const isGivenUp = prepared?.strict && prepared.asked[0] === this.local.me && prepared.generation > has && !commits;
-    if (isGivenUp && this.local.remembers && this.local.spec.witness) this.#void(keyOf(prepared));
+    if (isGivenUp && this.local.remembers && this.local.spec.witness) this.#void(stampKey(prepared));
     if (commits) this.state.commits = true;
     else delete this.state.commits;
-    if (revision) this.#learn({ ...NO_REVISION, edition: revision });
+    if (revision) this.#merge({ ...NO_REVISION, edition: revision });
     if (has >= (this.state.proposal?.edition.generation ?? Infinity)) this.state.proposal = null;
     this.local.urgent = true;
   }
@@ -258,7 +258,7 @@ export class ConfigRevisions {
   propose(proposal: Proposal | null): void {
     const before = this.state.proposal;
     this.state.proposal = proposal;
-    if (before?.strict && this.local.spec.witness) this.#void(keyOf({ ...before.edition, asked: before.asked }));
+    if (before?.strict && this.local.spec.witness) this.#void(stampKey({ ...before.edition, asked: before.asked }));
     this.local.urgent = true;
   }
 
@@ -273,17 +273,19 @@ export class ConfigRevisions {
   }
 
   /** Returns why this server's configuration does not allow it to claim the group; undefined if it does. */
-  unready(group: string): Condition | undefined {
+  whyNotReady(group: string): Condition | undefined {
     const removedBy = this.removedBy;
     if (removedBy !== undefined) return { kind: "removed", generation: removedBy };
     if (this.isVacated(group)) return { kind: "makes-way" };
     const { changed, closed } = this.record.edition;
-    if (this.has < markOf(changed, group)) return { kind: "old-file", generation: markOf(changed, group) };
-    return this.runs < markOf(closed, group) ? { kind: "old-file", generation: markOf(closed, group) } : undefined;
+    if (this.has < generationOf(changed, group)) return { kind: "old-file", generation: generationOf(changed, group) };
+    return this.runs < generationOf(closed, group)
+      ? { kind: "old-file", generation: generationOf(closed, group) }
+      : undefined;
   }
 
   /** Returns the generation of the revision that `server` is known to have persisted. */
-  echoOf(server: string): number {
+  persistedGenerationOf(server: string): number {
     const { editions: revisions } = server === this.local.me ? this.disk.written : this.peers.heartbeat(server) ?? {};
     return revisions?.edition.generation ?? 0;
   }
@@ -291,9 +293,9 @@ export class ConfigRevisions {
   /**
    * Returns the revision state for the heartbeat; undefined if there is none. Only a persisted revision is reported.
    */
-  news(): HeartbeatRevision | undefined {
+  forHeartbeat(): HeartbeatRevision | undefined {
     const written = this.disk.written.editions;
-    const applying = this.echoOf(this.local.me) < this.record.edition.generation
+    const applying = this.persistedGenerationOf(this.local.me) < this.record.edition.generation
       ? { applies: true } as const
       : this.#applying;
     if (written === undefined && !applying.applies) return undefined;
@@ -301,7 +303,7 @@ export class ConfigRevisions {
   }
 
   receive({ editions: revisions }: AdmittedHeartbeat): void {
-    if (revisions) this.#learn(revisions);
+    if (revisions) this.#merge(revisions);
   }
 
   /** Updates the cluster's progress with the revision. */
@@ -310,12 +312,12 @@ export class ConfigRevisions {
   }
 
   /** Notes the stamp of a witness record that was just read. */
-  seen(stamp: Stamp | null): void {
+  observeStamp(stamp: Stamp | null): void {
     if (stamp === null || !this.#isUnknown(stamp)) return;
-    const known = this.state.unknown.get(keyOf(stamp));
+    const known = this.state.unknown.get(stampKey(stamp));
     if (known && this.#isPrepared(stamp)) known.stamp = stamp;
     if (known) return;
-    this.state.unknown.set(keyOf(stamp), { stamp, sinceMs: this.local.nowMs });
+    this.state.unknown.set(stampKey(stamp), { stamp, sinceMs: this.local.nowMs });
     const { me } = this.local, { generation } = stamp;
     if (this.removedBy === generation) this.local.log(warning({ kind: "removed-from-file", me, generation }));
   }
@@ -329,19 +331,19 @@ export class ConfigRevisions {
   isProposed(stamp: Stamp | null): boolean {
     const { proposal } = this.state;
     return stamp !== null && proposal !== null &&
-      keyOf(stamp) === keyOf({ ...proposal.edition, asked: proposal.asked });
+      stampKey(stamp) === stampKey({ ...proposal.edition, asked: proposal.asked });
   }
 
   /** Returns whether the stamp belongs to another server's competing change. */
   isOvertakenBy(stamp: Stamp | null): boolean {
-    return stamp !== null && this.#isUnknown(stamp) && !this.state.proposal?.over.includes(keyOf(stamp));
+    return stamp !== null && this.#isUnknown(stamp) && !this.state.proposal?.over.includes(stampKey(stamp));
   }
 
   /** Returns the stamp that a group's record should have; `present` itself if no change is needed. */
   stampFor(group: string, present: Stamp | null): Stamp | null {
-    const proposal = this.isOutdone ? null : this.state.proposal;
+    const proposal = this.isProposalSuperseded ? null : this.state.proposal;
     const { generation, servers, changed: marks } = (proposal ?? this.record).edition;
-    const changed = markOf(marks, group);
+    const changed = generationOf(marks, group);
     const stays = proposal
       ? this.isProposed(present) || this.isOvertakenBy(present)
       : changed <= (present?.changed ?? 0);
@@ -357,13 +359,13 @@ export class ConfigRevisions {
   /**
    * Voids the stamps whose configuration was never committed. `isShown` returns whether any record still has a stamp.
    */
-  watch(isShown: (key: string) => boolean): void {
+  voidAbandonedStamps(isShown: (key: string) => boolean): void {
     const { me, nowMs, spec: { timing, servers } } = this.local;
     for (const [key, { stamp, sinceMs }] of this.state.unknown) {
       const denies = (server: string) =>
         server === me
           ? !mayCommit(this.#applying, stamp)
-          : this.peers.mutual(server) && this.peers.confirmedMs(server) > sinceMs + timing.detectionMs &&
+          : this.peers.isMutuallyReachable(server) && this.peers.confirmedMs(server) > sinceMs + timing.detectionMs &&
             (this.version.speaks(server) ?? 0) >= REVISIONS_VERSION &&
             (this.peers.heartbeat(server)?.file?.running ?? null) === this.state.digest;
       const isPending = (server: string) => mayCommit(this.peers.heartbeat(server)?.editions ?? {}, stamp);
@@ -394,11 +396,11 @@ export class ConfigRevisions {
    * competing change that the first server coordinates has an identical stamp. That is the only explanation left once
    * all participants have sent heartbeats without the revision.
    */
-  #isSilent(stamp: Stamp): boolean {
+  #isAmbiguous(stamp: Stamp): boolean {
     const { generation, asked, servers } = stamp;
     const { prepared, unknown } = this.state, { me, spec: { timing } } = this.local;
     if (generation !== prepared?.generation || this.#isPrepared(stamp)) return false;
-    const readMs = unknown.get(keyOf(stamp))!.sinceMs;
+    const readMs = unknown.get(stampKey(stamp))!.sinceMs;
     const mayHaveCommitted = (server: string) =>
       server !== me && !(this.peers.confirmedMs(server) > readMs + timing.detectionMs);
     return asked.join() === servers.join() && servers.join() === prepared.servers.join() &&
@@ -410,20 +412,20 @@ export class ConfigRevisions {
   }
 
   #isVoid(stamp: Pick<Stamp, "generation" | "asked">): boolean {
-    return this.record.voided.includes(keyOf(stamp));
+    return this.record.voided.includes(stampKey(stamp));
   }
 
   #void(key: string): void {
-    this.#learn({ ...NO_REVISION, voided: [key] });
+    this.#merge({ ...NO_REVISION, voided: [key] });
   }
 
-  #learn(theirs: ConfigRevisionRecord): void {
+  #merge(theirs: ConfigRevisionRecord): void {
     const mine = this.record;
     const revision = theirs.edition.generation > mine.edition.generation ? theirs.edition : mine.edition;
     const voided = [...new Set([...mine.voided, ...theirs.voided])].sort();
     this.#write({
       edition: revision,
-      cleared: later(mine.cleared, theirs.cleared),
+      cleared: mergeGenerations(mine.cleared, theirs.cleared),
       met: Math.max(mine.met, theirs.met),
       voided: voided.filter((key) => parseInt(key) > revision.generation),
       stage: revision.times?.generation === mine.edition.times?.generation ? mine.stage : 0,
@@ -433,7 +435,7 @@ export class ConfigRevisions {
   #write(record: ConfigRevisionRecord): void {
     const { edition: revision, ...progress } = record, { edition: known, ...before } = this.record;
     if (revision === known && JSON.stringify(progress) === JSON.stringify(before)) return;
-    if (!this.version.rise(REVISIONS_VERSION)) return;
+    if (!this.version.adopt(REVISIONS_VERSION)) return;
     this.local.durable.editions = record;
     this.local.remember();
   }

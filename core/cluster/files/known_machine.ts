@@ -19,7 +19,7 @@ export interface KnownMachine {
  * Returns whether two lists of identifiers belong to different machines. They do if the most reliable kind of
  * identifier that both have differs, or if the second machine has no state (`isNew`) and all of their addresses differ.
  */
-export function differ(a: readonly string[], b: readonly string[], isNew: boolean): boolean {
+export function areDifferentMachines(a: readonly string[], b: readonly string[], isNew: boolean): boolean {
   const kindOf = (name: string) => name.split(":", 1)[0];
   const both = a.filter((name) => b.some((other) => kindOf(other) === kindOf(name)));
   const { addresses = [], others: [first] = [] } = Object.groupBy(

@@ -6,18 +6,18 @@
  */
 import type { Local } from "../local.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
-import type { FileObstacle } from "../reasons/file.ts";
+import type { ApplyObstacle } from "../reasons/file.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import { REVISIONS_VERSION } from "../votes/durable.ts";
 import type { Witness } from "../votes/witness.ts";
 import type { Difference } from "./difference.ts";
-import { keyOf, nextRevision, type Proposal, RETIMED } from "./edition.ts";
+import { FINAL_RETIMING_STAGE, nextRevision, type Proposal, stampKey } from "./edition.ts";
 import type { ConfigRevisions } from "./editions.ts";
 import type { Regrouping } from "./regrouping.ts";
 import type { Retiming } from "./retiming.ts";
 
 /** The configuration that an operator wants to apply. */
-export interface WantedFile {
+export interface RequestedConfig {
   digest: string;
   difference: Difference;
   servers: readonly string[];
@@ -38,7 +38,7 @@ export interface WantedFile {
 }
 
 /** The result of `Proposals.decide`. */
-export interface FileDecision {
+export interface ProposalDecision {
   generation: number;
   /** Null if the change is applied without a revision, under the rules of the earlier cluster version. */
   proposal: Proposal | null;
@@ -46,7 +46,7 @@ export interface FileDecision {
   old: string[];
   /** The cluster version to which the change raises the cluster; null if it does not. */
   raisesTo: number | null;
-  obstacles: FileObstacle[];
+  obstacles: ApplyObstacle[];
 }
 
 /** The progress of stamping a proposal. `overtaken`: another server has stamped a record for a competing change. */
@@ -68,10 +68,10 @@ export class Proposals {
   ) {}
 
   /** Returns what applying a configuration would involve. Has no side effects. */
-  decide(wanted: WantedFile): FileDecision {
+  decide(wanted: RequestedConfig): ProposalDecision {
     const { difference, servers, absent } = wanted;
     const { record, unknown } = this.revisions;
-    const stamped = [...unknown.map(keyOf), ...record.voided].map((key) => parseInt(key));
+    const stamped = [...unknown.map(stampKey), ...record.voided].map((key) => parseInt(key));
     const asked = [this.local.me, ...this.local.others.filter((server) => !absent.includes(server))];
     const isNeeded = this.#needsRevision(wanted);
     const staying = this.local.spec.servers.filter((server) => asked.includes(server) || servers.includes(server));
@@ -80,21 +80,23 @@ export class Proposals {
       : staying.filter((server) =>
         !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < REVISIONS_VERSION
       );
-    const isUsed = this.version.uses >= REVISIONS_VERSION || (isNeeded && old.length === 0);
+    const usesRevision = this.version.uses >= REVISIONS_VERSION || (isNeeded && old.length === 0);
     const latest = Math.max(wanted.generation, record.edition.generation, this.revisions.abandoned, ...stamped);
-    const generation = latest + 1 + (isUsed && this.#mayMissCommits(wanted) ? SKIPPED_GENERATIONS : 0);
+    const generation = latest + 1 + (usesRevision && this.#mayMissCommits(wanted) ? SKIPPED_GENERATIONS : 0);
     const revision = nextRevision(record, difference, { generation, digest: wanted.digest, servers });
-    const proposal = isUsed ? { edition: revision, asked, strict: absent.length > 0, over: unknown.map(keyOf) } : null;
+    const proposal = usesRevision
+      ? { edition: revision, asked, strict: absent.length > 0, over: unknown.map(stampKey) }
+      : null;
     const { uses, couldUse } = this.version.view();
-    const raises = uses < REVISIONS_VERSION && (isUsed || (wanted.hasStopTime === true && couldUse !== null));
-    const obstacles = this.#obstacles(wanted, isUsed);
+    const raises = uses < REVISIONS_VERSION && (usesRevision || (wanted.hasStopTime === true && couldUse !== null));
+    const obstacles = this.#obstacles(wanted, usesRevision);
     // Without a revision, nothing keeps an outdated server from starting a changed group, and nothing replaces a stamp.
     if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {
       obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old });
     }
     // Release 0.1.0 does not notice that a new resource is one that it still runs in another group.
     const behind = (wanted.behind ?? []).filter((server) => (this.version.speaks(server) ?? 0) < REVISIONS_VERSION);
-    if (!isUsed && difference.gainers.length > 0 && behind.length > 0) {
+    if (!usesRevision && difference.gainers.length > 0 && behind.length > 0) {
       obstacles.push({ kind: "still-applies", servers: behind });
     }
     if (raises && wanted.presented) obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old: [] });
@@ -104,12 +106,12 @@ export class Proposals {
   /**
    * What the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
    */
-  get preparedFate(): ConfigRevisions["preparedFate"] {
-    return this.revisions.preparedFate;
+  get preparedOutcome(): ConfigRevisions["preparedOutcome"] {
+    return this.revisions.preparedOutcome;
   }
 
   /** Returns why this server must keep its prepared configuration. `gone`: the servers that will never return. */
-  keepsPrepared(gone: readonly string[]): FileObstacle | undefined {
+  whyKeepPrepared(gone: readonly string[]): ApplyObstacle | undefined {
     const { doubt } = this.revisions;
     if (doubt === undefined || gone.includes(doubt.coordinator)) return undefined;
     return { kind: "later-file", generation: doubt.generation, servers: [doubt.coordinator] };
@@ -117,8 +119,8 @@ export class Proposals {
 
   get stamping(): Stamping {
     if (this.revisions.isCommittedElsewhere) return "done";
-    if (this.revisions.isOutdone) return "overtaken";
-    return this.revisions.proposal === null ? "waits" : this.witness.stamping();
+    if (this.revisions.isProposalSuperseded) return "overtaken";
+    return this.revisions.proposal === null ? "waits" : this.witness.stampProgress();
   }
 
   /**
@@ -132,7 +134,7 @@ export class Proposals {
   }
 
   /** Returns whether an absent server may have committed configurations that have left no stamp. */
-  #mayMissCommits({ absent, gone }: WantedFile): boolean {
+  #mayMissCommits({ absent, gone }: RequestedConfig): boolean {
     return this.local.spec.witness && this.revisions.record.edition.generation === 0 &&
       absent.some((server) => !gone.includes(server) && this.version.usedBy(server) < REVISIONS_VERSION);
   }
@@ -140,7 +142,7 @@ export class Proposals {
   /**
    * Returns whether the rules of the first cluster version would be unsafe for this change, or would stop a service.
    */
-  #needsRevision({ difference, absent, gone, servers, presented }: WantedFile): boolean {
+  #needsRevision({ difference, absent, gone, servers, presented }: RequestedConfig): boolean {
     const { givers, times, votes, disjoint, replaced, changed, removed } = difference;
     if (givers.length + gone.length > 0 || times !== undefined) return true;
     if (presented && (disjoint || removed.length > 0)) return true;
@@ -148,14 +150,14 @@ export class Proposals {
     return this.local.spec.servers.some((server) => !servers.includes(server));
   }
 
-  #obstacles(wanted: WantedFile, isUsed: boolean): FileObstacle[] {
+  #obstacles(wanted: RequestedConfig, usesRevision: boolean): ApplyObstacle[] {
     const { difference, servers, absent, gone, generation } = wanted;
     const { record: { edition: revision, stage }, has, unknown } = this.revisions;
     const { spec } = this.local;
-    const found: FileObstacle[] = [];
+    const found: ApplyObstacle[] = [];
     // The next revision is derived from the difference to the latest configuration, so this server must have that one.
     const latest = Math.max(generation, mayReturn(wanted) ? revision.generation : 0);
-    if (isUsed && has < latest) found.push({ kind: "file-behind", generation: latest });
+    if (usesRevision && has < latest) found.push({ kind: "file-behind", generation: latest });
     for (const stamp of unknown) {
       const away = this.revisions.holdersOf(stamp)
         .filter((one) => (absent.includes(one) || !spec.servers.includes(one)) && !gone.includes(one));
@@ -163,23 +165,25 @@ export class Proposals {
     }
     const { uncleared } = this.regrouping;
     if (difference.votes && uncleared.length > 0) found.push({ kind: "not-seen-down", groups: uncleared });
-    if (difference.times && revision.times && stage > 0 && stage < RETIMED) {
+    if (difference.times && revision.times && stage > 0 && stage < FINAL_RETIMING_STAGE) {
       found.push({ kind: "still-retimes", servers: this.retiming.awaited });
     }
-    if (isUsed && spec.witness && absent.length > 0 && !this.witness.fresh()) found.push({ kind: "witness-needed" });
+    if (usesRevision && spec.witness && absent.length > 0 && !this.witness.isReachable()) {
+      found.push({ kind: "witness-needed" });
+    }
     const proven = [...gone, ...this.fencing.terminatedServers()];
     const unproven = absent.filter((server) => !proven.includes(server));
-    if (isUsed && unproven.length > 0 && this.witness.hasLostRecord) {
+    if (usesRevision && unproven.length > 0 && this.witness.hasLostRecord) {
       found.push({ kind: "record-lost", servers: unproven });
     }
     for (const server of spec.witness ? [] : unproven) {
       if (!servers.includes(server)) found.push({ kind: "may-return", server });
     }
     // An absent server fetches the configuration only from a server that its own configuration lists.
-    const { me, durable } = this.local, left = absent.filter((server) => servers.includes(server));
+    const { me, durable } = this.local, absentButKept = absent.filter((server) => servers.includes(server));
     const removes = spec.servers.some((server) => !servers.includes(server));
-    if (removes && left.length > 0 && durable.voteTransfer.closed[me] === undefined) {
-      found.push({ kind: "unacquainted", servers: left });
+    if (removes && absentButKept.length > 0 && durable.voteTransfer.closed[me] === undefined) {
+      found.push({ kind: "unacquainted", servers: absentButKept });
     }
     // A replacement machine is held back only if this server has recorded the old machine (`replacements.ts`).
     for (const server of difference.replaced.filter((one) => unproven.includes(one))) {
@@ -189,6 +193,6 @@ export class Proposals {
   }
 }
 
-function mayReturn({ absent, gone }: WantedFile): boolean {
+function mayReturn({ absent, gone }: RequestedConfig): boolean {
   return absent.some((server) => !gone.includes(server));
 }

@@ -41,7 +41,7 @@ import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../votes/vote_names.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Witness } from "../votes/witness.ts";
-import { isUncleared, marked, markOf } from "./edition.ts";
+import { generationOf, isUncleared, withGeneration } from "./edition.ts";
 import type { ConfigRevisions } from "./editions.ts";
 
 /** Clears closed groups, and holds back the groups that wait for that. */
@@ -66,7 +66,7 @@ export class Regrouping {
   /** Returns why a configuration change keeps every server from starting the group; undefined if it does not. */
   waitsFor(group: string): Why | undefined {
     const { record } = this.revisions;
-    const servers = this.#behind();
+    const servers = this.#serversWithOldVotes();
     if (servers.length > 0) return { kind: "other-witness", servers };
     if (!record.edition.heirs.includes(group)) return undefined;
     const groups = record.edition.givers.filter((giver) => giver !== group && isUncleared(record, giver));
@@ -76,42 +76,46 @@ export class Regrouping {
   /** Returns whether this server could clear a group by a claim that starts nothing. */
   mayClear({ name }: GroupRun): boolean {
     const { record } = this.revisions;
-    if (!isUncleared(record, name) || this.revisions.unready(name) || this.#behind().length > 0) return false;
+    if (!isUncleared(record, name) || this.revisions.whyNotReady(name) || this.#serversWithOldVotes().length > 0) {
+      return false;
+    }
     if (this.local.pins.holder(name) !== undefined) return false;
     // The claim could fence another server, which is justified only if an heir waits for this group.
     return !this.fencing.required || record.edition.givers.includes(name) ||
-      this.local.others.every((server) => this.peers.mutual(server));
+      this.local.others.every((server) => this.peers.isMutuallyReachable(server));
   }
 
   /** Marks a group as cleared if this server's lease proves it. Returns whether the group is cleared. */
   clear(run: GroupRun): boolean {
     const { record, runs } = this.revisions;
     if (!isUncleared(record, run.name)) return true;
-    const closed = markOf(record.edition.closed, run.name);
+    const closed = generationOf(record.edition.closed, run.name);
     if (runs < closed || !this.#isConfirmed(run, closed)) return false;
-    this.revisions.advance({ cleared: marked(record.cleared, [run.name], closed) });
+    this.revisions.advance({ cleared: withGeneration(record.cleared, [run.name], closed) });
     if (record.edition.givers.includes(run.name)) this.local.log(info({ kind: "handed-over", group: run.name }));
     return true;
   }
 
   /** Clears the groups that are up here, and records the cluster's overall progress. */
-  watch(): void {
+  update(): void {
     if (this.local.durable.editions === undefined) return;
     const { record: { edition: revision, cleared, met }, runs } = this.revisions;
-    if (met < (revision.witness ?? 0) && this.#behind().length === 0) {
+    if (met < (revision.witness ?? 0) && this.#serversWithOldVotes().length === 0) {
       this.revisions.advance({ met: revision.witness! });
     }
     if (cleared.all >= revision.generation) return;
     for (const run of this.groups) if (run.phase === "activating" || run.phase === "online") this.clear(run);
     const { record } = this.revisions;
     if (runs < revision.generation || revision.removed.some((name) => isUncleared(record, name))) return;
-    if (this.uncleared.length === 0) this.revisions.advance({ cleared: marked(cleared, "all", revision.generation) });
+    if (this.uncleared.length === 0) {
+      this.revisions.advance({ cleared: withGeneration(cleared, "all", revision.generation) });
+    }
   }
 
   /**
    * Returns the servers that may still count an old set of votes, whose majorities need not overlap with the new ones.
    */
-  #behind(): readonly string[] {
+  #serversWithOldVotes(): readonly string[] {
     const { record: { edition: { witness = 0 }, met }, runs } = this.revisions;
     if (met >= witness) return [];
     const { me, spec: { servers } } = this.local;
@@ -123,19 +127,19 @@ export class Regrouping {
    */
   #isConfirmed({ name, epoch, lease }: GroupRun, closed: number): boolean {
     const { me, others, majority, spec } = this.local;
-    const knows = (server: string) => this.revisions.echoOf(server) >= closed;
+    const knows = (server: string) => this.revisions.persistedGenerationOf(server) >= closed;
     const stamped = this.witness.stampOf(name) >= closed;
     // A server that is later left out of a change must not find an unstamped record, unless it knows the revision
     // itself.
     if (lease === null || !knows(me) || (spec.witness && !stamped && !others.every(knows))) return false;
-    const knowing = [TIE_BREAKER_VOTE, ...stamped ? [WITNESS_VOTE] : [], ...this.voteTransfer.votes];
+    const informedVotes = [TIE_BREAKER_VOTE, ...stamped ? [WITNESS_VOTE] : [], ...this.voteTransfer.votes];
     for (const server of others) {
-      const news = this.peers.news(server, name);
-      if (this.fencing.countsVotes && this.fencing.stopped(server)) knowing.push(server);
+      const news = this.peers.groupReport(server, name);
+      if (this.fencing.countsVotes && this.fencing.isConfirmedOff(server)) informedVotes.push(server);
       else if (news && knows(server) && isPromisedTo(news.voteRecord, me, epoch)) {
-        knowing.push(...this.peers.heartbeat(server)!.votes);
+        informedVotes.push(...this.peers.heartbeat(server)!.votes);
       }
     }
-    return this.leases.confirming(lease).filter((vote) => knowing.includes(vote)).length >= majority;
+    return this.leases.confirming(lease).filter((vote) => informedVotes.includes(vote)).length >= majority;
   }
 }

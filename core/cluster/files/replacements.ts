@@ -19,7 +19,7 @@ import type { AdmittedHeartbeat, Heartbeat } from "../protocol/message.ts";
 import { info, warning } from "../reasons.ts";
 import type { FencingState } from "../stopping/fence_target.ts";
 import { REVISIONS_VERSION } from "../votes/durable.ts";
-import { differ, type KnownMachine } from "./known_machine.ts";
+import { areDifferentMachines, type KnownMachine } from "./known_machine.ts";
 
 /** The state that is lost when the agent restarts. The peers' machines are in the durable state. */
 export interface ReplacementsState {
@@ -44,13 +44,13 @@ export class Replacements {
   ) {}
 
   /** Returns this component's fields of the heartbeat. */
-  news(): Pick<Heartbeat, "machine" | "machines"> {
+  forHeartbeat(): Pick<Heartbeat, "machine" | "machines"> {
     const { machine } = this.state, { machines } = this.local.durable;
     return { ...(machine.length > 0 ? { machine } : {}), ...(machines ? { machines } : {}) };
   }
 
   /** Returns whether a new machine waits to replace that of `server`. */
-  waits(server: string): boolean {
+  isReplacementWaiting(server: string): boolean {
     return this.local.nowMs - (this.state.waitingMs.get(server) ?? -Infinity) < this.local.spec.timing.leaseMs;
   }
 
@@ -65,11 +65,11 @@ export class Replacements {
     const { me, durable } = this.local;
     const mine = machines?.[me];
     const isNew = durable.voteTransfer.closed[me] === undefined;
-    if (mine && !mine.gone && differ(mine.names, this.state.machine, isNew)) this.knocks(me);
+    if (mine && !mine.gone && areDifferentMachines(mine.names, this.state.machine, isNew)) this.noteReplacement(me);
     const known = this.#known(from);
     if (!known || this.isGone(from)) return true;
-    if (!differ(known.names, machine, voteTransfer.closed[from] === undefined)) return true;
-    this.knocks(from);
+    if (!areDifferentMachines(known.names, machine, voteTransfer.closed[from] === undefined)) return true;
+    this.noteReplacement(from);
     return false;
   }
 
@@ -81,7 +81,8 @@ export class Replacements {
       if (!isTie || JSON.stringify(theirs) > JSON.stringify(mine)) this.#write(server, theirs);
     }
     const known = this.#known(from);
-    const isOther = known !== undefined && differ(known.names, machine, voteTransfer.closed[from] === undefined);
+    const isOther = known !== undefined &&
+      areDifferentMachines(known.names, machine, voteTransfer.closed[from] === undefined);
     // An identifier that is occasionally unreadable stays on record.
     const isKnown = known && !isOther && !known.gone && machine.every((name) => known.names.includes(name));
     if (machine.length === 0 || isKnown) return;
@@ -92,13 +93,13 @@ export class Replacements {
   }
 
   /** Notes that the machine of `server` is proven gone. */
-  gone(server: string): void {
+  markGone(server: string): void {
     const known = this.#known(server);
     if (!known?.gone) this.#write(server, { number: (known?.number ?? -1) + 1, names: known?.names ?? [], gone: true });
   }
 
   /** Forgets the machines of servers that are no longer configured, because their names may be reused. */
-  watch(): void {
+  forgetRemovedServers(): void {
     const { durable: { machines }, spec: { servers } } = this.local;
     for (const server in machines) {
       if (servers.includes(server)) continue;
@@ -112,8 +113,8 @@ export class Replacements {
   }
 
   /** Notes that a new machine with the name of `server` is waiting to join. */
-  knocks(server: string): void {
-    if (!this.waits(server)) this.local.log(warning({ kind: "replacement-waits", peer: server }));
+  noteReplacement(server: string): void {
+    if (!this.isReplacementWaiting(server)) this.local.log(warning({ kind: "replacement-waits", peer: server }));
     this.state.waitingMs.set(server, this.local.nowMs);
   }
 

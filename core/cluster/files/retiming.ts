@@ -41,17 +41,17 @@ import { type ClusterTimes, neededWaitMs } from "../timing.ts";
 import type { Disk } from "../votes/disk.ts";
 import type { Leases } from "../votes/lease.ts";
 import { type Lease, newLease } from "../votes/lease_record.ts";
-import { type ConfigRevisionRecord, RETIMED } from "./edition.ts";
+import { type ConfigRevisionRecord, FINAL_RETIMING_STAGE } from "./edition.ts";
 import type { ConfigRevisions } from "./editions.ts";
 
 /** Returns the timing that a server with this configuration uses in its current stage. */
-export function timesInUse(file: ClusterTimes, { edition: { times }, stage }: ConfigRevisionRecord): ClusterTimes {
-  if (times === undefined || stage === RETIMED) return file;
+export function timesInUse(config: ClusterTimes, { edition: { times }, stage }: ConfigRevisionRecord): ClusterTimes {
+  if (times === undefined || stage === FINAL_RETIMING_STAGE) return config;
   const { before } = times;
   if (stage === 0) return before;
-  const { timing, killStopMs } = stage === 1 ? before : file;
-  const intervalMs = Math.min(before.timing.intervalMs, file.timing.intervalMs);
-  const detectionMs = Math.max(before.timing.detectionMs, file.timing.detectionMs);
+  const { timing, killStopMs } = stage === 1 ? before : config;
+  const intervalMs = Math.min(before.timing.intervalMs, config.timing.intervalMs);
+  const detectionMs = Math.max(before.timing.detectionMs, config.timing.detectionMs);
   return { timing: { ...timing, intervalMs, detectionMs }, ...(killStopMs === undefined ? {} : { killStopMs }) };
 }
 
@@ -69,7 +69,7 @@ export class Retiming {
   /** The servers for which the next stage waits; empty if the timing does not change. */
   get awaited(): string[] {
     const { edition: { times }, stage } = this.revisions.record;
-    if (times === undefined || stage === RETIMED) return [];
+    if (times === undefined || stage === FINAL_RETIMING_STAGE) return [];
     return this.local.spec.servers.filter((server) => this.#stageOf(server) < Math.max(1, stage));
   }
 
@@ -82,17 +82,17 @@ export class Retiming {
   /** Enters the next stage if all servers allow it. */
   advance(): void {
     const { record: { edition: { times }, stage }, runs } = this.revisions;
-    if (times === undefined || stage === RETIMED) return;
+    if (times === undefined || stage === FINAL_RETIMING_STAGE) return;
     const stages = this.local.spec.servers.map((server) => this.#stageOf(server));
     // A server that is a stage ahead has already seen all the others reach the previous stage.
     const next = Math.max(...stages, Math.min(...stages) + 1);
-    if (next <= stage || (runs < times.generation && next < RETIMED)) return;
+    if (next <= stage || (runs < times.generation && next < FINAL_RETIMING_STAGE)) return;
     this.revisions.advance({ stage: next });
-    if (next === RETIMED) this.local.log(info({ kind: "timing-changed", generation: times.generation }));
+    if (next === FINAL_RETIMING_STAGE) this.local.log(info({ kind: "timing-changed", generation: times.generation }));
   }
 
   /** Takes the next step for each lease whose timing differs from the configuration. */
-  watch(): void {
+  retimeLeases(): void {
     const { nowMs, spec: { timing } } = this.local;
     for (const run of this.groups) {
       const { lease } = run;
@@ -107,7 +107,7 @@ export class Retiming {
   }
 
   /** Handles the agent's answer to `retime`. After a failure, the command is repeated later. */
-  answered({ name: group, lease }: GroupRun, request: number, failure: Failure | undefined): void {
+  handleRetimed({ name: group, lease }: GroupRun, request: number, failure: Failure | undefined): void {
     if (lease?.bridge?.request !== request || lease.isStale || lease.endedMs !== null) return;
     if (failure) return this.local.log(warning({ kind: "not-retimed", group, failure }));
     lease.timing = lease.bridge.to;
@@ -118,7 +118,7 @@ export class Retiming {
 
   #buildBridge(run: GroupRun, lease: Lease): void {
     if (lease.next === undefined) {
-      const to = run.timingOfFile;
+      const to = run.configuredTiming;
       const owedMs = Math.max(neededWaitMs(lease.timing), neededWaitMs(to));
       const timing = { ...to, leaseMs: Math.min(to.leaseMs, lease.timing.leaseMs), owedMs };
       const bridge = { to, request: (lease.retimings ?? 0) + 1, askedMs: -Infinity };
@@ -126,7 +126,7 @@ export class Retiming {
       this.local.urgent = true;
     }
     const { next } = lease;
-    if (this.leases.count(next) - this.local.nowMs < next.timing.leaseMs / 2) return;
+    if (this.leases.recordImplicitVotes(next) - this.local.nowMs < next.timing.leaseMs / 2) return;
     run.changeLease({ ...next, retimings: next.bridge!.request, ...(lease.isUnseen ? { isUnseen: true } : {}) });
     this.local.urgent = true;
   }

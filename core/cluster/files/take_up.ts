@@ -4,7 +4,7 @@
  * @module
  */
 import { mayBeActive } from "../groups/status.ts";
-import type { FileWait } from "../reasons/file.ts";
+import type { ReloadWait } from "../reasons/file.ts";
 import type { ClusterSpec } from "../spec.ts";
 import type { View } from "../view.ts";
 import { voterSetOf } from "../votes/voter_set.ts";
@@ -15,7 +15,11 @@ import { voterSetOf } from "../votes/voter_set.ts";
  * the stop may outlast a killed agent, and an operator may have started one again. `behind`: the servers that still run
  * the previous configuration.
  */
-export function waitsForGivers(view: View, givers: readonly string[], behind: readonly string[]): FileWait | undefined {
+export function waitsForGivers(
+  view: View,
+  givers: readonly string[],
+  behind: readonly string[],
+): ReloadWait | undefined {
   const groups = view.groups.filter(({ name, servers, intent, carrier: activeServer }) =>
     givers.includes(name) && (activeServer === null || behind.includes(activeServer)) &&
     servers.some(({ name, status, why }) =>
@@ -30,18 +34,18 @@ export function waitsForGivers(view: View, givers: readonly string[], behind: re
  * Returns a wait while switching to the new list of servers would stop a group. Safety does not depend on this.
  * `reachable`: the new servers whose heartbeats arrive.
  */
-export function waitsForServers(view: View, file: ClusterSpec, heard: readonly string[]): FileWait | undefined {
+export function waitsForServers(view: View, config: ClusterSpec, reachable: readonly string[]): ReloadWait | undefined {
   // No server would confirm the stop on a server that is no longer configured.
   for (const { name, status } of view.groups.flatMap(({ servers }) => servers)) {
-    const leaves = !file.servers.includes(name);
+    const leaves = !config.servers.includes(name);
     if (leaves && status !== "unknown" && mayBeActive(status)) return { kind: "leaver-carries", server: name };
   }
-  const added = file.servers.filter((server) => !view.servers.some(({ name }) => name === server));
-  const servers = added.filter((server) => !heard.includes(server));
+  const added = config.servers.filter((server) => !view.servers.some(({ name }) => name === server));
+  const servers = added.filter((server) => !reachable.includes(server));
   const up = view.groups.filter(({ carrier: activeServer }) => activeServer !== null).map(({ name }) => name);
   if (servers.length === 0 || up.length === 0) return undefined;
   // A tie-breaker confirms a group with a stop time only while every other server has promised to wait for it.
-  const needsAll = file.tieBreaker && file.groups.some(({ name, stopTimeMs }) => stopTimeMs && up.includes(name));
-  const isMajority = 2 * (view.votes.visible.length + added.length - servers.length) > voterSetOf(file).length;
+  const needsAll = config.tieBreaker && config.groups.some(({ name, stopTimeMs }) => stopTimeMs && up.includes(name));
+  const isMajority = 2 * (view.votes.visible.length + added.length - servers.length) > voterSetOf(config).length;
   return isMajority && !needsAll ? undefined : { kind: "newcomers", servers };
 }

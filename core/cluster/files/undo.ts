@@ -23,7 +23,7 @@ import type { GroupState } from "../groups/group_state.ts";
 import { mayBeActive } from "../groups/status.ts";
 import type { FailedChange, Rollback, UndoBar } from "../reasons/file.ts";
 import type { EngineState } from "../state.ts";
-import type { WatchNews } from "../protocol/message.ts";
+import type { HeartbeatConfigWatch } from "../protocol/message.ts";
 import type { View } from "../view.ts";
 
 /** A group that served before a change, and has to start again for it. */
@@ -63,13 +63,13 @@ export function afterStep(watch: Watch, me: string, state: Observed): Watch {
   });
   const groups = watch.groups.filter((watched) => !serves(watched, state));
   const failure = watch.failure ?? groups.map((watched) => failureOf(watched, me, state)).find(Boolean);
-  return narrowed({ ...watch, failure, bar: watch.bar ?? (hasStarted ? "storage" : undefined) }, groups);
+  return withGroups({ ...watch, failure, bar: watch.bar ?? (hasStarted ? "storage" : undefined) }, groups);
 }
 
 /** Returns the watch after a heartbeat from a server that has the same generation. */
-export function afterNews(watch: Watch, news: WatchNews | undefined): Watch {
+export function afterHeartbeat(watch: Watch, news: HeartbeatConfigWatch | undefined): Watch {
   const groups = watch.groups.filter(({ group }) => news?.groups.includes(group));
-  return narrowed({ ...watch, bar: watch.bar ?? news?.bar, failure: watch.failure ?? news?.failure }, groups);
+  return withGroups({ ...watch, bar: watch.bar ?? news?.bar, failure: watch.failure ?? news?.failure }, groups);
 }
 
 /** Returns whether a server with this watch may prepare an undo for the group. */
@@ -77,7 +77,7 @@ export function allowsUndo(watch: Watch | undefined, group: string): boolean {
   return watch !== undefined && watch.bar === undefined && watch.groups.some((one) => one.group === group);
 }
 
-export function newsOf({ groups, bar, failure }: Watch): WatchNews | undefined {
+export function forHeartbeat({ groups, bar, failure }: Watch): HeartbeatConfigWatch | undefined {
   if (groups.length === 0) return undefined;
   return { groups: groups.map(({ group }) => group), ...bar && { bar }, ...failure && { failure } };
 }
@@ -90,10 +90,10 @@ interface Change {
 }
 
 /** The servers that a rollback leaves out, or what it waits for. */
-type Next = { without: string[] } | { waits: Rollback };
+type RollbackDecision = { without: string[] } | { waits: Rollback };
 
 /** Decides about the rollback of a change that does not work. */
-export function rollbackOf({ back, order }: Omit<Change, "generation">, view: View): Next {
+export function rollbackOf({ back, order }: Omit<Change, "generation">, view: View): RollbackDecision {
   // Otherwise two servers that each can't start with the other's configuration would roll back forever.
   if (back) return { waits: { kind: "not-twice" } };
   const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
@@ -111,10 +111,10 @@ export function undoOf(
   watch: Watch,
   change: Change,
   view: View,
-  files: readonly { server: string; generation: number; digest: string; running: string }[],
-): Next {
+  configs: readonly { server: string; generation: number; digest: string; running: string }[],
+): RollbackDecision {
   if (watch.bar) return { waits: { kind: "barred", bar: watch.bar } };
-  const current = files.filter(({ generation }) => generation === change.generation);
+  const current = configs.filter(({ generation }) => generation === change.generation);
   const behind = change.order.find((name) => !current.some(({ server }) => server === name));
   if (behind !== undefined) return { waits: { kind: "unheard", server: behind } };
   const changed = current.filter(({ digest, running }) => digest === running).map(({ server }) => server);
@@ -141,7 +141,7 @@ export function serves(
     monitors.every(({ name, running, failures }) => !running || failures === 0 || !affected.includes(name));
 }
 
-function narrowed(watch: Watch, groups: Watch["groups"]): Watch {
+function withGroups(watch: Watch, groups: Watch["groups"]): Watch {
   const hasServed = !groups.some(({ group }) => group === watch.failure?.group);
   return { ...watch, groups, ...hasServed && { failure: undefined } };
 }

@@ -31,15 +31,15 @@ import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import { FORGOTTEN_BOOT, isOn, isRestart, type Pin } from "./pin.ts";
+import { FORGOTTEN_BOOT, isInForce, isRestart, type Pin } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 import type { FrozenSince } from "./reminders.ts";
 
 /** The delay before retrying to arm the dead man's switch, in milliseconds. */
-const AGAIN_MS = 2_000;
+const REARM_DELAY_MS = 2_000;
 
 /** The dead man's switch of a frozen group. */
-export interface Guard {
+export interface FrozenSwitch {
   is: "off" | "arming" | "armed";
   /** The earliest time of the next attempt to arm it. */
   againMs: number;
@@ -47,7 +47,7 @@ export interface Guard {
 
 /** The state of the freezes on this server. */
 export interface FreezeState {
-  guards: Map<string, Guard>;
+  guards: Map<string, FrozenSwitch>;
   /** Group -> when its freeze began, if the operator gave a planned duration (`reminders.ts`). */
   since: Map<string, FrozenSince>;
   /** Group -> the period for which its lease has been valid without a gap, while a freeze or a thaw waits for it. */
@@ -60,11 +60,11 @@ export function newFreeze(): FreezeState {
 }
 
 /** Returns whether a previous agent may have left the frozen group running on this server. */
-export function mayRun({ me, boot, remembers, durable }: Local, group: string): boolean {
+export function mayStillRunFrozen({ me, boot, remembers, durable }: Local, group: string): boolean {
   const pin = durable.pins[group]?.[me];
   const voteRecord = durable.voteRecords[group];
   if (!remembers || boot === undefined || pin === undefined) return false;
-  if (!isOn(pin) || pin.boot !== boot) return false;
+  if (!isInForce(pin) || pin.boot !== boot) return false;
   return voteRecord !== undefined && isPromisedTo(voteRecord, me, voteRecord.epoch);
 }
 
@@ -83,11 +83,11 @@ export class Freeze {
   ) {}
 
   /** Handles the result of checking whether a frozen group that a previous agent left is still running. */
-  adopted({ group, failure }: Extract<Event, { type: "adopted" }>): void {
+  handleAdoptionResult({ group, failure }: Extract<Event, { type: "adopted" }>): void {
     const run = this.groups.find(({ name }) => name === group);
     if (run?.phase !== "adopting") return;
     run.adopt(this.#epoch(group), failure);
-    const thawed = !this.local.pins.wanted(group);
+    const thawed = !this.local.pins.isFreezeRequested(group);
     this.local.log(
       failure
         ? warning({ kind: "not-adopted", group, failure, thawed })
@@ -96,36 +96,36 @@ export class Freeze {
   }
 
   /** Handles the result of the command to arm the dead man's switch. */
-  guarded({ group, failure }: Extract<Event, { type: "guarded" }>): void {
-    const guard = this.#guard(group);
+  handleArmResult({ group, failure }: Extract<Event, { type: "guarded" }>): void {
+    const guard = this.#switchState(group);
     if (guard.is !== "arming") return;
     guard.is = failure ? "off" : "armed";
     if (!failure) return;
-    guard.againMs = this.local.nowMs + AGAIN_MS;
+    guard.againMs = this.local.nowMs + REARM_DELAY_MS;
     this.local.log(warning({ kind: "not-guarded", group, failure }));
   }
 
   /** Advances the freeze or thaw of each group. */
-  watch(leaving: boolean): void {
+  advance(leaving: boolean): void {
     for (const run of this.groups) {
       if (run.blocked) continue;
       const { me } = this.local;
       const pin = this.local.pins.of(run.name, me);
       if (isRestart(pin)) continue;
-      this.#followLease(run, pin);
-      if (isOn(pin)) this.#keep(run, pin, leaving);
+      this.#trackLease(run, pin);
+      if (isInForce(pin)) this.#advanceOwnPin(run, pin, leaving);
       // The pin was ended because this server was confirmed off, so another server may be running the group.
-      else if (run.frozen || run.phase === "adopting") this.#abandon(run);
-      else if (run.active && this.#isLeased(run)) {
+      else if (run.frozen || run.phase === "adopting") this.#fenceAfterPinEnded(run);
+      else if (run.active && this.#hasStableLease(run)) {
         // This server could not have won the group if a pin to another server were still in force.
         for (const server of this.local.pins.servers(run.name, me)) this.local.pins.end(run.name, server);
-        if (!leaving && this.local.pins.wanted(run.name)) this.#begin(run);
+        if (!leaving && this.local.pins.isFreezeRequested(run.name)) this.#begin(run);
       }
     }
   }
 
   /** Self-fences a group that another server may run. If it has not been checked yet, all resources count as up. */
-  #abandon(run: GroupRun): void {
+  #fenceAfterPinEnded(run: GroupRun): void {
     if (run.phase === "adopting") run.adopt(this.#epoch(run.name));
     run.selfFence({ kind: "pin-ended", group: run.name });
   }
@@ -138,8 +138,8 @@ export class Freeze {
   waitsFor(run: GroupRun): Why | undefined {
     const { name: group } = run;
     const pin = this.local.pins.of(group, this.local.me);
-    if (!isOn(pin)) return undefined;
-    const thawed = !this.local.pins.wanted(group);
+    if (!isInForce(pin)) return undefined;
+    const thawed = !this.local.pins.isFreezeRequested(group);
     if (run.phase === "adopting") return { kind: "adoption-waits", group, thawed };
     if (run.frozen && thawed) {
       const [vote, { others, majority }] = [this.voteTransfer.explain(), this.local];
@@ -156,14 +156,14 @@ export class Freeze {
   #begin(run: GroupRun): void {
     // The next agent reports an adopted group as online without a grace period, so it must be online already.
     if (run.status !== "online") return;
-    const why = this.#obstacle(run);
+    const why = this.#whyNotAdoptable(run);
     if (why === undefined) return this.local.pins.begin(run.name);
-    this.intents.want(run.name, { run: true }, { kind: "freeze-refused", server: this.local.me, why });
+    this.intents.record(run.name, { run: true }, { kind: "freeze-refused", server: this.local.me, why });
     this.local.log(warning({ kind: "freeze-refused", group: run.name, why }));
   }
 
   /** Returns why the next agent could not adopt the group in its current state; undefined if it could. */
-  #obstacle({ raised, spec: { resources, unseen } }: GroupRun): Why | undefined {
+  #whyNotAdoptable({ raised, spec: { resources, unseen } }: GroupRun): Why | undefined {
     const down = resources.slice(raised).map(({ name }) => name);
     if (down.length > 0) return { kind: "not-whole", resources: down };
     if (unseen !== undefined) return { kind: "unseen", resource: unseen };
@@ -172,9 +172,9 @@ export class Freeze {
   }
 
   /** Advances a pin that this server holds. */
-  #keep(run: GroupRun, pin: Pin, leaving: boolean): void {
+  #advanceOwnPin(run: GroupRun, pin: Pin, leaving: boolean): void {
     if (this.#mayMissFreeze(run.name)) return;
-    const wanted = this.local.pins.wanted(run.name);
+    const wanted = this.local.pins.isFreezeRequested(run.name);
     if (run.frozen) {
       if (wanted || leaving) this.#disarm(run);
       else this.#thaw(run);
@@ -206,19 +206,19 @@ export class Freeze {
   #confirm(run: GroupRun, pin: Pin): void {
     if (this.revisions.mayBeRemoved) return;
     const { votes, alone } = this.votes.of(run, pin);
-    if (this.#isLeased(run) && votes.length >= this.local.majority && !alone) this.local.pins.confirm(run.name);
+    if (this.#hasStableLease(run) && votes.length >= this.local.majority && !alone) this.local.pins.confirm(run.name);
   }
 
   /** Completes the freeze: from now on the group needs no lease. */
   #freeze(run: GroupRun): void {
     run.freeze(true);
-    this.#guard(run.name).is = "armed";
+    this.#switchState(run.name).is = "armed";
     this.#disarm(run);
     this.local.log(info({ kind: "frozen", group: run.name, epoch: run.epoch, me: this.local.me }));
   }
 
   #disarm({ name: group }: GroupRun): void {
-    const guard = this.#guard(group);
+    const guard = this.#switchState(group);
     if (guard.is !== "armed") return;
     guard.is = "off";
     this.local.order({ do: "guard", group, armed: false });
@@ -228,8 +228,8 @@ export class Freeze {
   #thaw(run: GroupRun): void {
     const { me } = this.local, peer = this.ballot.reclaim(run);
     if (peer !== undefined) this.local.log(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me, peer }));
-    if (!this.#isLeased(run)) return this.#disarm(run);
-    const guard = this.#guard(run.name);
+    if (!this.#hasStableLease(run)) return this.#disarm(run);
+    const guard = this.#switchState(run.name);
     if (guard.is === "armed") {
       run.freeze(false);
       return this.#end(run);
@@ -246,17 +246,19 @@ export class Freeze {
     this.local.log(info({ kind: "thawed", group: run.name, me: this.local.me }));
   }
 
-  #guard(group: string): Guard {
+  #switchState(group: string): FrozenSwitch {
     const known = this.state.guards.get(group);
     if (known) return known;
-    const guard: Guard = { is: "off", againMs: -Infinity };
+    const guard: FrozenSwitch = { is: "off", againMs: -Infinity };
     this.state.guards.set(group, guard);
     return guard;
   }
 
-  #followLease({ name, lease, frozen }: GroupRun, pin: Pin): void {
+  #trackLease({ name, lease, frozen }: GroupRun, pin: Pin): void {
     const { nowMs, pins, me } = this.local;
-    const waits = frozen ? !pins.wanted(name) : isOn(pin) || pins.wanted(name) || pins.servers(name, me).length > 0;
+    const waits = frozen
+      ? !pins.isFreezeRequested(name)
+      : isInForce(pin) || pins.isFreezeRequested(name) || pins.servers(name, me).length > 0;
     const untilMs = waits && lease !== null && isWon(lease) ? this.leases.untilMs(lease) : -Infinity;
     const before = this.state.leased.get(name);
     if (untilMs <= nowMs) this.state.leased.delete(name);
@@ -268,7 +270,7 @@ export class Freeze {
    * left. On slow links that is never the case, so a lease that has been renewed in time for its full length also
    * counts.
    */
-  #isLeased({ name, lease }: GroupRun): boolean {
+  #hasStableLease({ name, lease }: GroupRun): boolean {
     if (lease === null || !isWon(lease)) return false;
     const { nowMs } = this.local;
     const leftMs = this.leases.untilMs(lease) - nowMs;

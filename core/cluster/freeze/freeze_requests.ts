@@ -12,7 +12,7 @@ import type { Local } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import { isOn, isRestart, OFF_BOOT } from "./pin.ts";
+import { isInForce, isRestart, OFF_BOOT } from "./pin.ts";
 
 /** The requests to freeze and thaw groups, as one server handles them. */
 export class FreezeRequests {
@@ -24,25 +24,25 @@ export class FreezeRequests {
   ) {}
 
   /** Accepts or refuses a request to freeze or thaw a group. */
-  ask(request: Extract<OperatorRequest, { op: "freeze" | "thaw" }>): void {
+  handleRequest(request: Extract<OperatorRequest, { op: "freeze" | "thaw" }>): void {
     const { op, group, by } = request;
     const known = this.groups.some(({ name }) => name === group);
     const pinned = this.local.pins.holder(group);
     this.local.refused = !known
       ? { kind: "no-group", group, groups: this.groups.map(({ name }) => name) }
       : op === "thaw"
-      ? pinned === undefined && !this.local.pins.wanted(group)
+      ? pinned === undefined && !this.local.pins.isFreezeRequested(group)
         ? { kind: "not-frozen", group }
-        : this.intents.spent(group)
+        : this.intents.refusalIfExhausted(group)
       : pinned === undefined && !this.#isOnline(group)
       ? { kind: "not-online", group }
-      : this.intents.spent(group);
+      : this.intents.refusalIfExhausted(group);
     if (this.local.refused !== undefined) return;
     if (op === "freeze") {
-      this.intents.want(group, { run: true, frozen: request.note }, by);
+      this.intents.record(group, { run: true, frozen: request.note }, by);
       this.local.log(info({ kind: "operator-freezes", group, by, ...request.note }));
     } else {
-      this.intents.want(group, { run: this.intents.of(group).run }, by);
+      this.intents.record(group, { run: this.intents.of(group).run }, by);
       this.local.log(info({ kind: "operator-thaws", group, by }));
     }
   }
@@ -51,18 +51,18 @@ export class FreezeRequests {
   refusal(group: string): Why | undefined {
     const server = this.local.pins.holder(group);
     if (server !== undefined) return { kind: "is-frozen", group, server };
-    return this.local.pins.wanted(group) ? { kind: "is-frozen", group, server: null } : undefined;
+    return this.local.pins.isFreezeRequested(group) ? { kind: "is-frozen", group, server: null } : undefined;
   }
 
   /** Ends the pins to a server that `by` has confirmed to be off. */
-  isOff(server: string, by: string): void {
+  endPinsOfStoppedServer(server: string, by: string): void {
     for (const { name: group } of this.groups) {
       const pin = this.local.pins.of(group, server);
-      if (!isOn(pin) || isRestart(pin)) continue;
+      if (!isInForce(pin) || isRestart(pin)) continue;
       this.local.pins.end(group, server, OFF_BOOT);
       // That server may have written data that no other replica has.
       this.local.data.doubt(group);
-      if (this.local.pins.wanted(group)) this.intents.want(group, { run: true }, by);
+      if (this.local.pins.isFreezeRequested(group)) this.intents.record(group, { run: true }, by);
       this.local.log(warning({ kind: "pin-ended", group, peer: server, by }));
     }
   }
@@ -70,7 +70,7 @@ export class FreezeRequests {
   #isOnline(group: string): boolean {
     if (this.groups.some(({ name, status }) => name === group && status === "online")) return true;
     return this.local.others.some((server) =>
-      this.peers.fresh(server) && this.peers.news(server, group)?.status === "online"
+      this.peers.isReachable(server) && this.peers.groupReport(server, group)?.status === "online"
     );
   }
 }

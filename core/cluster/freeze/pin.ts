@@ -58,11 +58,11 @@ export function lifetimeMs({ boot }: Pin): number {
 
 /** Returns whether the pin freezes its group. */
 export function isFreeze(pin: Pin): boolean {
-  return isOn(pin) && !isBlock(pin) && !isRestart(pin);
+  return isInForce(pin) && !isBlock(pin) && !isRestart(pin);
 }
 
 /** Returns whether the group is pinned to the server. */
-export function isOn({ number }: Pin): boolean {
+export function isInForce({ number }: Pin): boolean {
   return number % 2 === 1;
 }
 
@@ -73,7 +73,7 @@ function supersedes(theirs: Pin, mine: Pin): boolean {
 }
 
 /** Merges two sets of pins. Returns `mine` itself if `theirs` adds nothing. */
-export function together(mine: GroupPins, theirs: GroupPins): GroupPins {
-  const news = Object.entries(theirs).filter(([server, pin]) => supersedes(pin, mine[server] ?? NO_PIN));
-  return news.length === 0 ? mine : { ...mine, ...Object.fromEntries(news) };
+export function mergePins(mine: GroupPins, theirs: GroupPins): GroupPins {
+  const newer = Object.entries(theirs).filter(([server, pin]) => supersedes(pin, mine[server] ?? NO_PIN));
+  return newer.length === 0 ? mine : { ...mine, ...Object.fromEntries(newer) };
 }

@@ -74,15 +74,15 @@ import {
   type GroupPins,
   isBlock,
   isFreeze,
-  isOn,
+  isInForce,
   isRestart,
   lifetimeMs,
+  mergePins,
   NO_PIN,
   NO_PINS,
   OFF_BOOT,
   type Pin,
   RESTART_BOOT,
-  together,
 } from "./pin.ts";
 
 /** The part of a server's data that `Pins` needs. */
@@ -109,12 +109,12 @@ export class Pins {
    * Returns the servers to which a group is pinned, apart from `except`. For a server that was removed from the
    * configuration, only a restart pin (`restarts.ts`) counts: it extends a lease, and expires by itself.
    */
-  servers(group: string, but?: string): string[] {
+  servers(group: string, except?: string): string[] {
     const all = this.#all(group);
     if (all === NO_PINS) return [];
     const { servers } = this.local.spec;
     const removed = Object.keys(all).filter((server) => !servers.includes(server) && isRestart(all[server]!));
-    return [...servers, ...removed].filter((server) => server !== but && isOn(all[server] ?? NO_PIN));
+    return [...servers, ...removed].filter((server) => server !== except && isInForce(all[server] ?? NO_PIN));
   }
 
   /** Returns the server on which a group is frozen; undefined if there is none. A confirmed pin takes precedence. */
@@ -140,31 +140,32 @@ export class Pins {
   }
 
   /** Returns whether an operator has requested a freeze of the group, on whichever server it runs. */
-  wanted(group: string): boolean {
+  isFreezeRequested(group: string): boolean {
     const intent = this.local.durable.intents[group];
     return intent !== undefined && intent.run && intent.frozen !== undefined;
   }
 
   /** Returns whether any group is pinned to `server`. */
   isPinned(server: string): boolean {
-    return this.local.spec.groups.some(({ name }) => isOn(this.of(name, server)));
+    return this.local.spec.groups.some(({ name }) => isInForce(this.of(name, server)));
   }
 
   /** Returns a group that is frozen on `server` and has no thaw requested. */
-  keptOn(server: string): string | undefined {
-    return this.local.spec.groups.find(({ name }) => isOn(this.of(name, server)) && this.wanted(name))?.name;
+  frozenGroupOn(server: string): string | undefined {
+    return this.local.spec.groups.find(({ name }) => isInForce(this.of(name, server)) && this.isFreezeRequested(name))
+      ?.name;
   }
 
   /** Merges the pins in a heartbeat. */
   receive({ groups }: AdmittedHeartbeat): void {
-    for (const { name } of this.local.spec.groups) this.learn(name, groups[name]?.pins);
+    for (const { name } of this.local.spec.groups) this.merge(name, groups[name]?.pins);
   }
 
   /** Merges the pins that another server or the witness has persisted. */
-  learn(group: string, theirs: GroupPins | undefined): void {
+  merge(group: string, theirs: GroupPins | undefined): void {
     if (!theirs) return;
     const mine = this.#all(group);
-    const all = together(mine, theirs);
+    const all = mergePins(mine, theirs);
     if (all === mine) return;
     this.#write(group, all);
     // Only this server creates its own pins, so one that it first receives from others was lost with its state.
@@ -173,7 +174,7 @@ export class Pins {
     const wasOff = ([server, pin]: [string, Pin]) => server !== me && pin !== mine[server] && pin.boot === OFF_BOOT;
     if (Object.entries(all).some(wasOff)) this.local.data.doubt(group);
     const own = all[me];
-    if (own && own !== mine[me] && isOn(own)) this.#set(group, me, { boot: FORGOTTEN_BOOT, ...own });
+    if (own && own !== mine[me] && isInForce(own)) this.#set(group, me, { boot: FORGOTTEN_BOOT, ...own });
   }
 
   /** Pins the group to this server. This server relies on the pin only once it is confirmed. */
@@ -181,14 +182,16 @@ export class Pins {
     const { me } = this.local;
     const { number } = this.of(group, me);
     // The counter needs room for the increment that ends the pin.
-    if (!isOn({ number }) && hasNext(number + 1)) this.#set(group, me, { number: number + 1, ...(boot && { boot }) });
+    if (!isInForce({ number }) && hasNext(number + 1)) {
+      this.#set(group, me, { number: number + 1, ...(boot && { boot }) });
+    }
   }
 
   /** Pins the group to this server for `ms`. That replaces the pin of an earlier restart without a gap. */
   beginRestart(group: string, ms: number): void {
     const { me } = this.local;
     const pin = this.of(group, me);
-    const number = pin.number + (isOn(pin) ? 2 : 1);
+    const number = pin.number + (isInForce(pin) ? 2 : 1);
     this.#set(group, me, { number, boot: `${RESTART_BOOT}${Math.max(ms, isRestart(pin) ? lifetimeMs(pin) : 0)}` });
   }
 
@@ -201,7 +204,7 @@ export class Pins {
   /** Ends the pin to `server`, if there is one. Each caller documents why that is safe. */
   end(group: string, server: string, boot?: typeof OFF_BOOT): void {
     const { number } = this.of(group, server);
-    if (isOn({ number })) this.#set(group, server, { number: number + 1, ...(boot && { boot }) });
+    if (isInForce({ number })) this.#set(group, server, { number: number + 1, ...(boot && { boot }) });
   }
 
   #all(group: string): GroupPins {

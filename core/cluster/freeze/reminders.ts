@@ -14,7 +14,7 @@ import type { AdmittedHeartbeat, Intent } from "../protocol/message.ts";
 import type { Intents } from "../groups/intents.ts";
 
 /** The interval at which the duration is persisted, in milliseconds. */
-const NOTED_MS = 60_000;
+const PERSIST_INTERVAL_MS = 60_000;
 
 /** When a freeze began, as far as this server knows. */
 export interface FrozenSince {
@@ -69,7 +69,7 @@ export class Reminders {
   }
 
   /** Starts timing new freezes, and periodically persists the durations. */
-  watch(): void {
+  updateDurations(): void {
     const { nowMs, durable: { intents }, spec: { groups } } = this.local;
     for (const { name } of groups) {
       const { version, frozen } = intents[name] ?? {};
@@ -80,7 +80,7 @@ export class Reminders {
       const { lastedMs = 0 } = frozen;
       const since = this.state.get(name);
       if (since?.version !== version) this.state.set(name, { version, sinceMs: nowMs - lastedMs });
-      else if (nowMs - since.sinceMs - lastedMs >= NOTED_MS) {
+      else if (nowMs - since.sinceMs - lastedMs >= PERSIST_INTERVAL_MS) {
         intents[name] = this.intent(name);
         this.local.remember();
       }

@@ -36,11 +36,11 @@ import type { Leases } from "../votes/lease.ts";
 import { extendedUntilMs } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
 import type { Voter } from "../votes/voter.ts";
-import { isOn, isRestart, lifetimeMs } from "./pin.ts";
+import { isInForce, isRestart, lifetimeMs } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 
 /** A restart delays a failover by at most this time, in milliseconds. */
-export const RESTART_MS = 9_000;
+export const MAX_RESTART_DELAY_MS = 9_000;
 
 /** The restarts that one server knows of. */
 export interface RestartsState {
@@ -91,11 +91,12 @@ export class Restarts {
   }
 
   /** Keeps `groups` running through the shutdown that begins now, where possible. */
-  ask(groups: readonly string[]): void {
+  keepRunning(groups: readonly string[]): void {
     const { pins, me, others } = this.local;
     this.state.kept = this.groups.filter((run) => {
       const pin = pins.of(run.name, me);
-      const canPin = (!isOn(pin) || isRestart(pin)) && hasNext(pin.number + 2) && !pins.wanted(run.name);
+      const canPin = (!isInForce(pin) || isRestart(pin)) && hasNext(pin.number + 2) &&
+        !pins.isFreezeRequested(run.name);
       return groups.includes(run.name) && isSteady(run) && canPin;
     }).map(({ name }) => name);
     // The next agent must find the groups defined as they run. For the same reason, a leaving agent commits no
@@ -137,10 +138,10 @@ export class Restarts {
   }
 
   /** Extends leases, ends extensions and expires restart pins. Runs in every step. */
-  watch(leaving: boolean): void {
+  advance(leaving: boolean): void {
     if (this.keepsAny) this.#extend();
     for (const run of this.groups) {
-      if (!leaving) this.#settle(run);
+      if (!leaving) this.#endExtension(run);
       for (const server of this.local.pins.servers(run.name)) this.#expire(run, server);
     }
     for (const [key, { untilMs }] of this.state.expiries) {
@@ -155,7 +156,7 @@ export class Restarts {
     if (this.state.pinnedMs === null) {
       if (this.groups.some((run) => run.leased && !kept.includes(run))) return;
       this.state.pinnedMs = nowMs;
-      for (const run of kept) pins.beginRestart(run.name, neededWaitMs(run.timing) + RESTART_MS);
+      for (const run of kept) pins.beginRestart(run.name, neededWaitMs(run.timing) + MAX_RESTART_DELAY_MS);
     }
     const sinceMs = this.state.pinnedMs;
     for (const run of kept.filter((one) => !this.isReady(one))) {
@@ -168,7 +169,9 @@ export class Restarts {
         this.local.log(
           info({ kind: "restart-keeps", group: run.name, epoch: run.epoch, withinMs: lifetimeMs(pin), switchMs }),
         );
-      } else if (nowMs - sinceMs >= Math.min(timing.leaseMs, RESTART_MS / 2)) return this.#giveUp("unconfirmed");
+      } else if (nowMs - sinceMs >= Math.min(timing.leaseMs, MAX_RESTART_DELAY_MS / 2)) {
+        return this.#giveUp("unconfirmed");
+      }
     }
   }
 
@@ -178,7 +181,7 @@ export class Restarts {
   }
 
   /** Turns an inherited lease into an ordinary one. */
-  #settle({ name, lease }: GroupRun): void {
+  #endExtension({ name, lease }: GroupRun): void {
     const { pins, me } = this.local;
     if (!lease?.extension) return;
     // The dead man's switch already has the extended deadline, and a deadline never moves earlier.

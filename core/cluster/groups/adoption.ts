@@ -22,7 +22,7 @@
  * @module
  */
 import type { Local } from "../local.ts";
-import type { GroupNews } from "../protocol/message.ts";
+import type { HeartbeatGroup } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
@@ -55,7 +55,7 @@ export class Adoption {
   ) {}
 
   /** Returns the value of `preexisting` for the heartbeat. */
-  news({ name }: GroupRun): GroupNews["preexisting"] {
+  forHeartbeat({ name }: GroupRun): HeartbeatGroup["preexisting"] {
     const own = this.state.get(name);
     return own === "stopping" ? "unknown" : own;
   }
@@ -79,7 +79,7 @@ export class Adoption {
   }
 
   /** Advances the adoption of a group. */
-  watch(run: GroupRun): void {
+  advance(run: GroupRun): void {
     const { name: group, phase } = run;
     const own = this.state.get(group);
     if (own === undefined || phase === "claiming") return;
@@ -92,7 +92,7 @@ export class Adoption {
       if (own === "running") this.local.log(warning({ kind: "preexisting-stopped", group, me }));
       this.state.set(group, "stopping");
       run.repeatStartupCleanup();
-    } else if (own === "running" && phase === "sweeping" && this.#isFormed() && !this.waitsFor(run)) {
+    } else if (own === "running" && phase === "sweeping" && this.#haveAllJoined() && !this.waitsFor(run)) {
       run.release({ kind: "never-active" });
     }
   }
@@ -100,27 +100,30 @@ export class Adoption {
   #mustStop(run: GroupRun): boolean {
     const { me, others } = this.local;
     const { name } = run;
-    if (this.voter.voteRecord(name).won || others.some((server) => this.peers.news(server, name)?.voteRecord.won)) {
+    if (
+      this.voter.voteRecord(name).won || others.some((server) => this.peers.groupReport(server, name)?.voteRecord.won)
+    ) {
       return true;
     }
     const intent = this.intents.of(name);
     // With `startup: manual`, everything stays as it is until an operator decides.
     if (!intent.run) return intent.version > 0;
-    return this.#isFormed() && (!this.keeps(run) || (this.intents.wanted(name) ?? this.keepers(run)[0]) !== me);
+    return this.#haveAllJoined() &&
+      (!this.keeps(run) || (this.intents.pendingMoveTarget(name) ?? this.keepers(run)[0]) !== me);
   }
 
   /**
    * Returns whether all servers have joined. Servers known from an earlier run of the agent get the detection time to
    * become reachable again.
    */
-  #isFormed(): boolean {
+  #haveAllJoined(): boolean {
     const { others, nowMs, startedMs, spec } = this.local;
-    return this.voter.unheard().length === 0 &&
-      (nowMs - startedMs >= spec.timing.detectionMs || others.every((server) => this.peers.fresh(server)));
+    return this.voter.awaitedServers().length === 0 &&
+      (nowMs - startedMs >= spec.timing.detectionMs || others.every((server) => this.peers.isReachable(server)));
   }
 
-  #reportOf(server: string, { name }: GroupRun): GroupNews["preexisting"] {
-    const report = this.peers.news(server, name)?.preexisting;
-    return report && this.peers.fresh(server) && !this.peers.left(server) ? report : undefined;
+  #reportOf(server: string, { name }: GroupRun): HeartbeatGroup["preexisting"] {
+    const report = this.peers.groupReport(server, name)?.preexisting;
+    return report && this.peers.isReachable(server) && !this.peers.left(server) ? report : undefined;
   }
 }

@@ -25,7 +25,7 @@
  *
  * @module
  */
-import { BLOCK_BOOT, BLOCK_CONFIRMED_BOOT, isBlock, isOn } from "../freeze/pin.ts";
+import { BLOCK_BOOT, BLOCK_CONFIRMED_BOOT, isBlock, isInForce } from "../freeze/pin.ts";
 import type { PinVotes } from "../freeze/pin_votes.ts";
 import type { Local } from "../local.ts";
 import { error, info, warning } from "../reasons.ts";
@@ -72,7 +72,7 @@ export class Blocks {
    * Returns whether a blocked group may be redefined: its other resources are down, and nothing that it started is seen
    * running.
    */
-  isSettled(run: GroupRun): boolean {
+  mayRedefine(run: GroupRun): boolean {
     return this.isHeldUpByNew(run) &&
       (run.leftover === "unseen" || (run.leftover === "seen" && !this.voter.holds(run.name)));
   }
@@ -80,25 +80,25 @@ export class Blocks {
   /** Blocks the group on this server. */
   block(run: GroupRun): void {
     const { me, pins } = this.local;
-    if (isOn(pins.of(run.name, me))) return;
+    if (isInForce(pins.of(run.name, me))) return;
     pins.begin(run.name, BLOCK_BOOT);
     if (run.blocked) this.local.log(error({ kind: "blocked", group: run.name, me, why: run.why }));
   }
 
   /** Returns whether the machine may stay on although the group's cleanup fails. */
-  spares(run: GroupRun): boolean {
+  avoidsPowerAction(run: GroupRun): boolean {
     if (this.#isConfirmed(run)) return true;
     if (!this.isHeldUpByNew(run)) return false;
     // A server that has lost its state may have been the active one.
-    if (!this.voter.holds(run.name)) return this.voter.unheard().length === 0;
+    if (!this.voter.holds(run.name)) return this.voter.awaitedServers().length === 0;
     return this.local.nowMs < this.leases.renewedUntilMs(run.lease);
   }
 
   /** Creates, confirms or ends the block of a group. */
-  watch(run: GroupRun): void {
+  advance(run: GroupRun): void {
     const { me, pins, nowMs } = this.local;
     const { name: group, lease } = run;
-    if (run.leftover !== null && this.isHeldUpByNew(run) && this.spares(run)) {
+    if (run.leftover !== null && this.isHeldUpByNew(run) && this.avoidsPowerAction(run)) {
       if (lease !== null || this.voter.voteRecord(group).released) this.block(run);
     }
     const pin = pins.of(group, me);

@@ -11,7 +11,7 @@ import type { Fitness } from "./fitness.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
 import type { Local } from "../local.ts";
-import type { Others } from "./others.ts";
+import type { PeerCandidates } from "./others.ts";
 import { type Candidate, place, type Placement } from "./placement.ts";
 import type { Precedence } from "./precedence.ts";
 import type { Why } from "../reasons/why.ts";
@@ -25,7 +25,7 @@ export class Candidates {
     private readonly voter: Voter,
     private readonly intents: Intents,
     private readonly fitness: Fitness,
-    private readonly others: Others,
+    private readonly others: PeerCandidates,
     private readonly precedence: Precedence,
     private readonly adoption: Adoption,
   ) {}
@@ -35,7 +35,7 @@ export class Candidates {
     const { holder, won } = this.voter.voteRecord(run.name);
     return run.spec.servers.map((server): Candidate => {
       const last = won && holder === server;
-      if (server === this.local.me) return { server, alive: true, last, ...this.fitness.self(run) };
+      if (server === this.local.me) return { server, alive: true, last, ...this.fitness.eligibility(run) };
       return this.others.candidate(server, run.name, last);
     });
   }
@@ -50,7 +50,7 @@ export class Candidates {
     const obstacle = blockingObstacle(this.obstacles(server), run.name);
     if (obstacle === undefined || this.statusOn(run, server) !== undefined) return undefined;
     // Another attempt costs nothing while the group is down.
-    return obstacle.kind === "start" && !run.active && !this.isTaken(run) ? undefined : obstacle;
+    return obstacle.kind === "start" && !run.active && !this.isActiveElsewhere(run) ? undefined : obstacle;
   }
 
   /** Returns whether `server` should not receive a failback of a group that is healthy here. */
@@ -64,7 +64,7 @@ export class Candidates {
     if (this.adoption.keeps(run)) return { server: me, why: { kind: "runs-already", server: me } };
     return place(this.of(run), {
       policy: run.spec.policy,
-      wanted: this.intents.wanted(run.name),
+      wanted: this.intents.pendingMoveTarget(run.name),
       by: this.intents.of(run.name).by,
     });
   }
@@ -81,21 +81,22 @@ export class Candidates {
   }
 
   /** Returns whether the group may be active on another server, fully or in part. */
-  isTaken({ name }: GroupRun): boolean {
+  isActiveElsewhere({ name }: GroupRun): boolean {
     return this.others.activeServer(name, null) !== undefined;
   }
 
   /** Returns whether another server is handing the group over, and this one is next. */
-  isExpected(run: GroupRun): boolean {
+  isNextAfterHandover(run: GroupRun): boolean {
     const { holder } = this.voter.voteRecord(run.name);
     if (holder === null || !this.others.handsOver(holder, run.name) || !this.intents.of(run.name).run) return false;
     const others = this.of(run).filter(({ server }) => server !== holder);
-    return place(others, { policy: run.spec.policy, wanted: this.intents.wanted(run.name) }).server === this.local.me;
+    return place(others, { policy: run.spec.policy, wanted: this.intents.pendingMoveTarget(run.name) }).server ===
+      this.local.me;
   }
 
   /** Returns whether only an operator may bring the group to this server. */
   needsOperator(run: GroupRun): boolean {
-    return run.spec.failover === "manual" && this.#isOthers(run.name);
+    return run.spec.failover === "manual" && this.#wasLastHeldElsewhere(run.name);
   }
 
   /** Returns why this server should not run the group now; undefined if it should. */
@@ -121,9 +122,9 @@ export class Candidates {
   }
 
   /** Returns whether another server was the last to run or claim the group, and no operator has moved it since. */
-  #isOthers(group: string): boolean {
+  #wasLastHeldElsewhere(group: string): boolean {
     const { epoch, holder } = this.voter.voteRecord(group);
-    const asked = this.intents.of(group).version > this.intents.served(group);
-    return !asked && epoch > 0 && holder !== this.local.me;
+    const hasPendingRequest = this.intents.of(group).version > this.intents.served(group);
+    return !hasPendingRequest && epoch > 0 && holder !== this.local.me;
   }
 }

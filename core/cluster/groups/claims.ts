@@ -24,7 +24,7 @@ import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Ballot } from "../votes/ballot.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
-import type { Starts } from "./starts.ts";
+import type { StartThrottle } from "./starts.ts";
 import type { Succession } from "./succession.ts";
 
 /** The facts that are needed when a claim is won. */
@@ -48,7 +48,7 @@ export class Claims {
     private readonly ballot: Ballot,
     private readonly succession: Succession,
     private readonly intents: Intents,
-    private readonly starts: Starts,
+    private readonly starts: StartThrottle,
     private readonly replicas: ReplicaFitness,
     private readonly discards: Discards,
     private readonly revisions: ConfigRevisions,
@@ -59,27 +59,27 @@ export class Claims {
    * Wins or withdraws the pending claims of `groups`. No vote is requested and nothing is won before the claim is on
    * disk. No group is started if the machine is about to be shut down or rebooted (`isPoweringOff`).
    */
-  watch(groups: readonly GroupRun[], ends: boolean): void {
+  resolvePending(groups: readonly GroupRun[], isPoweringOff: boolean): void {
     const { nowMs, spec: { timing } } = this.local;
     for (const run of groups) {
       const { lease } = run;
       if (run.phase !== "claiming" || !lease) continue;
-      const clears = this.clears(run);
-      const unfit = this.revisions.unready(run.name) ?? (clears ? undefined : this.replicas.unready(run));
-      const held = clears ? undefined : this.regrouping.waitsFor(run.name);
-      if (!this.ballot.stands(run)) {
-        this.lose(run, { kind: "outvoted" });
+      const onlyClears = this.isClearing(run);
+      const unfit = this.revisions.whyNotReady(run.name) ?? (onlyClears ? undefined : this.replicas.whyNotReady(run));
+      const blockedBy = onlyClears ? undefined : this.regrouping.waitsFor(run.name);
+      if (!this.ballot.hasOwnVote(run)) {
+        this.withdraw(run, { kind: "outvoted" });
       } else if (unfit !== undefined) {
-        this.lose(run, { kind: "server", server: this.local.me, is: unfit });
-      } else if (held !== undefined) this.lose(run, held);
-      else if (!this.ballot.isAsked(run)) continue;
+        this.withdraw(run, { kind: "server", server: this.local.me, is: unfit });
+      } else if (blockedBy !== undefined) this.withdraw(run, blockedBy);
+      else if (!this.ballot.isRequested(run)) continue;
       else {
         lease.askedMs = Math.min(lease.askedMs, nowMs);
-        if (this.ballot.isAgreed(lease) && clears) this.#clear(run, lease);
+        if (this.ballot.isAgreed(lease) && onlyClears) this.#clear(run, lease);
         else if (this.ballot.isAgreed(lease)) {
-          if (!ends && !this.starts.full(run)) this.#win(run);
+          if (!isPoweringOff && !this.starts.isAtLimit(run)) this.#win(run);
         } else if (nowMs >= lease.askedMs + timing.leaseMs / 2 && !this.ballot.isInFlight(lease)) {
-          this.lose(run, { kind: "not-agreed", withinMs: Math.round(nowMs - lease.askedMs) });
+          this.withdraw(run, { kind: "not-agreed", withinMs: Math.round(nowMs - lease.askedMs) });
         }
       }
     }
@@ -95,12 +95,12 @@ export class Claims {
 
   /** Notes that another server runs the group, so that a later start here is a failover. */
   runsElsewhere(run: GroupRun): void {
-    this.starts.runs(run);
+    this.starts.recordRunning(run);
   }
 
   /** Returns why a claim is stuck on this server's slow disk, before any vote was requested; undefined if it is not. */
-  hangs(run: GroupRun): ReturnType<Ballot["hangs"]> {
-    return this.ballot.hangs(run);
+  stuckOnDisk(run: GroupRun): ReturnType<Ballot["stuckOnDisk"]> {
+    return this.ballot.stuckOnDisk(run);
   }
 
   /** Claims a group. `placement` is the reason why this server was chosen. */
@@ -109,8 +109,8 @@ export class Claims {
     const { epoch, before } = this.ballot.claim(run.name);
     this.state.before.set(run.name, before);
     this.state.clearing.delete(run.name);
-    this.starts.begun();
-    run.claim(epoch, { kind: "chosen", placement, before: this.succession.vacancy(before, placement) });
+    this.starts.recordClaim();
+    run.claim(epoch, { kind: "chosen", placement, before: this.succession.previousHolderStatus(before, placement) });
     this.local.log(info({ kind: "claim", group: run.name, epoch, me: this.local.me, why: run.why }));
   }
 
@@ -121,7 +121,7 @@ export class Claims {
   }
 
   /** Returns whether the group's current claim only clears it. */
-  clears(run: GroupRun): boolean {
+  isClearing(run: GroupRun): boolean {
     return run.phase === "claiming" && this.state.clearing.has(run.name);
   }
 
@@ -130,7 +130,7 @@ export class Claims {
     if (this.regrouping.clear(run)) {
       this.ballot.win(lease);
       run.release(run.why);
-    } else if (withinMs >= lease.timing.leaseMs) this.lose(run, { kind: "not-agreed", withinMs });
+    } else if (withinMs >= lease.timing.leaseMs) this.withdraw(run, { kind: "not-agreed", withinMs });
   }
 
   /** Continues under a later epoch if the other server has recorded one of its own (see `Ballot.raiseEpoch`). */
@@ -141,7 +141,7 @@ export class Claims {
   }
 
   /** Withdraws a claim. */
-  lose(run: GroupRun, why: Why): void {
+  withdraw(run: GroupRun, why: Why): void {
     this.local.log(info({ kind: "claim-lost", group: run.name, epoch: run.epoch, why }));
     run.release(why);
     run.delayNextClaim(this.local.spec.timing.intervalMs * (1 + 3 * this.local.random()));
@@ -152,20 +152,20 @@ export class Claims {
       run.phase === "claiming" && run.lease !== null,
       "a server must request votes for a group before it acquires the group",
     );
-    assert(this.ballot.stands(run), "a server that acquires a group must still be voting for itself");
+    assert(this.ballot.hasOwnVote(run), "a server that acquires a group must still be voting for itself");
     const before = this.state.before.get(run.name);
     const votes = this.ballot.win(run.lease);
     const { version, by, to, recovery } = this.intents.of(run.name);
-    const moved = this.intents.wanted(run.name) === this.local.me && !recovery;
-    const isAsked = version > 0 && version > this.intents.served(run.name) && typeof by === "string" && !to;
-    this.intents.serve(run.name);
+    const moved = this.intents.pendingMoveTarget(run.name) === this.local.me && !recovery;
+    const isOperatorStart = version > 0 && version > this.intents.served(run.name) && typeof by === "string" && !to;
+    this.intents.markServed(run.name);
     const { me, totalVotes: total } = this.local;
     const fromOther = before !== undefined && before.holder !== null && before.holder !== this.local.me && before.won;
-    const cause = moved ? "move" : fromOther && !(isAsked && before.released) ? "failover" : "start";
+    const cause = moved ? "move" : fromOther && !(isOperatorStart && before.released) ? "failover" : "start";
     this.local.log(info({ kind: "won", group: run.name, epoch: run.epoch, me, why: run.why, votes, total, cause }));
     const lost = fromOther && !before.released && before.holder ? before.holder : undefined;
-    if (lost !== undefined) this.succession.follow(run, lost);
-    this.starts.runs(run);
+    if (lost !== undefined) this.succession.recordTakeover(run, lost);
+    this.starts.recordRunning(run);
     run.activate(cause, lost, this.discards.of(run.name));
   }
 }

@@ -21,7 +21,7 @@ import type { Intents } from "./intents.ts";
 import type { Local } from "../local.ts";
 import { place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
-import type { Asker, Why } from "../reasons/why.ts";
+import type { Requester, Why } from "../reasons/why.ts";
 
 /** What earlier steps have decided. Each map is keyed by group. */
 export interface DecisionsState {
@@ -50,7 +50,7 @@ export function newDecisions(): DecisionsState {
 /** The request of a monitor for a failover. `except`: the servers on which its check has failed too. */
 interface FailoverRequest {
   why: Why;
-  by: Asker;
+  by: Requester;
   policy: "stable" | "priority";
   except: readonly string[];
 }
@@ -71,20 +71,20 @@ export class Decisions {
   ) {}
 
   /** Returns what a group waits for; undefined if it waits for nothing. */
-  waitingOf(group: string): Why | undefined {
+  waitReason(group: string): Why | undefined {
     return this.state.waitsFor.get(group);
   }
 
   /** Decides what to do with a group. Runs in every step. */
   decide(run: GroupRun, leaving: boolean): void {
-    this.#heed(run);
+    this.#handleNewIntent(run);
     this.state.waitsFor.delete(run.name);
     if (run.phase === "offline") this.state.failbackSinceMs.delete(run.name);
     if (leaving) {
-      if (run.phase === "claiming") this.claims.lose(run, { kind: "leaves", server: this.local.me });
+      if (run.phase === "claiming") this.claims.withdraw(run, { kind: "leaves", server: this.local.me });
       return;
     }
-    if (this.claims.clears(run)) return;
+    if (this.claims.isClearing(run)) return;
     if (this.revisions.isVacated(run.name) && run.phase !== "stuck" && !this.local.pins.holder(run.name)) {
       run.stop("move", { kind: "server", server: this.local.me, is: { kind: "makes-way" } });
     }
@@ -95,37 +95,39 @@ export class Decisions {
     if (run.phase === "activating") {
       // If an operator has discarded other servers' writes, that overrides earlier data records until this server has
       // written its first one.
-      const is = run.discards.length === 0 ? this.replicas.broken(run) : undefined;
+      const condition = run.discards.length === 0 ? this.replicas.whyUnusable(run) : undefined;
       if (!wanted) run.stop("stop", { kind: "stopped", by });
-      else if (is !== undefined && is.kind !== "copy") {
-        run.stop("failover", { kind: "server", server: this.local.me, is });
+      else if (condition !== undefined && condition.kind !== "copy") {
+        run.stop("failover", { kind: "server", server: this.local.me, is: condition });
       }
     }
-    if (run.phase === "claiming" && !this.intents.of(run.name).run) this.claims.lose(run, { kind: "not-wanted" });
-    if (run.phase === "claiming") this.#stepAside(run);
+    if (run.phase === "claiming" && !this.intents.of(run.name).run) this.claims.withdraw(run, { kind: "not-wanted" });
+    if (run.phase === "claiming") this.#withdrawStuckClaim(run);
     if (run.phase !== "offline") return;
     const why = this.#waitsFor(run);
     if (why === undefined) this.claims.claim(run, this.candidates.place(run).why);
-    else if (this.#clears(run, why)) this.claims.claimToClear(run);
+    else if (this.#shouldClear(run, why)) this.claims.claimToClear(run);
     else this.state.waitsFor.set(run.name, why);
   }
 
   /** Returns whether this server should clear a group that it does not start because of `why`. */
-  #clears(run: GroupRun, why: Why): boolean {
+  #shouldClear(run: GroupRun, why: Why): boolean {
     const { nowMs, me, spec: { timing } } = this.local;
     const sinceMs = this.state.unclearedMs.get(run.name) ?? nowMs;
     this.state.unclearedMs.delete(run.name);
-    if (!this.regrouping.mayClear(run) || this.candidates.isTaken(run)) return false;
+    if (!this.regrouping.mayClear(run) || this.candidates.isActiveElsewhere(run)) return false;
     this.state.unclearedMs.set(run.name, sinceMs);
     // The claim would make this server the last holder, which starts a `failover: manual` group without an operator.
     if (why.kind !== "stopped" && this.candidates.needsOperator(run)) return false;
     if (this.#leavesToOthers(run)) return false;
-    const stays = !this.intents.of(run.name).run;
-    const last = stays ? this.candidates.of(run).find(({ last, alive, ready }) => last && alive && ready) : undefined;
+    const staysDown = !this.intents.of(run.name).run;
+    const last = staysDown
+      ? this.candidates.of(run).find(({ last, alive, ready }) => last && alive && ready)
+      : undefined;
     const server = last?.server ?? this.candidates.place(run).server;
     // The servers may disagree about which one is chosen, so the chosen one only gets a head start.
-    const isAnybodys = server === undefined || nowMs - sinceMs >= timing.detectionMs;
-    const isMine = server === me || (isAnybodys && !this.replicas.isBehind(run));
+    const mayAnyServerClear = server === undefined || nowMs - sinceMs >= timing.detectionMs;
+    const isMine = server === me || (mayAnyServerClear && !this.replicas.isBehind(run));
     return isMine && this.claims.waitsFor(run) === undefined;
   }
 
@@ -143,11 +145,11 @@ export class Decisions {
   /**
    * Withdraws a claim that is stuck on the local disk if another server could claim. No vote has been requested yet.
    */
-  #stepAside(run: GroupRun): void {
+  #withdrawStuckClaim(run: GroupRun): void {
     const { me } = this.local;
-    const is = this.claims.hangs(run);
-    const better = is && this.candidates.place(run).server;
-    if (better && better !== me) this.claims.lose(run, { kind: "steps-aside", server: me, is, better });
+    const condition = this.claims.stuckOnDisk(run);
+    const better = condition && this.candidates.place(run).server;
+    if (better && better !== me) this.claims.withdraw(run, { kind: "steps-aside", server: me, is: condition, better });
   }
 
   /** Moves the group to the best of the other servers, because it is unhealthy here. */
@@ -158,9 +160,9 @@ export class Decisions {
     }
     const to = this.failoverTarget(run, policy, except);
     if (to === undefined) return { group, to, why: { kind: "no-other-target" } };
-    run.blame();
+    run.recordError();
     // The intent names the server, so that no other takes the group first and this one does not take it back.
-    this.intents.want(group, { run: true, to, recovery: true }, by);
+    this.intents.record(group, { run: true, to, recovery: true }, by);
     run.stop("failover", why);
     return { group, to, why };
   }
@@ -173,7 +175,7 @@ export class Decisions {
   }
 
   /** Handles a new intent. It clears the errors that were recorded against the group here. */
-  #heed(run: GroupRun): void {
+  #handleNewIntent(run: GroupRun): void {
     const { version, by, recovery } = this.intents.of(run.name);
     const seen = this.state.seen.get(run.name) ?? version;
     this.state.seen.set(run.name, version);
@@ -183,39 +185,39 @@ export class Decisions {
     if (run.phase === "stuck" && !run.lost && run.sinceMs < this.local.nowMs) {
       run.stop("stop", { kind: "asked-again", by });
     }
-    if (run.phase === "online") return this.intents.of(run.name).run ? run.resume() : undefined;
-    run.forgive();
+    if (run.phase === "online") return this.intents.of(run.name).run ? run.startRemainingResources() : undefined;
+    run.clearErrors();
   }
 
   /** Checks whether an operator or the policy wants an online group elsewhere. */
   #reconsider(run: GroupRun): void {
     const intent = this.intents.of(run.name);
     if (!intent.run) return this.#stop(run, intent.by);
-    const is = this.replicas.broken(run);
+    const condition = this.replicas.whyUnusable(run);
     // A server whose own disk has failed can continue on the remote replica.
-    if (is !== undefined && (is.kind !== "copy" || this.#isAbleElsewhere(run))) {
-      return run.stop("failover", { kind: "server", server: this.local.me, is });
+    if (condition !== undefined && (condition.kind !== "copy" || this.#hasReadyStandby(run))) {
+      return run.stop("failover", { kind: "server", server: this.local.me, is: condition });
     }
-    const to = this.intents.wanted(run.name);
+    const to = this.intents.pendingMoveTarget(run.name);
     if (to !== undefined && to !== this.local.me) {
       const target = this.candidates.of(run).find(({ server }) => server === to);
       const why = this.dependencies.holdsBack(run);
       if (why === undefined && target?.alive && target.ready && target.slow === undefined) {
         return run.stop("move", { kind: "moved", by: intent.by, to });
       }
-      const is = why === undefined ? target?.why ?? target?.slow ?? null : { kind: "held-back" as const, why };
-      this.local.log(warning({ kind: "move-waits", group: run.name, to, is }));
+      const condition = why === undefined ? target?.why ?? target?.slow ?? null : { kind: "held-back" as const, why };
+      this.local.log(warning({ kind: "move-waits", group: run.name, to, is: condition }));
     }
-    if (intent.version > this.intents.served(run.name)) this.intents.serve(run.name);
+    if (intent.version > this.intents.served(run.name)) this.intents.markServed(run.name);
     this.#failBack(run);
   }
 
-  #isAbleElsewhere(run: GroupRun): boolean {
+  #hasReadyStandby(run: GroupRun): boolean {
     return this.candidates.of(run).some(({ server, alive, ready }) => server !== this.local.me && alive && ready);
   }
 
   /** Stops a group whose stop was requested. Other groups may have to stop first. */
-  #stop(run: GroupRun, by: Asker): void {
+  #stop(run: GroupRun, by: Requester): void {
     const wait = this.dependencies.stopWait(run, "group");
     if (wait === undefined) run.stop("stop", { kind: "stopped", by });
     else this.state.waitsFor.set(run.name, wait);
@@ -248,7 +250,7 @@ export class Decisions {
     this.state.failbackSinceMs.set(run.name, sinceMs);
     if (this.local.nowMs - sinceMs < this.local.spec.timing.detectionMs) return;
     this.state.failbackSinceMs.delete(run.name);
-    this.intents.want(run.name, { run: true, to: better.server }, { kind: "failback" });
+    this.intents.record(run.name, { run: true, to: better.server }, { kind: "failback" });
     this.local.log(info({ kind: "failback", group: run.name, to: better.server }));
   }
 
@@ -263,7 +265,7 @@ export class Decisions {
     }
     const { me } = this.local;
     const server = this.local.pins.holder(run.name);
-    if (server !== undefined && (server === me || this.local.pins.wanted(run.name))) {
+    if (server !== undefined && (server === me || this.local.pins.isFreezeRequested(run.name))) {
       return { kind: "frozen", group: run.name, server };
     }
     if (!run.spec.servers.includes(me)) return { kind: "not-its-server", server: me };

@@ -12,7 +12,7 @@ import type { Intents } from "./intents.ts";
 import type { Local } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { error, info, warning } from "../reasons.ts";
-import type { Asker, Why } from "../reasons/why.ts";
+import type { Requester, Why } from "../reasons/why.ts";
 import type { StartAfter, StopOccasion } from "../spec.ts";
 
 /** Waits that are in progress or have timed out. */
@@ -52,15 +52,15 @@ export class Dependencies {
    */
   startWait(run: GroupRun, sinceMs: number): Why | undefined {
     for (const after of run.spec.startAfter ?? []) {
-      const wait = this.#missing(after);
+      const wait = this.#unmetDependency(after);
       if (wait === undefined) continue;
       const withinMs = after.timeoutMs;
       if (this.local.nowMs - sinceMs < withinMs) return wait;
       const facts = { kind: "start-wait", group: run.name, wait, withinMs } as const;
       if (after.onTimeout === "abort") {
         this.local.log(error({ ...facts, starts: false }));
-        const by: Asker = { kind: "start-wait", group: after.group, withinMs };
-        this.intents.want(run.name, { run: false }, by);
+        const by: Requester = { kind: "start-wait", group: after.group, withinMs };
+        this.intents.record(run.name, { run: false }, by);
         return { kind: "stopped", by };
       }
       const key = `${run.name} ${after.group}`;
@@ -74,7 +74,9 @@ export class Dependencies {
 
   /** Returns what would keep the group from starting on any server now. A running group is not moved meanwhile. */
   holdsBack(run: GroupRun): Why | undefined {
-    const missing = run.spec.startAfter?.filter(({ sameServer }) => !sameServer).map((after) => this.#missing(after));
+    const missing = run.spec.startAfter?.filter(({ sameServer }) => !sameServer).map((after) =>
+      this.#unmetDependency(after)
+    );
     return this.regrouping.waitsFor(run.name) ?? missing?.find((why) => why !== undefined);
   }
 
@@ -84,7 +86,7 @@ export class Dependencies {
     // Groups that an operator stops together stop in the same order as when the whole cluster stops.
     const counts = (group: string) =>
       stopAfter?.at[occasion] || (occasion === "group" && stopAfter?.at.cluster && !this.intents.of(group).run);
-    const up = stopAfter?.groups.filter((group) => counts(group) && this.#up(group, occasion)) ?? [];
+    const up = stopAfter?.groups.filter((group) => counts(group) && this.#isUp(group, occasion)) ?? [];
     if (!stopAfter || up.length === 0) {
       this.state.stopSinceMs.delete(run.name);
       this.state.stopGiven.delete(run.name);
@@ -106,7 +108,7 @@ export class Dependencies {
   }
 
   /** Returns why this `startAfter` dependency still has to be waited for; undefined if it does not. */
-  #missing({ group, sameServer }: StartAfter): Why | undefined {
+  #unmetDependency({ group, sameServer }: StartAfter): Why | undefined {
     const run = this.groups.find(({ name }) => name === group);
     if (!run) return undefined;
     if (!sameServer) {
@@ -115,27 +117,27 @@ export class Dependencies {
     // Don't wait for a group that will start on another server, or not at all.
     const coming = run.phase === "claiming" || run.phase === "activating" || run.awaited !== null ||
       (run.phase === "offline" && this.intents.of(group).run && this.candidates.place(run).server === this.local.me &&
-        !this.#elsewhere(group));
+        !this.#isActiveElsewhere(group));
     return coming ? { kind: "starts-after", group, on: this.local.me } : undefined;
   }
 
-  #up(group: string, occasion: StopOccasion): boolean {
+  #isUp(group: string, occasion: StopOccasion): boolean {
     const here = this.groups.find(({ name }) => name === group)?.active ?? false;
-    return here || (occasion !== "server" && this.#elsewhere(group));
+    return here || (occasion !== "server" && this.#isActiveElsewhere(group));
   }
 
   /** Returns whether the group may be active on another server, fully or in part. */
-  #elsewhere(group: string): boolean {
+  #isActiveElsewhere(group: string): boolean {
     return this.#statuses(group, false).some((status) => status !== "offline" && status !== "online-failure");
   }
 
   #statuses(group: string, here = true): string[] {
-    const others = this.local.others.filter((server) => this.peers.fresh(server) && !this.peers.left(server))
-      .map((server) => this.peers.news(server, group)?.status ?? "offline");
+    const others = this.local.others.filter((server) => this.peers.isReachable(server) && !this.peers.left(server))
+      .map((server) => this.peers.groupReport(server, group)?.status ?? "offline");
     // A frozen group keeps running while its agent is down.
     const pinned = this.local.pins.holder(group);
     const isAway = pinned !== undefined && pinned !== this.local.me &&
-      (!this.peers.fresh(pinned) || this.peers.left(pinned));
+      (!this.peers.isReachable(pinned) || this.peers.left(pinned));
     if (isAway) others.push("online");
     const mine = this.groups.find(({ name }) => name === group)?.status;
     return here && mine !== undefined ? [mine, ...others] : others;

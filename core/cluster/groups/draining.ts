@@ -16,7 +16,7 @@ import type { Intents } from "./intents.ts";
 import type { Local } from "../local.ts";
 import { type Candidate, place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
-import type { Asker, Passed, Why } from "../reasons/why.ts";
+import type { PassedOver, Requester, Why } from "../reasons/why.ts";
 import type { StandingRequests } from "../standing_requests.ts";
 
 /** The groups that stay although this server is drained. */
@@ -43,17 +43,17 @@ export class Draining {
   ) {}
 
   /** Clears `sentAway` once the group is online again. */
-  watch(run: GroupRun): void {
-    if (run.sentAway && this.candidates.online(run) !== undefined) run.sendAway(false);
+  trackArrival(run: GroupRun): void {
+    if (run.sentAway && this.candidates.online(run) !== undefined) run.setSentAway(false);
   }
 
   /** If this server is drained, moves a group that is online here to another server. */
-  proceed(run: GroupRun): void {
+  moveIfDrained(run: GroupRun): void {
     const { me } = this.local;
     const drain = this.standing.drain(me);
     if (this.frozenOn(run, me)) return;
     if (run.phase !== "online" || !this.intents.of(run.name).run) return;
-    const why = drain && !drain.force ? this.stays(run, me) : undefined;
+    const why = drain && !drain.force ? this.whyStays(run, me) : undefined;
     if (why === undefined) this.state.told.delete(run.name);
     if (why?.kind === "no-other-able" && !this.state.told.has(run.name)) {
       this.state.told.add(run.name);
@@ -65,15 +65,19 @@ export class Draining {
   /** Returns the freeze that keeps a group on `server` until the thaw, even in a forced drain. */
   frozenOn({ name: group }: GroupRun, server: string): Why | undefined {
     const { pins } = this.local;
-    return pins.wanted(group) || pins.holder(group) !== undefined ? { kind: "frozen", group, server } : undefined;
+    return pins.isFreezeRequested(group) || pins.holder(group) !== undefined
+      ? { kind: "frozen", group, server }
+      : undefined;
   }
 
   /** Returns why a group stays on the drained `server` for now; undefined if it can move. */
-  stays(run: GroupRun, server: string): Why | undefined {
+  whyStays(run: GroupRun, server: string): Why | undefined {
     const first = this.groups.find((other) => other !== run && this.isOnItsWay(other, server));
     if (first) return { kind: "drains-after", group: first.name };
     if (this.#target(run, server, false) !== undefined) return this.dependencies.holdsBack(run);
-    const before = this.#others(run, server).map((other) => passed(other, this.candidates.obstacle(run, other.server)));
+    const before = this.#others(run, server).map((other) =>
+      whyPassedOver(other, this.candidates.obstacle(run, other.server))
+    );
     return { kind: "no-other-able", before };
   }
 
@@ -89,9 +93,11 @@ export class Draining {
     // Another drained server may report itself ready, so that it can take back a group that fails to start. It would
     // only send the group here again.
     const others = this.#others(run, server).filter((other) => !this.standing.drain(other.server));
-    const well = others.filter(({ slow, unwell, errors }) => slow === undefined && unwell === undefined && errors === 0)
+    const healthy = others.filter(({ slow, unwell, errors }) =>
+      slow === undefined && unwell === undefined && errors === 0
+    )
       .filter((other) => !this.candidates.obstacle(run, other.server));
-    return place(force ? others : well, { policy: run.spec.policy }).server;
+    return place(force ? others : healthy, { policy: run.spec.policy }).server;
   }
 
   #others(run: GroupRun, server: string): Candidate[] {
@@ -99,19 +105,22 @@ export class Draining {
   }
 
   #send(run: GroupRun, operator: string, to: string | undefined): void {
-    const by: Asker = { kind: "drain", server: this.local.me, by: operator };
+    const by: Requester = { kind: "drain", server: this.local.me, by: operator };
     // Record an intent even without a target, so that a server that joins later takes the group, even with `failover:
     // manual`.
-    this.intents.want(run.name, to === undefined ? { run: true } : { run: true, to }, by);
+    this.intents.record(run.name, to === undefined ? { run: true } : { run: true, to }, by);
     this.local.log(info({ kind: "drain-moves", group: run.name, drained: this.local.me, to: to ?? null }));
     if (to === undefined) return run.stop("stop", { kind: "stopped", by });
-    run.sendAway(true);
+    run.setSentAway(true);
     run.stop("move", { kind: "moved", by, to });
   }
 }
 
-function passed({ server, why, slow, unwell, crowded, errors }: Candidate, obstacle: Obstacle | undefined): Passed {
-  const is = why ?? slow ?? unwell ?? (crowded?.kind === "drained" ? crowded : undefined);
-  if (is === undefined && errors === 0 && obstacle) return { server, is: { kind: "unfit", obstacle } };
-  return { server, is: is ?? (errors > 0 ? { kind: "has-errors", count: errors } : { kind: "not-ready" }) };
+function whyPassedOver(
+  { server, why, slow, unwell, crowded, errors }: Candidate,
+  obstacle: Obstacle | undefined,
+): PassedOver {
+  const condition = why ?? slow ?? unwell ?? (crowded?.kind === "drained" ? crowded : undefined);
+  if (condition === undefined && errors === 0 && obstacle) return { server, is: { kind: "unfit", obstacle } };
+  return { server, is: condition ?? (errors > 0 ? { kind: "has-errors", count: errors } : { kind: "not-ready" }) };
 }

@@ -11,39 +11,39 @@ import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
 
 /** The state of the delayed exit. */
-export interface EndingState {
+export interface ExitDelayState {
   /** The delayed `exit` command; null if there is none. */
   waiting: { command: Command; sinceMs: number } | null;
 }
 
 /** Returns the state before any exit. */
-export function newEnding(): EndingState {
+export function newExitDelay(): ExitDelayState {
   return { waiting: null };
 }
 
 /** Holds back the `exit` command of one agent. */
-export class Ending {
+export class ExitDelay {
   constructor(
-    private readonly state: EndingState,
+    private readonly state: ExitDelayState,
     private readonly local: Local,
     private readonly disk: Disk,
     private readonly groups: readonly GroupRun[],
   ) {}
 
   /** Returns the commands that may be executed now: those of this step, with `exit` held back until it is due. */
-  ripe(commands: Command[]): Command[] {
+  dueCommands(commands: Command[]): Command[] {
     const { nowMs, spec: { timing } } = this.local;
-    const end = commands.find((command) => command.do === "exit");
-    if (end) this.state.waiting ??= { command: end, sinceMs: nowMs };
+    const exit = commands.find((command) => command.do === "exit");
+    if (exit) this.state.waiting ??= { command: exit, sinceMs: nowMs };
     if (!this.state.waiting) return commands;
-    const now = commands.filter((command) => command !== end);
+    const otherCommands = commands.filter((command) => command !== exit);
     const { command, sinceMs } = this.state.waiting;
-    const late = nowMs >= sinceMs + timing.leaseMs;
+    const hasTimedOut = nowMs >= sinceMs + timing.leaseMs;
     if (
-      !this.disk.settled && !late &&
+      !this.disk.isFlushed && !hasTimedOut &&
       this.groups.every(({ leased, phase, lease }) => !leased || (phase === "online" && lease?.extension))
-    ) return now;
+    ) return otherCommands;
     this.state.waiting = null;
-    return [...now, command];
+    return [...otherCommands, command];
   }
 }

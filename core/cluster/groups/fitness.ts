@@ -19,11 +19,11 @@ import type { Disk } from "../votes/disk.ts";
 import type { Votes } from "../votes/votes.ts";
 
 /** A server's own report of its eligibility for a group. */
-export type Self = Pick<Candidate, "ready" | "why" | "crowded" | "unwell" | "slow" | "hangs" | "errors">;
+export type Eligibility = Pick<Candidate, "ready" | "why" | "crowded" | "unwell" | "slow" | "hangs" | "errors">;
 
 /** Copies the eligibility fields, omitting those that are not set. */
-export function pickEligibility({ ready, errors, why, crowded, unwell, slow, hangs }: Self): Self {
-  const self: Self = { ready, errors };
+export function pickEligibility({ ready, errors, why, crowded, unwell, slow, hangs }: Eligibility): Eligibility {
+  const self: Eligibility = { ready, errors };
   if (why !== undefined) self.why = why;
   if (crowded !== undefined) self.crowded = crowded;
   if (unwell !== undefined) self.unwell = unwell;
@@ -48,10 +48,10 @@ export class Fitness {
   ) {}
 
   /** Describes this server as a candidate. */
-  self(run: GroupRun): Self {
+  eligibility(run: GroupRun): Eligibility {
     const why = this.unready(run);
     const { crowded } = this.restraints.of(run);
-    const unwell = run.spec.healthy?.otherwise === "any" ? this.#unwell(run) : undefined;
+    const unwell = run.spec.healthy?.otherwise === "any" ? this.#unhealthyMonitor(run) : undefined;
     const late = this.lateness.slow;
     const { slow, hangs } = late === undefined ? this.disk : { slow: late, hangs: true as const };
     return pickEligibility({ ready: why === undefined, errors: run.errors, why, crowded, unwell, slow, hangs });
@@ -61,16 +61,19 @@ export class Fitness {
    * Describes this server for its heartbeats. A monitor that has not passed yet is reported in `unwell`, like one in
    * error, so that an active server of any Baton release delays its failback.
    */
-  news(run: GroupRun): Self {
-    const self = this.self(run);
+  forHeartbeat(run: GroupRun): Eligibility {
+    const self = this.eligibility(run);
     const { failback, healthy } = run.spec;
     if (failback !== "auto" || !self.ready || self.unwell) return self;
-    const blamed = this.monitors.find(({ probation }) => probation.groups.includes(run.name));
-    if (blamed) {
-      return { ...self, unwell: { kind: "unchecked", monitor: blamed.name, forMs: probationMs(blamed.probation) } };
+    const onProbation = this.monitors.find(({ probation }) => probation.groups.includes(run.name));
+    if (onProbation) {
+      return {
+        ...self,
+        unwell: { kind: "unchecked", monitor: onProbation.name, forMs: probationMs(onProbation.probation) },
+      };
     }
-    const open = this.monitors.find((monitor) => healthy?.monitors.includes(monitor.name) && isUnproven(monitor));
-    return open ? { ...self, unwell: { kind: "unchecked", monitor: open.name } } : self;
+    const unproven = this.monitors.find((monitor) => healthy?.monitors.includes(monitor.name) && isUnproven(monitor));
+    return unproven ? { ...self, unwell: { kind: "unchecked", monitor: unproven.name } } : self;
   }
 
   /** Returns why this server could not run the group; undefined if it could. */
@@ -84,30 +87,30 @@ export class Fitness {
     // A server that is evacuating before a power action (`leave.ts`) never announces that it has left. The others would
     // wait for it to start the groups that it has released.
     if (this.leave.evacuationEndsMs !== null) return { kind: "not-ready" };
-    const yields = this.presence.yields();
+    const yields = this.presence.whyMustYield();
     if (yields !== undefined) return yields;
-    const file = run.active ? undefined : this.revisions.unready(run.name);
-    if (file !== undefined) return file;
+    const configProblem = run.active ? undefined : this.revisions.whyNotReady(run.name);
+    if (configProblem !== undefined) return configProblem;
     if (this.local.nowMs < run.coolUntilMs) {
       return { kind: "cools-down", forMs: Math.ceil(run.coolUntilMs - this.local.nowMs) };
     }
-    const replicaProblem = run.active ? undefined : this.replicas.unready(run);
+    const replicaProblem = run.active ? undefined : this.replicas.whyNotReady(run);
     if (replicaProblem !== undefined) return replicaProblem;
     const { forbidden } = this.restraints.of(run);
     if (forbidden !== undefined && !run.active) return forbidden;
     if (run.spec.healthy?.otherwise === "none" && !run.active) {
-      const unwell = this.#unwell(run);
+      const unwell = this.#unhealthyMonitor(run);
       if (unwell !== undefined) return unwell;
     }
-    return this.votes.minority(run.name);
+    return this.votes.whyNoQuorum(run.name);
   }
 
   /** Returns a monitor from the group's `healthy` list that is in error here, or can't determine a standby's role. */
-  #unwell(run: GroupRun): Condition | undefined {
-    const ill = this.monitors.find(({ name, status, running, symptom }) =>
+  #unhealthyMonitor(run: GroupRun): Condition | undefined {
+    const failing = this.monitors.find(({ name, status, running, symptom }) =>
       run.spec.healthy?.monitors.includes(name) &&
       (status === "error" || (running && symptom === "role-unknown" && !run.active))
     );
-    return ill && { kind: "unwell", monitor: ill.name };
+    return failing && { kind: "unwell", monitor: failing.name };
   }
 }

@@ -12,7 +12,7 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { isWon, type Lease, type LeaseExtension, newLease, outdate, waive } from "../votes/lease_record.ts";
+import { isWon, type Lease, type LeaseExtension, markTimingStale, newLease, waive } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import { isBlock } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
@@ -60,7 +60,7 @@ export class GroupRun extends GroupFacts {
   }
 
   /** The timing that the current configuration gives the group as it runs here. */
-  get timingOfFile(): GroupTiming {
+  get configuredTiming(): GroupTiming {
     const timing = this.waits.timing(this.spec);
     return this.lease?.isUnseen && timing.stopTimeMs === 0 ? groupTiming(this.local.spec, {}) : timing;
   }
@@ -109,10 +109,10 @@ export class GroupRun extends GroupFacts {
    * Gives up a long lease, which assumes that the group can be killed at once, because the group has turned out to need
    * the full stop time.
    */
-  unseen(): void {
+  requireFullStopTime(): void {
     const { lease } = this;
     if (lease) lease.isUnseen = true;
-    if (lease?.isStale || lease?.bridge) return outdate(lease);
+    if (lease?.isStale || lease?.bridge) return markTimingStale(lease);
     if (lease?.timing.killsFirst && lease.timing.stopTimeMs === 0) lease.shorter = groupTiming(this.local.spec, {});
   }
 
@@ -129,12 +129,12 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Records one more error against this server. */
-  blame(): void {
+  recordError(): void {
     this.state.errors += 1;
   }
 
   /** Removes one recorded error, because its cause is gone. */
-  pardon(): void {
+  retractError(): void {
     this.state.errors = Math.max(0, this.errors - 1);
   }
 
@@ -144,7 +144,7 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Clears the errors that are recorded against this server. */
-  forgive(): void {
+  clearErrors(): void {
     this.state.errors = 0;
     this.state.coolUntilMs = -Infinity;
     this.state.nextClaimMs = -Infinity;
@@ -152,12 +152,12 @@ export class GroupRun extends GroupFacts {
 
   /** Clears the errors and the failover count at an operator's request. Nothing starts or stops. */
   reset(): void {
-    this.forgive();
+    this.clearErrors();
     this.state.failovers = 0;
   }
 
   /** Sets whether a drain has moved the group away and it is not yet online again. */
-  sendAway(away: boolean): void {
+  setSentAway(away: boolean): void {
     this.state.sentAway = away;
   }
 
@@ -174,11 +174,11 @@ export class GroupRun extends GroupFacts {
     this.#enter("activating", this.why);
     this.failures.forget(this.spec.resources.slice(this.raised).map(({ name }) => name));
     this.state.attempt = 0;
-    this.#up();
+    this.#startNext();
   }
 
   /** Starts the remaining resources of a partly stopped group, at an operator's request. */
-  resume(): void {
+  startRemainingResources(): void {
     if (this.phase !== "online" || this.state.ceiling === Infinity) return;
     this.state.ceiling = Infinity;
     this.activate("start");
@@ -211,18 +211,18 @@ export class GroupRun extends GroupFacts {
       return this.#started(spec, failure, hooks, spec.activateRetries + 1);
     }
     if (failure) this.state.unfinished = [...this.state.unfinished, { resource, failure }];
-    if (this.state.finishing) this.#goOn(hooks);
+    if (this.state.finishing) this.#continueStart(hooks);
   }
 
   /**
    * Sets the monitors that the start still waits for. If none is left, the start continues, or fails with `failure`.
    */
-  awaits(monitors: readonly string[], failure: Failure | undefined, hooks: GroupHooks): void {
+  setAwaitedMonitors(monitors: readonly string[], failure: Failure | undefined, hooks: GroupHooks): void {
     const { awaited } = this;
     if (!awaited) return;
     this.state.awaited = monitors.length === 0 ? null : { ...awaited, monitors, told: true };
     if (monitors.length > 0) return;
-    if (awaited.resource === null) return this.#serve(awaited.beganMs);
+    if (awaited.resource === null) return this.#markOnline(awaited.beganMs);
     const spec = this.spec.resources[this.raised - 1]!;
     // The start command has succeeded, so another attempt would change nothing.
     this.#started(spec, failure, hooks, this.state.attempt);
@@ -231,10 +231,10 @@ export class GroupRun extends GroupFacts {
   /** Continues after the start of a resource has succeeded or failed. The resource gets `tries` attempts in total. */
   #started(spec: ResourceSpec, failure: Failure | undefined, hooks: GroupHooks, tries: number): void {
     const { epoch } = this, resource = spec.name;
-    this.failures.started(resource, failure);
+    this.failures.recordStart(resource, failure);
     if (!failure) {
       this.local.log(info({ kind: "activated", group: this.name, resource, epoch }));
-      return this.#goOn(hooks);
+      return this.#continueStart(hooks);
     }
     const why: Why = { kind: "start-failed", resource, failure };
     if (
@@ -243,54 +243,54 @@ export class GroupRun extends GroupFacts {
     const facts = { kind: "activation-failed", group: this.name, resource, epoch, failure, tries } as const;
     if (this.state.attempt < tries) {
       this.local.log(warning({ ...facts, next: this.state.attempt + 1 }));
-      this.#order(spec);
+      this.#commandStart(spec);
       return;
     }
     this.local.log(error(facts));
     this.failures.gaveUp(resource);
-    this.#failedForGood(spec, why, hooks);
+    this.#handleRetriesExhausted(spec, why, hooks);
   }
 
   /** Starts the next resource, unless the job of an earlier one has failed meanwhile. */
-  #goOn(hooks: GroupHooks): void {
+  #continueStart(hooks: GroupHooks): void {
     const failed = this.state.unfinished.find(({ failure }) => failure !== null);
     this.state.attempt = failed ? 1 : 0;
-    if (!failed) return this.#up();
+    if (!failed) return this.#startNext();
     this.state.unfinished = this.state.unfinished.filter((one) => one !== failed);
     this.#started(this.spec.resources.find(({ name }) => name === failed.resource)!, failed.failure!, hooks, 1);
   }
 
   /** Handles a start whose retries are used up: fails over as often as allowed, and then takes the final action. */
-  #failedForGood(spec: ResourceSpec, why: Why, hooks: GroupHooks): void {
+  #handleRetriesExhausted(spec: ResourceSpec, why: Why, hooks: GroupHooks): void {
     const { activateFailovers = Infinity, activateFinalAction: action = "none" } = spec;
     if (this.state.failovers < activateFailovers) {
       this.state.failovers += 1;
-      this.#fail();
-      return this.#down(0, "failover", false, why);
+      this.#recordFailedStart();
+      return this.#beginStop(0, "failover", false, why);
     }
     this.state.errors += 1;
     if (action === "continue") {
       this.local.log(warning({ kind: "left-out", group: this.name, resource: spec.name, epoch: this.epoch }));
-      return this.#goOn(hooks);
+      return this.#continueStart(hooks);
     }
     if (hooks.resourceFailed(this.name, action, "activation", why)) return;
     const index = this.spec.resources.indexOf(spec);
-    if (index > 0) return this.#without(index, why);
+    if (index > 0) return this.#stopFrom(index, why);
     hooks.giveUp(this.name, { kind: "start-failed", resource: spec.name, server: this.local.me });
-    this.#down(0, "stop", false, why);
+    this.#beginStop(0, "stop", false, why);
   }
 
   deactivated(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
     if (this.phase !== "deactivating" || epoch !== this.epoch) return;
     const spec = this.spec.resources[this.raised - 1];
     if (spec?.name !== resource) return;
-    this.failures.stopped(resource, failure);
+    this.failures.recordStop(resource, failure);
     if (!failure) {
       this.local.log(info({ kind: "deactivated", group: this.name, resource, epoch }));
       this.state.raised -= 1;
       this.state.attempt = 0;
       if (this.handsOver) this.local.urgent = true;
-      this.#downFurther();
+      this.#stopNext();
       return;
     }
     const why: Why = { kind: "stop-failed", resource, failure };
@@ -298,7 +298,7 @@ export class GroupRun extends GroupFacts {
     const stall = failure.timedOut ? spec.deactivateStallAction : undefined;
     if (stall === undefined && this.state.attempt <= spec.deactivateRetries) {
       this.local.log(warning({ ...facts, again: true }));
-      this.#orderDown(spec);
+      this.#commandStop(spec);
       return;
     }
     this.local.log(error({ ...facts, again: false }));
@@ -310,7 +310,7 @@ export class GroupRun extends GroupFacts {
   /** Stops all resources gracefully, then releases the group. */
   stop(cause: Cause, why: Why): void {
     if (this.phase !== "online" && this.phase !== "activating" && this.phase !== "stuck") return;
-    this.#down(0, cause, false, why);
+    this.#beginStop(0, cause, false, why);
   }
 
   /** Deactivates the resource and all that depend on it, and activates them again. */
@@ -320,20 +320,20 @@ export class GroupRun extends GroupFacts {
     // The restart of a whole group may be meant to repair its addresses.
     const later = index < 0 ? [] : this.spec.resources.slice(index + 1);
     const kept = later.filter(({ name, address }) => address && this.isResourceUp(name)).map(({ name }) => name);
-    this.#down(Math.max(0, index), "recover", true, why, kept);
+    this.#beginStop(Math.max(0, index), "recover", true, why, kept);
   }
 
   /** Deactivates the resource and all that depend on it; the rest stays up. Returns false if nothing would be left. */
   stopResource(resource: string, why: Why): boolean {
     const index = this.spec.resources.findIndex(({ name }) => name === resource);
     if (this.phase !== "online" || index <= 0) return false;
-    this.#without(index, why);
+    this.#stopFrom(index, why);
     return true;
   }
 
-  #without(index: number, why: Why): void {
+  #stopFrom(index: number, why: Why): void {
     this.state.ceiling = index;
-    this.#down(index, "stop", false, why);
+    this.#beginStop(index, "stop", false, why);
   }
 
   /**
@@ -362,12 +362,12 @@ export class GroupRun extends GroupFacts {
   }
 
   selfFenced(epoch: number): void {
-    if (this.phase === "emergency-stop" && epoch === this.epoch) this.#emergency.fenced();
+    if (this.phase === "emergency-stop" && epoch === this.epoch) this.#emergency.markFenced();
   }
 
   pauseHeld(epoch: number): void {
     if (!this.pauseState || epoch !== this.epoch) return;
-    this.#emergency.fenced();
+    this.#emergency.markFenced();
     this.pauseState.isHeld = true;
     this.local.log(warning({ kind: "paused", group: this.name, epoch, limitMs: this.spec.maxPauseMs ?? 0 }));
   }
@@ -375,7 +375,7 @@ export class GroupRun extends GroupFacts {
   pauseFailed(epoch: number, message: string): void {
     if (!this.paused || epoch !== this.epoch) return;
     const why: Why = { kind: "pause-failed", failure: { message } };
-    // The `resume` command has superseded the command under which the agent would clean up.
+    // The `startRemainingResources` command has superseded the command under which the agent would clean up.
     if (this.phase === "resuming") this.selfFence(why);
     else this.#endPause(why);
   }
@@ -404,7 +404,7 @@ export class GroupRun extends GroupFacts {
     this.local.log(info({ kind: "resumed", group: this.name, epoch, forMs }));
     this.#enter("online", { kind: "resumed", forMs });
     // A start that was still waiting for its monitors gets a new grace period.
-    if (this.state.startedFrom !== Infinity) this.#comeUp();
+    if (this.state.startedFrom !== Infinity) this.#finishStart();
   }
 
   /** Sets whether heartbeats waive the lease, which lets another server take over at once (`votes/waivers.ts`). */
@@ -423,30 +423,30 @@ export class GroupRun extends GroupFacts {
   giveUpCleanup(): void {
     this.state.lost = true;
     this.#enter("stuck", this.why);
-    this.#emergency.fenced();
+    this.#emergency.markFenced();
   }
 
   /**
    * Turns self-fencing into a graceful stop, because a majority has confirmed this server since it began
    * (`stopping/last_resort.ts`).
    */
-  relax(): void {
+  switchToGracefulStop(): void {
     const { emergency } = this.state;
     emergency.relaxedMs = Math.min(emergency.relaxedMs, this.local.nowMs);
     emergency.relaxations += 1;
     this.local.log(info({ kind: "emergency-stop-relaxed", group: this.name, epoch: this.epoch }));
-    this.#down(0, "emergency-stop", false, this.why);
+    this.#beginStop(0, "emergency-stop", false, this.why);
   }
 
   /** Returns to self-fencing, because the graceful stop has kept the group from another server for `forMs`. */
-  insist(forMs: number): void {
+  returnToSelfFencing(forMs: number): void {
     const why: Why = { kind: "stop-timeout", group: this.name, withinMs: forMs };
     this.local.log(error({ kind: "emergency-stop-resumed", group: this.name, epoch: this.epoch, why }));
     this.selfFence(why);
   }
 
   /** Drops any extension of the lease. If the lease has ended, only heartbeats sent from now on can renew it. */
-  doubtLease(): void {
+  requireFreshConfirmations(): void {
     delete this.lease?.extension;
     if (this.lease !== null && this.lease.endedMs !== null) this.lease.endedMs = this.local.nowMs;
   }
@@ -537,7 +537,7 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Triggers the last-resort action, because the leftovers of a previous agent can't be stopped. */
-  abandon(hooks: GroupHooks): void {
+  triggerLastResort(hooks: GroupHooks): void {
     this.state.lost = true;
     this.#enter("stuck", this.why);
     hooks.selfFencingFailed(this.name, this.local.spec.emergencyStop, this.why);
@@ -597,31 +597,31 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Activates the next resource. After the last one the group is online, once its monitors have passed. */
-  #up(): void {
+  #startNext(): void {
     const next = this.raised < this.state.ceiling ? this.spec.resources[this.raised] : undefined;
     if (!next) {
       this.state.finishing = this.state.unfinished.length > 0;
       if (this.state.finishing) return;
       if (this.raised === this.spec.resources.length) this.state.failovers = 0;
-      return this.#comeUp();
+      return this.#finishStart();
     }
     this.state.startedFrom = Math.min(this.state.startedFrom, this.raised);
     this.state.raised += 1;
-    this.#order(next);
+    this.#commandStart(next);
   }
 
   /** Continues once all resources that should run are up. */
-  #comeUp(): void {
+  #finishStart(): void {
     const beganMs = this.sinceMs;
     const started = this.spec.resources.slice(this.state.startedFrom, this.raised).map(({ name }) => name);
     const monitors = monitorsAfterStart(this.local.spec, this.name, started).map(({ name }) => name);
-    if (monitors.length === 0) return this.#serve(beganMs);
+    if (monitors.length === 0) return this.#markOnline(beganMs);
     this.#enter("online", this.why);
     this.state.awaited = { resource: null, monitors, told: false, beganMs };
   }
 
   /** Reports the group as online. */
-  #serve(beganMs: number): void {
+  #markOnline(beganMs: number): void {
     const { name: group, epoch } = this;
     this.state.startedFrom = Infinity;
     this.#enter("online", this.why);
@@ -635,7 +635,7 @@ export class GroupRun extends GroupFacts {
     this.local.log(info({ kind: "online", group, epoch, tookMs }));
   }
 
-  #order(resource: ResourceSpec): void {
+  #commandStart(resource: ResourceSpec): void {
     assert(this.phase === "activating", "a resource must start only while its group is starting");
     assert(
       this.spec.resources[this.raised - 1]?.name === resource.name,
@@ -660,7 +660,7 @@ export class GroupRun extends GroupFacts {
     });
   }
 
-  #down(floor: number, cause: Cause, again: boolean, why: Why, kept: readonly string[] = []): void {
+  #beginStop(floor: number, cause: Cause, again: boolean, why: Why, kept: readonly string[] = []): void {
     this.state.kept = kept;
     this.state.floor = floor;
     this.state.again = again;
@@ -668,19 +668,19 @@ export class GroupRun extends GroupFacts {
     this.state.attempt = 0;
     this.#enter("deactivating", why);
     this.local.log(info({ kind: "deactivating", group: this.name, epoch: this.epoch, again, why }));
-    this.#downFurther();
+    this.#stopNext();
   }
 
-  #downFurther(): void {
+  #stopNext(): void {
     const top = this.spec.resources[this.raised - 1];
-    if (this.raised > this.state.floor && top) return this.#orderDown(top);
+    if (this.raised > this.state.floor && top) return this.#commandStop(top);
     if (this.state.again) return this.activate("recover");
-    if (this.raised > 0) return this.#comeUp();
+    if (this.raised > 0) return this.#finishStart();
     this.state.stopTookMs = Math.round(this.local.nowMs - this.sinceMs);
     this.release(this.why);
   }
 
-  #orderDown(resource: ResourceSpec): void {
+  #commandStop(resource: ResourceSpec): void {
     this.state.attempt += 1;
     this.local.order({
       do: "deactivate",
@@ -694,7 +694,7 @@ export class GroupRun extends GroupFacts {
     });
   }
 
-  #fail(): void {
+  #recordFailedStart(): void {
     this.state.errors += 1;
     const coolDownMs = Math.min(MAX_COOL_DOWN_MS, COOL_DOWN_MS * 2 ** Math.min(16, this.errors - 1));
     this.state.coolUntilMs = this.local.nowMs + coolDownMs;
@@ -711,7 +711,7 @@ export class GroupRun extends GroupFacts {
       if (this.local.nowMs < this.state.emergency.deadlineMs) return void (this.state.emergency.failure = why);
       this.#emergency.logFailure(why, again, { group: this.name, epoch: this.epoch });
       if (again.withheld) this.state.why = { kind: "stop-again", failure: why, again: again.why };
-      this.#emergency.next();
+      this.#emergency.nextAttempt();
       return this.#orderSelfFencing();
     }
     this.state.emergency.deadlineMs = Infinity;

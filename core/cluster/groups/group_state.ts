@@ -202,7 +202,7 @@ export class GroupFacts {
   }
 
   /** How long the latest start and the latest stop took here, in milliseconds; null before the first. */
-  get took(): { startMs: number | null; stopMs: number | null } {
+  get lastDurations(): { startMs: number | null; stopMs: number | null } {
     return { startMs: this.state.startTookMs, stopMs: this.state.stopTookMs };
   }
 
@@ -259,7 +259,7 @@ export class GroupFacts {
   }
 
   /** True if self-fencing is taking the group down with no way to resume, or has failed to. */
-  get doomed(): boolean {
+  get isPastResuming(): boolean {
     return this.lost || (this.phase === "emergency-stop" && !this.paused);
   }
 
@@ -295,7 +295,7 @@ export class GroupFacts {
       return this.phase === "emergency-stop" || index === this.raised - 1 ? "offline-pending" : "online";
     }
     if (this.phase === "stuck" && index === this.raised - 1) return "offline-failure";
-    if (this.errors > 0 && this.failures.forGood(name)) return "online-failure";
+    if (this.errors > 0 && this.failures.hasFailedFinally(name)) return "online-failure";
     return index < this.raised ? "online" : "offline";
   }
 
@@ -307,6 +307,6 @@ export class GroupFacts {
   /** Returns whether the resource is up, as far as is known here. */
   isResourceUp(resource: string): boolean {
     const index = this.spec.resources.findIndex(({ name }) => name === resource);
-    return index >= 0 && index < this.raised && !this.failures.forGood(resource);
+    return index >= 0 && index < this.raised && !this.failures.hasFailedFinally(resource);
   }
 }

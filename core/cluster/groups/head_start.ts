@@ -45,11 +45,11 @@ export class HeadStart {
   ) {}
 
   /** Tracks the loss and return of quorum. Runs in every step. */
-  watch(): void {
+  trackQuorum(): void {
     const { nowMs, majority, spec: { groups, timing } } = this.local;
     // Where fencing replaces a vote, every failover begins without quorum.
     if (this.fencing.countsVotes || !groups.some(({ maxPauseMs }) => maxPauseMs)) return;
-    if (this.votes.visible(undefined, majority).length < majority) return void (this.state.lostMs ??= nowMs);
+    if (this.votes.reachable(undefined, majority).length < majority) return void (this.state.lostMs ??= nowMs);
     // A slow witness appears unreachable between its responses. That must not postpone a takeover repeatedly.
     if (nowMs - (this.state.lostMs ?? nowMs) >= LOST_HEARTBEATS * timing.intervalMs) {
       this.state.untilMs = nowMs + HEAD_START_SHARE * timing.leaseMs;
@@ -65,10 +65,10 @@ export class HeadStart {
     const record = this.voter.voteRecord(run.name);
     // A claim that was lost leaves a released record, which hides the winner.
     const holder = record.released
-      ? this.local.others.find((server) => mayBeActive(this.peers.news(server, run.name)?.status ?? "offline"))
+      ? this.local.others.find((server) => mayBeActive(this.peers.groupReport(server, run.name)?.status ?? "offline"))
       : record.holder;
-    if (!holder || this.fencing.stopped(holder)) return undefined;
-    const mayBePaused = this.peers.quietMs(holder) < run.timing.detectionMs + maxPauseMs;
+    if (!holder || this.fencing.isConfirmedOff(holder)) return undefined;
+    const mayBePaused = this.peers.sinceLastHeartbeatMs(holder) < run.timing.detectionMs + maxPauseMs;
     return mayBePaused ? { kind: "may-resume", server: holder, leftMs } : undefined;
   }
 }

@@ -12,11 +12,11 @@ import { hasNext } from "../numbers.ts";
 import type { Obstacle } from "../protocol/obstacle.ts";
 import type { Candidate } from "./placement.ts";
 import { error, info } from "../reasons.ts";
-import type { Asker, Why } from "../reasons/why.ts";
+import type { Requester, Why } from "../reasons/why.ts";
 
 /** The default intents of a group that has had no request: start automatically, or stay down (`startup: manual`). */
-const BY_ITSELF: Intent = Object.freeze({ version: 0, run: true, by: "cluster.yaml" });
-const NOT_BY_ITSELF: Intent = Object.freeze({ version: 0, run: false, by: "cluster.yaml" });
+const DEFAULT_AUTO_START: Intent = Object.freeze({ version: 0, run: true, by: "cluster.yaml" });
+const DEFAULT_MANUAL_START: Intent = Object.freeze({ version: 0, run: false, by: "cluster.yaml" });
 
 /** What has been logged about intents. The intents themselves are in the durable state. */
 export interface IntentsState {
@@ -38,7 +38,7 @@ export class Intents {
   }
 
   of(group: string): Intent {
-    return this.local.durable.intents[group] ?? (this.#manual.has(group) ? NOT_BY_ITSELF : BY_ITSELF);
+    return this.local.durable.intents[group] ?? (this.#manual.has(group) ? DEFAULT_MANUAL_START : DEFAULT_AUTO_START);
   }
 
   /** Returns the latest version whose move has been executed, as far as this server knows. */
@@ -46,21 +46,21 @@ export class Intents {
     return this.local.durable.served[group] ?? -1;
   }
 
-  serve(group: string): void {
+  markServed(group: string): void {
     this.#recordServed(group, this.of(group).version);
   }
 
   /** Returns the target server of a move that is still pending; undefined if there is none. */
-  wanted(group: string): string | undefined {
+  pendingMoveTarget(group: string): string | undefined {
     const intent = this.of(group);
     return intent.version > this.served(group) ? intent.to : undefined;
   }
 
   receive(heartbeat: AdmittedHeartbeat): void {
     for (const { name } of this.local.spec.groups) {
-      const news = heartbeat.groups[name];
-      if (!news) continue;
-      const { intent: theirs, served } = news;
+      const report = heartbeat.groups[name];
+      if (!report) continue;
+      const { intent: theirs, served } = report;
       // `served` can't exceed the intent's version. Such a value would mark all later moves as executed.
       if (served <= theirs.version) this.#recordServed(name, served);
       if (!overrules(theirs, this.of(name))) continue;
@@ -76,9 +76,9 @@ export class Intents {
   }
 
   /** Records a new intent, unless the version counter is exhausted (`numbers.ts`). */
-  want(group: string, change: Pick<Intent, "run" | "to" | "recovery" | "frozen">, by: Asker): void {
+  record(group: string, change: Pick<Intent, "run" | "to" | "recovery" | "frozen">, by: Requester): void {
     if (!hasNext(this.of(group).version)) {
-      if (!this.state.ended.has(group)) this.local.log(error(this.#end(group)));
+      if (!this.state.ended.has(group)) this.local.log(error(this.#exhaustedReason(group)));
       this.state.ended.add(group);
       return;
     }
@@ -90,7 +90,7 @@ export class Intents {
    * Accepts or refuses an operator's request. A request that is impossible now is refused with the reason, not queued.
    * `held` is why the group could not start again, and `obstacle` why it would not work on the target of a move.
    */
-  ask(
+  handleRequest(
     request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>,
     candidates: readonly Candidate[] | undefined,
     held?: Why,
@@ -101,7 +101,7 @@ export class Intents {
       this.local.refused = { kind: "no-group", group, groups: this.local.spec.groups.map(({ name }) => name) };
       return;
     }
-    this.local.refused = this.spent(group);
+    this.local.refused = this.refusalIfExhausted(group);
     if (this.local.refused !== undefined) return;
     if (op === "move") {
       const target = candidates.find(({ server }) => server === request.to);
@@ -112,26 +112,26 @@ export class Intents {
         return;
       }
       if (!target.alive || !target.ready || target.slow !== undefined) {
-        const is = target.why ?? target.slow ?? { kind: "not-ready" };
-        this.local.refused = { kind: "target-not-ready", group, server: request.to, is };
+        const condition = target.why ?? target.slow ?? { kind: "not-ready" };
+        this.local.refused = { kind: "target-not-ready", group, server: request.to, is: condition };
         return;
       }
       if (held !== undefined) return void (this.local.refused = { kind: "move-held", group, why: held });
       if (obstacle) return void (this.local.refused = { kind: "target-unfit", group, server: request.to, obstacle });
-      this.want(group, { run: true, to: request.to }, by);
+      this.record(group, { run: true, to: request.to }, by);
       this.local.log(info({ kind: "operator-moves", group, by, to: request.to }));
       return;
     }
-    this.want(group, { run: op === "start" }, by);
+    this.record(group, { run: op === "start" }, by);
     this.local.log(info({ kind: op === "start" ? "operator-starts" : "operator-stops", group, by }));
   }
 
   /** Returns a refusal if the group's version counter is exhausted; otherwise undefined. */
-  spent(group: string): Why | undefined {
-    return hasNext(this.of(group).version) ? undefined : this.#end(group);
+  refusalIfExhausted(group: string): Why | undefined {
+    return hasNext(this.of(group).version) ? undefined : this.#exhaustedReason(group);
   }
 
-  #end(group: string): { kind: "intents-ended"; group: string; version: number } {
+  #exhaustedReason(group: string): { kind: "intents-ended"; group: string; version: number } {
     return { kind: "intents-ended", group, version: this.of(group).version };
   }
 }

@@ -90,7 +90,7 @@ export class Leave {
   }
 
   /** True if the machine will also be shut down or rebooted. */
-  get power(): boolean {
+  get hasPowerAction(): boolean {
     return this.state.power !== null;
   }
 
@@ -102,7 +102,7 @@ export class Leave {
   /** Begins the shutdown. `keep` lists the groups that should keep running because the agent restarts. */
   begin(why: Why, keep: readonly string[] = []): void {
     if (this.state.reason !== null) return;
-    this.restarts.ask(keep);
+    this.restarts.keepRunning(keep);
     this.state.reason = why;
     this.local.log(info({ kind: "leaving", me: this.local.me, why }));
     this.local.urgent = true;
@@ -126,11 +126,11 @@ export class Leave {
     if (this.state.reason === null || this.state.exited) return;
     const isStuck = this.groups.some((run) => run.phase === "stuck");
     if (this.state.evacuationEndsMs !== null || (isStuck && this.state.power)) return this.#evacuate();
-    const hurries = this.state.forced || this.restarts.keepsAny;
+    const skipsWaits = this.state.forced || this.restarts.keepsAny;
     for (const run of this.groups) {
       if (run.frozen || run.blocked) continue;
       if (this.restarts.keeps(run)) continue;
-      const waits = !hurries && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
+      const waits = !skipsWaits && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
       if (!waits) run.stop("stop", { kind: "leaves", server: this.local.me });
     }
     if (this.groups.some((run) => run.phase === "stuck")) return;
@@ -140,7 +140,7 @@ export class Leave {
     if (this.state.downMs === null) {
       this.state.downMs = this.local.nowMs;
       this.local.urgent = true;
-      this.#handOver();
+      this.#transferVoteIfNeeded();
     }
     const waitMs = this.local.spec.timing.leaseMs / (this.restarts.keepsAny ? 2 : 1);
     if (!this.state.voteTransferDone && !this.voteTransfer.given && this.local.nowMs - this.state.downMs < waitMs) {
@@ -148,8 +148,8 @@ export class Leave {
     }
     // Wait one more interval, so that the others receive the announcement even if one packet is lost.
     if (this.local.nowMs - this.state.downMs < this.local.spec.timing.intervalMs) return;
-    if (!hurries && this.#anotherStops()) return;
-    this.#end();
+    if (!skipsWaits && this.#isAnotherStillStopping()) return;
+    this.#exit();
   }
 
   /** Stops the groups that are not stuck, and exits as soon as waiting is useless or unsafe. */
@@ -157,10 +157,10 @@ export class Leave {
     const { state, local: { nowMs, me, spec: { timing: { intervalMs } } } } = this;
     if (state.exited) return;
     // The next step may be an interval away.
-    if (!state.power || !this.groups.every((run) => this.#mayStayUpUntil(run, nowMs + intervalMs))) return this.#end();
+    if (!state.power || !this.groups.every((run) => this.#mayStayUpUntil(run, nowMs + intervalMs))) return this.#exit();
     const others = this.groups.filter((run) => run.leased && run.phase !== "stuck");
     if (state.evacuationEndsMs === null) {
-      if (others.length === 0) return this.#end();
+      if (others.length === 0) return this.#exit();
       const withinMs = Math.max(EVACUATION_MS, ...others.map(({ timing }) => timing.stopTimeMs));
       state.evacuationEndsMs = nowMs + withinMs;
       const groups = others.map(({ name }) => name);
@@ -170,7 +170,7 @@ export class Leave {
     if (others.length === 0) {
       state.evacuationEndsMs = Math.min(state.evacuationEndsMs, nowMs + RELEASE_INTERVALS * intervalMs);
     }
-    if (nowMs >= state.evacuationEndsMs) this.#end();
+    if (nowMs >= state.evacuationEndsMs) this.#exit();
   }
 
   #mayStayUpUntil({ phase, lost, lease }: GroupRun, ms: number): boolean {
@@ -182,9 +182,9 @@ export class Leave {
    * Returns whether another leaving server is still stopping a group, and so needs this server's votes. That stop has
    * its own deadlines.
    */
-  #anotherStops(): boolean {
+  #isAnotherStillStopping(): boolean {
     return this.local.others.some((server) => {
-      const heartbeat = this.peers.fresh(server) ? this.peers.heartbeat(server) : null;
+      const heartbeat = this.peers.isReachable(server) ? this.peers.heartbeat(server) : null;
       if (!heartbeat?.leaving || heartbeat.left) return false;
       return Object.values(heartbeat.groups).some(({ status }) => status === "online" || status === "offline-pending");
     });
@@ -193,20 +193,20 @@ export class Leave {
   /** Returns the occasion of the stop. If no server stays, the whole cluster stops. */
   #occasion(): StopOccasion {
     const stays = this.local.others.some((server) =>
-      this.peers.fresh(server) && !this.peers.left(server) && !this.peers.heartbeat(server)?.leaving
+      this.peers.isReachable(server) && !this.peers.left(server) && !this.peers.heartbeat(server)?.leaving
     );
     return stays ? "server" : "cluster";
   }
 
   /** Transfers this server's vote if the remaining servers would have no majority without it. */
-  #handOver(): void {
-    const stay = this.local.others.filter((server) => this.peers.fresh(server) && !this.peers.left(server));
-    const votes = new Set(stay.flatMap((server) => this.peers.heartbeat(server)?.votes ?? []));
-    const activeServer = stay.find((server) =>
-      this.groups.some(({ name }) => this.peers.news(server, name)?.status === "online")
+  #transferVoteIfNeeded(): void {
+    const remaining = this.local.others.filter((server) => this.peers.isReachable(server) && !this.peers.left(server));
+    const votes = new Set(remaining.flatMap((server) => this.peers.heartbeat(server)?.votes ?? []));
+    const activeServer = remaining.find((server) =>
+      this.groups.some(({ name }) => this.peers.groupReport(server, name)?.status === "online")
     );
-    const taker = [activeServer, ...stay].find((server) =>
-      server !== undefined && this.waits.isKeptBy(server) && this.revisions.mayGetVote(server)
+    const taker = [activeServer, ...remaining].find((server) =>
+      server !== undefined && this.waits.canKeepPromises(server) && this.revisions.mayGetVote(server)
     );
     // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has
     // just started may reach it without having its vote yet.
@@ -224,11 +224,11 @@ export class Leave {
     this.voteTransfer.give(taker);
   }
 
-  #end(): void {
+  #exit(): void {
     const { reason, exited } = this.state;
     if (exited || reason === null) return;
     this.state.exited = true;
-    this.voteTransfer.giveUp();
+    this.voteTransfer.logIfUnconfirmed();
     const facts = { me: this.local.me, why: reason };
     this.local.log(this.left ? info({ kind: "left", ...facts }) : warning({ kind: "left-at-once", ...facts }));
     this.local.urgent = true;

@@ -13,21 +13,21 @@ import { type GroupStatus, mayBeActive } from "./status.ts";
 import type { Absence } from "../votes/absence.ts";
 
 /** The other servers, as one server knows them. */
-export class Others {
+export class PeerCandidates {
   constructor(private readonly local: Local, private readonly peers: Peers, private readonly absence: Absence) {}
 
   /** Describes another server as a candidate for a group. `last` is true if it was the last to run the group. */
   candidate(server: string, group: string, last: boolean): Candidate {
-    const news = this.peers.news(server, group);
-    const heard = this.peers.fresh(server) && !this.peers.left(server);
-    if (news && heard) {
-      const candidate: Candidate = { server, alive: true, last, ...pickEligibility(news) };
-      if (news.unwell?.kind !== "unchecked") return candidate;
+    const report = this.peers.groupReport(server, group);
+    const isReachable = this.peers.isReachable(server) && !this.peers.left(server);
+    if (report && isReachable) {
+      const candidate: Candidate = { server, alive: true, last, ...pickEligibility(report) };
+      if (report.unwell?.kind !== "unchecked") return candidate;
       delete candidate.unwell;
       return { ...candidate, unchecked: true };
     }
-    const why = heard ? { kind: "has-other-file", group } as const : this.absence.of(server);
-    return { server, alive: false, last, ready: false, why, errors: news?.errors ?? 0 };
+    const why = isReachable ? { kind: "has-other-file", group } as const : this.absence.of(server);
+    return { server, alive: false, last, ready: false, why, errors: report?.errors ?? 0 };
   }
 
   /**
@@ -36,17 +36,17 @@ export class Others {
    */
   activeServer(group: string, holder: string | null): { server: string; status: GroupStatus } | undefined {
     const held = holder === null ? undefined : this.status(holder, group);
-    if (held !== undefined && !this.peers.news(holder!, group)?.waives) return { server: holder!, status: held };
+    if (held !== undefined && !this.peers.groupReport(holder!, group)?.waives) return { server: holder!, status: held };
     for (const server of this.local.others) {
       const status = this.status(server, group);
-      if (status !== undefined && !this.peers.news(server, group)?.waives) return { server, status };
+      if (status !== undefined && !this.peers.groupReport(server, group)?.waives) return { server, status };
     }
     return undefined;
   }
 
   /** Returns whether a server has removed the addresses of a group, and is about to release it. */
   handsOver(server: string, group: string): boolean {
-    return this.peers.news(server, group)?.handsOver === true && this.peers.fresh(server);
+    return this.peers.groupReport(server, group)?.handsOver === true && this.peers.isReachable(server);
   }
 
   /** Returns whether a server's agent is shutting down. Its monitors then report nothing. */
@@ -59,12 +59,14 @@ export class Others {
    * release does not report them.
    */
   obstacles(server: string): readonly Obstacle[] | undefined {
-    return this.peers.fresh(server) && !this.peers.left(server) ? this.peers.heartbeat(server)?.obstacles : undefined;
+    return this.peers.isReachable(server) && !this.peers.left(server)
+      ? this.peers.heartbeat(server)?.obstacles
+      : undefined;
   }
 
   /** Returns the group's status on another server if it may be active there; otherwise undefined. */
   status(server: string, group: string): GroupStatus | undefined {
-    const status = this.peers.fresh(server) ? this.peers.news(server, group)?.status : undefined;
+    const status = this.peers.isReachable(server) ? this.peers.groupReport(server, group)?.status : undefined;
     return status !== undefined && mayBeActive(status) ? status : undefined;
   }
 }

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Again } from "../stopping/emergency_stop.ts";
-import type { Asker, Why } from "../reasons/why.ts";
+import type { SelfFenceRetry } from "../stopping/emergency_stop.ts";
+import type { Requester, Why } from "../reasons/why.ts";
 import type { FinalCause, GroupFinalAction, PowerAction } from "../spec.ts";
 import type { GroupStatus } from "./status.ts";
 
@@ -53,9 +53,9 @@ export interface GroupHooks {
    * Returns why a group that failed to stop after its lease expired gets another attempt at self-fencing; undefined if
    * the final action must follow.
    */
-  selfFencingAgain(group: string, tries: number): Again | undefined;
+  selfFencingAgain(group: string, tries: number): SelfFenceRetry | undefined;
   /** Executes the final action for a group that failed to stop after its lease expired. */
   selfFencingFailed(group: string, action: PowerAction, why: Why): void;
   /** Keeps the group down until an operator starts it. */
-  giveUp(group: string, by: Asker): void;
+  giveUp(group: string, by: Requester): void;
 }

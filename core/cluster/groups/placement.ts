@@ -13,7 +13,7 @@
  *
  * @module
  */
-import type { Asker, Condition, Passed, Why } from "../reasons/why.ts";
+import type { Condition, PassedOver, Requester, Why } from "../reasons/why.ts";
 import type { Policy } from "../spec.ts";
 
 /** A server as placement sees it. */
@@ -47,53 +47,59 @@ export interface Placement {
 }
 
 /** The policy and the request that placement takes into account. */
-export interface Wish {
+export interface PlacementRequest {
   policy?: Policy | undefined;
   /** The server that an operator requested. */
   wanted?: string | undefined;
   /** The operator or component that made the request. */
-  by?: Asker;
+  by?: Requester;
 }
 
 /** Chooses among `candidates`, which are in the order of the group's servers. */
-export function place(candidates: readonly Candidate[], wish: Wish = {}): Placement {
-  const able = candidates.filter((candidate) => candidate.alive && candidate.ready);
-  const living = prefer(able, ({ hangs }) => hangs === undefined);
-  const asked = living.find((candidate) =>
-    candidate.server === wish.wanted && (candidate.slow === undefined || !outrun(candidate, living))
+export function place(candidates: readonly Candidate[], request: PlacementRequest = {}): Placement {
+  const eligible = candidates.filter((candidate) => candidate.alive && candidate.ready);
+  const responsive = prefer(eligible, ({ hangs }) => hangs === undefined);
+  const requested = responsive.find((candidate) =>
+    candidate.server === request.wanted &&
+    (candidate.slow === undefined || !hasFasterAlternative(candidate, responsive))
   );
-  if (asked) {
-    const { server } = asked;
-    return { server, why: { kind: "asked-for", by: wish.by ?? "an operator", server } };
+  if (requested) {
+    const { server } = requested;
+    return { server, why: { kind: "asked-for", by: request.by ?? "an operator", server } };
   }
-  if (able.length === 0) return { server: undefined, why: { kind: "none-able", before: passed(candidates) } };
-  const choice = prefer(prefer(living, ({ unwell }) => unwell === undefined), ({ crowded }) => crowded === undefined);
+  if (eligible.length === 0) {
+    return { server: undefined, why: { kind: "none-able", before: whyPassedOver(candidates) } };
+  }
+  const choice = prefer(
+    prefer(responsive, ({ unwell }) => unwell === undefined),
+    ({ crowded }) => crowded === undefined,
+  );
   const fewest = Math.min(...choice.map(({ errors }) => errors));
-  const sound = wish.policy === "priority" ? choice : choice.filter(({ errors }) => errors === fewest);
-  const well = prefer(sound, ({ slow }) => slow === undefined);
-  const last = wish.policy === "last" ? well.find((candidate) => candidate.last) : undefined;
+  const leastFailing = request.policy === "priority" ? choice : choice.filter(({ errors }) => errors === fewest);
+  const fast = prefer(leastFailing, ({ slow }) => slow === undefined);
+  const last = request.policy === "last" ? fast.find((candidate) => candidate.last) : undefined;
   if (last) return { server: last.server, why: { kind: "had-it-last", server: last.server } };
   // There always is one: `choice` is not empty, and at least one candidate has the fewest errors.
-  const best = well[0]!;
+  const best = fast[0]!;
   const { server } = best;
   const before = candidates.slice(0, candidates.indexOf(best));
   if (before.length === 0) return { server, why: { kind: "first", server } };
-  return { server, why: { kind: "next", server, before: passed(before, best, fewest) } };
+  return { server, why: { kind: "next", server, before: whyPassedOver(before, best, fewest) } };
 }
 
 /** Returns whether some candidate is not slow and has no more errors than this one. */
-function outrun({ errors }: Candidate, candidates: readonly Candidate[]): boolean {
+function hasFasterAlternative({ errors }: Candidate, candidates: readonly Candidate[]): boolean {
   return candidates.some((other) => other.slow === undefined && other.errors <= errors);
 }
 
 /** Returns the candidates that match, or all of them if none does. */
-function prefer(candidates: readonly Candidate[], are: (candidate: Candidate) => boolean): readonly Candidate[] {
-  const some = candidates.filter(are);
+function prefer(candidates: readonly Candidate[], matches: (candidate: Candidate) => boolean): readonly Candidate[] {
+  const some = candidates.filter(matches);
   return some.length > 0 ? some : candidates;
 }
 
 /** Returns, for each of `candidates`, why it was passed over in favour of `best`. */
-function passed(candidates: readonly Candidate[], best?: Candidate, fewestErrors = Infinity): Passed[] {
+function whyPassedOver(candidates: readonly Candidate[], best?: Candidate, fewestErrors = Infinity): PassedOver[] {
   return candidates.map(({ server, why, slow, unwell, crowded, errors }) => {
     if (why !== undefined) return { server, is: why };
     if (slow !== undefined && best?.slow === undefined) return { server, is: slow };

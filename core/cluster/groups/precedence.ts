@@ -26,11 +26,11 @@ export class Precedence {
 
   /** Returns why this server gives others more time before it claims; undefined if it does not. */
   whyWait(run: GroupRun, chosenMs: number): Why | undefined {
-    return this.#unheardBefore(run) ?? this.#unsettledBefore(run, chosenMs) ?? this.headStart.waitsFor(run);
+    return this.#waitAfterStart(run) ?? this.#waitAfterPartition(run, chosenMs) ?? this.headStart.waitsFor(run);
   }
 
   /** Returns the servers that placement would prefer to this one if they were eligible. */
-  #before(run: GroupRun): string[] {
+  #preferredServers(run: GroupRun): string[] {
     const { me } = this.local;
     const { crowded } = this.restraints.of(run);
     if (crowded !== undefined) return run.spec.servers.filter((server) => server !== me);
@@ -41,25 +41,25 @@ export class Precedence {
   }
 
   /** After this server's start, waits for preferred servers to become reachable and ready. */
-  #unheardBefore(run: GroupRun): Why | undefined {
+  #waitAfterStart(run: GroupRun): Why | undefined {
     const { startedMs, spec: { timing: { detectionMs } } } = this.local;
     // This also applies to a group that a new configuration has added, because others may apply it a moment later.
     const untilMs = run.bornMs + detectionMs;
-    if (this.local.nowMs >= untilMs || this.intents.wanted(run.name) === this.local.me) return undefined;
-    const before = this.#before(run);
+    if (this.local.nowMs >= untilMs || this.intents.pendingMoveTarget(run.name) === this.local.me) return undefined;
+    const before = this.#preferredServers(run);
     const leftMs = Math.ceil(untilMs - this.local.nowMs);
-    const gets = { kind: "comes-before", group: run.name, leftMs } as const;
+    const wait = { kind: "comes-before", group: run.name, leftMs } as const;
     for (const server of before) {
       if (!this.peers.everHeard(server)) {
         if (this.local.nowMs >= startedMs + detectionMs) continue;
-        return { ...gets, server, for: "to-be-heard" };
+        return { ...wait, server, for: "to-be-heard" };
       }
-      const news = this.peers.news(server, run.name);
-      if (!news && this.peers.fresh(server) && !this.peers.left(server)) {
-        return { ...gets, server, for: "to-hear" };
+      const report = this.peers.groupReport(server, run.name);
+      if (!report && this.peers.isReachable(server) && !this.peers.left(server)) {
+        return { ...wait, server, for: "to-hear" };
       }
-      const sweeping = news && !news.ready && !news.idle && news.status === "offline";
-      if (sweeping) return { ...gets, server, for: "to-get-ready" };
+      const sweeping = report && !report.ready && !report.idle && report.status === "offline";
+      if (sweeping) return { ...wait, server, for: "to-get-ready" };
     }
     return undefined;
   }
@@ -67,12 +67,12 @@ export class Precedence {
   /**
    * After a network partition, waits one heartbeat interval for preferred servers to report that they are ready again.
    */
-  #unsettledBefore(run: GroupRun, chosenMs: number): Why | undefined {
+  #waitAfterPartition(run: GroupRun, chosenMs: number): Why | undefined {
     if (this.local.nowMs - chosenMs >= this.local.spec.timing.intervalMs) return undefined;
-    const unsettled = this.#before(run).find((server) => {
-      const isThere = this.peers.fresh(server) && !this.peers.left(server) && !this.peers.died(server);
-      const news = isThere && this.peers.news(server, run.name);
-      return news && !news.ready && news.status === "offline";
+    const unsettled = this.#preferredServers(run).find((server) => {
+      const isReachable = this.peers.isReachable(server) && !this.peers.left(server) && !this.peers.died(server);
+      const report = isReachable && this.peers.groupReport(server, run.name);
+      return report && !report.ready && report.status === "offline";
     });
     return unsettled === undefined ? undefined : { kind: "comes-before-soon", server: unsettled };
   }

@@ -32,17 +32,17 @@ export class Restraints {
     const drain = this.standing.drain(this.local.me);
     if (!drain) return exclusion;
     const drained = { kind: "drained", by: drain.by, reason: drain.reason ?? null } as const;
-    const mayStart = !drain.force && this.#isOwn(run);
+    const mayStart = !drain.force && this.#ranHereLast(run);
     return { ...(mayStart ? {} : { forbidden: drained }), crowded: drained, ...exclusion };
   }
 
   /** Returns whether no other server is known to have had the group since this one. */
-  #isOwn({ name, sentAway }: GroupRun): boolean {
+  #ranHereLast({ name, sentAway }: GroupRun): boolean {
     if (sentAway) return true;
     const { won, holder, epoch } = this.voter.voteRecord(name);
     if (!won || holder !== this.local.me) return false;
     return this.local.others.every((server) => {
-      const theirs = this.peers.news(server, name)?.voteRecord;
+      const theirs = this.peers.groupReport(server, name)?.voteRecord;
       return !theirs?.won || theirs.holder === this.local.me || theirs.epoch < epoch;
     });
   }

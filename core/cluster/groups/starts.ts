@@ -27,18 +27,18 @@ import type { Why } from "../reasons/why.ts";
 import type { Leases } from "../votes/lease.ts";
 
 /** The initial limit on the groups that one server claims or starts at the same time. */
-const STARTS_AT_ONCE = 4;
+const INITIAL_START_LIMIT = 4;
 /** The share of the tolerated stall (`pauseMs`) after which an engine step counts as late. */
 const LATE_SHARE = 0.5;
 /** A lease with less than this share of its time left counts as confirmed late. */
-const THIN_SHARE = 0.25;
+const LOW_LEASE_SHARE = 0.25;
 /** The longest wait at a cold start, per group, as a share of the detection time. */
-const COLD_SHARE = 0.5;
+const COLD_START_WAIT_SHARE = 0.5;
 /** After a lag at a cold start, the limit does not grow for this many detection times. */
-const CAREFUL_DETECTION_TIMES = 6;
+const NO_GROWTH_DETECTION_TIMES = 6;
 
 /** The facts that decide whether another group may start. */
-export interface StartsState {
+export interface StartThrottleState {
   /** When the next step is due at the latest; Infinity before the first. */
   dueMs: number;
   /** When the latest late step was, and by how many milliseconds it was late. */
@@ -53,7 +53,7 @@ export interface StartsState {
 }
 
 /** Returns the state before the first step. */
-export function newStarts(): StartsState {
+export function newStartThrottle(): StartThrottleState {
   return {
     dueMs: Infinity,
     lateMs: -Infinity,
@@ -65,9 +65,9 @@ export function newStarts(): StartsState {
 }
 
 /** The limit on concurrent group starts on one server. */
-export class Starts {
+export class StartThrottle {
   constructor(
-    private readonly state: StartsState,
+    private readonly state: StartThrottleState,
     private readonly local: Local,
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
@@ -75,7 +75,7 @@ export class Starts {
   ) {}
 
   /** Records whether this step is late. Runs at the beginning of each step. */
-  stepped(): void {
+  recordStep(): void {
     const { nowMs, spec: { timing } } = this.local;
     const byMs = nowMs - this.state.dueMs;
     if (byMs < timing.pauseMs * LATE_SHARE) return;
@@ -84,7 +84,7 @@ export class Starts {
   }
 
   /** Runs at the end of each step, and notes when the next one is due. */
-  due(wakeMs: number): void {
+  setNextStepDue(wakeMs: number): void {
     this.state.dueMs = wakeMs;
   }
 
@@ -94,17 +94,17 @@ export class Starts {
   }
 
   /** Notes that overload has slowed down a write to the witness. */
-  strained(): void {
+  recordOverload(): void {
     this.state.strainedMs = this.local.nowMs;
   }
 
   /** Notes that a group runs, here or elsewhere. */
-  runs({ name }: GroupRun): void {
+  recordRunning({ name }: GroupRun): void {
     this.state.seenRunning.add(name);
   }
 
   /** Notes that a group is claimed now. */
-  begun(): void {
+  recordClaim(): void {
     this.state.latestMs = this.local.nowMs;
   }
 
@@ -112,7 +112,7 @@ export class Starts {
    * Returns whether so many groups are starting that a claim has to wait although it could be won. One write may win
    * several claims at once.
    */
-  full(run: GroupRun): boolean {
+  isAtLimit(run: GroupRun): boolean {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
     return this.groups.filter((other) =>
       other !== run && other.phase === "activating" && nowMs - other.sinceMs < detectionMs
@@ -122,22 +122,23 @@ export class Starts {
   #limit(run: GroupRun): number {
     const { nowMs, spec: { timing: { detectionMs, leaseMs } } } = this.local;
     if (nowMs - this.state.strainedMs < leaseMs) return 1;
-    if (this.#coldLeftMs(run, CAREFUL_DETECTION_TIMES) > 0) return STARTS_AT_ONCE;
+    if (this.#coldStartLeftMs(run, NO_GROWTH_DETECTION_TIMES) > 0) return INITIAL_START_LIMIT;
     // A late step resets the growth of the limit.
     const fromMs = Math.max(nowMs - detectionMs, this.state.lateMs, this.state.strainedMs + leaseMs);
-    return STARTS_AT_ONCE + this.groups.filter(({ phase, sinceMs }) => phase === "online" && sinceMs > fromMs).length;
+    return INITIAL_START_LIMIT +
+      this.groups.filter(({ phase, sinceMs }) => phase === "online" && sinceMs > fromMs).length;
   }
 
   /** Returns what a group waits for before it is claimed; undefined if it may be claimed. */
   waitsFor(run: GroupRun): Why | undefined {
     const { nowMs, me, spec: { timing: { detectionMs } } } = this.local;
     const others = this.groups.filter((other) => other !== run);
-    const rising = others.filter(({ phase, sinceMs }) =>
+    const starting = others.filter(({ phase, sinceMs }) =>
       (phase === "claiming" || phase === "activating") && nowMs - sinceMs < detectionMs
     );
     const limit = this.#limit(run);
-    if (rising.length >= limit) return { kind: "starts-at-once", server: me, limit };
-    const coldMs = this.#coldLeftMs(run, 1);
+    if (starting.length >= limit) return { kind: "starts-at-once", server: me, limit };
+    const coldMs = this.#coldStartLeftMs(run, 1);
     if (coldMs > 0) return { kind: "cluster-busy", server: me, leftMs: coldMs };
     const leftMs = Math.ceil(this.state.latestMs + detectionMs - nowMs);
     if (leftMs <= 0 || !others.some(({ active, phase }) => active || phase === "claiming")) return undefined;
@@ -148,11 +149,11 @@ export class Starts {
    * Returns how much longer a group may be held back because of a cold start, in milliseconds; 0 unless confirmations
    * have lagged within the last `detectionTimes` detection times.
    */
-  #coldLeftMs({ name }: GroupRun, detectionTimes: number): number {
+  #coldStartLeftMs({ name }: GroupRun, detectionTimes: number): number {
     const { nowMs, startedMs, spec: { timing } } = this.local;
     if (this.lateness.laggedAgoMs >= detectionTimes * timing.detectionMs) return 0;
-    if (this.groups.length <= STARTS_AT_ONCE || this.state.seenRunning.has(name)) return 0;
-    return Math.ceil(startedMs + this.groups.length * COLD_SHARE * timing.detectionMs - nowMs);
+    if (this.groups.length <= INITIAL_START_LIMIT || this.state.seenRunning.has(name)) return 0;
+    return Math.ceil(startedMs + this.groups.length * COLD_START_WAIT_SHARE * timing.detectionMs - nowMs);
   }
 
   /** Returns how this server is late, which may hold a group back for `leftMs` more; undefined if it is not late. */
@@ -161,10 +162,10 @@ export class Starts {
     if (this.isLate) {
       return { kind: "late", server: me, byMs: Math.round(this.state.lateByMs), leftMs };
     }
-    const thin = this.groups.find((run) =>
+    const nearlyExpired = this.groups.find((run) =>
       run.active && run.lease && isWon(run.lease) &&
-      this.leases.untilMs(run.lease) - nowMs < run.timing.leaseMs * THIN_SHARE
+      this.leases.untilMs(run.lease) - nowMs < run.timing.leaseMs * LOW_LEASE_SHARE
     );
-    return thin && { kind: "lease-late", server: me, group: thin.name, leftMs };
+    return nearlyExpired && { kind: "lease-late", server: me, group: nearlyExpired.name, leftMs };
   }
 }

@@ -26,7 +26,7 @@ export class Succession {
 
   /** Returns why a claim would not win now; undefined if it would. */
   waitsFor(run: GroupRun): Why | undefined {
-    const pinned = this.#pinned(run);
+    const pinned = this.#waitForPins(run);
     if (pinned !== undefined) return pinned;
     // Only a server that would win fences others. It then claims only with the votes that are certain.
     const presumed = this.votes.agreement(run.name, true);
@@ -34,7 +34,7 @@ export class Succession {
     // With strong votes, fencing is only a second safeguard against a silent holder. A released group has no holder.
     const isFree = this.fencing.required && !this.fencing.contested &&
       this.votes.showsReleased(run.name, presumed.votes);
-    const unfenced = isFree ? undefined : this.fencing.waitsFor(run);
+    const unfenced = isFree ? undefined : this.fencing.fenceBeforeClaim(run);
     if (unfenced !== undefined) return unfenced;
     const agreement = this.votes.agreement(run.name);
     return agreement.enough ? undefined : agreement.missing;
@@ -44,11 +44,11 @@ export class Succession {
    * Returns why a thawed group is still pinned to an unreachable server, that is, reserved for it (`freeze/pins.ts`).
    * If a fence is configured, fences that server and then ends the pin.
    */
-  #pinned({ name: group }: GroupRun): Why | undefined {
+  #waitForPins({ name: group }: GroupRun): Why | undefined {
     const { pins } = this.local;
     for (const server of pins.servers(group)) {
       if (isRestart(pins.of(group, server))) return { kind: "agent-restarts", server };
-      const waits = this.fencing.makeCertain(server, group);
+      const waits = this.fencing.ensureOff(server, group);
       if (waits !== undefined) return waits;
       pins.end(group, server, OFF_BOOT);
       this.local.data.doubt(group);
@@ -59,23 +59,23 @@ export class Succession {
   }
 
   /** Notes that this server has taken the group from `lost`, which has not released it. */
-  follow(run: GroupRun, lost: string): void {
-    this.fencing.follow(run, lost);
+  recordTakeover(run: GroupRun, lost: string): void {
+    this.fencing.fenceFormerHolder(run, lost);
   }
 
   /** Returns what became of the former holder; null if `placement` already says so. */
-  vacancy({ holder, released, won, epoch }: VoteRecord, placement: Why): Why | null {
+  previousHolderStatus({ holder, released, won, epoch }: VoteRecord, placement: Why): Why | null {
     if (holder === null) return { kind: "never-carried" };
     if (holder === this.local.me) {
       return won ? { kind: "carried-before", server: holder, epoch } : { kind: "not-carried" };
     }
     if (released) return { kind: "released", server: holder, epoch };
-    const is = this.absence.of(holder);
+    const condition = this.absence.of(holder);
     // This includes a holder without quorum, which has waived its lease (`votes/waivers.ts`) and is not silent.
     const isExplained = placement.kind === "next" &&
       placement.before.some((passed) =>
-        passed.server === holder && [is.kind, "sees-minority"].includes(passed.is.kind)
+        passed.server === holder && [condition.kind, "sees-minority"].includes(passed.is.kind)
       );
-    return isExplained ? null : { kind: "server", server: holder, is };
+    return isExplained ? null : { kind: "server", server: holder, is: condition };
   }
 }

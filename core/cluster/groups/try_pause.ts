@@ -6,10 +6,10 @@
  */
 
 /** The delay before the second attempt, and the longest delay, in milliseconds. It doubles with each attempt. */
-const FIRST_MS = 500;
-const LONGEST_MS = 10_000;
+const FIRST_DELAY_MS = 500;
+const MAX_DELAY_MS = 10_000;
 
 /** Returns the delay before attempt number `attempt` (the first is 1). */
 export function retryDelayMs(attempt: number): number {
-  return attempt < 2 ? 0 : Math.min(LONGEST_MS, FIRST_MS * 2 ** Math.min(attempt - 2, 16));
+  return attempt < 2 ? 0 : Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** Math.min(attempt - 2, 16));
 }

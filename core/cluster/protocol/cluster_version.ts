@@ -33,7 +33,7 @@
 import type { Local } from "../local.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { VersionNews } from "./message.ts";
+import type { HeartbeatVersion } from "./message.ts";
 import type { Peers } from "./peers.ts";
 import type { Disk } from "../votes/disk.ts";
 import { FIRST_VERSION, STOP_TIME_VERSION, versionOf } from "../votes/durable.ts";
@@ -87,7 +87,7 @@ export class ClusterVersion {
   }
 
   /** Returns the versions for the heartbeat. `uses` is sent only once persisted, so that a power loss can't undo it. */
-  news(): VersionNews | undefined {
+  forHeartbeat(): HeartbeatVersion | undefined {
     const { speaks, founding } = this.state;
     if (speaks === FIRST_VERSION) return undefined;
     const uses = versionOf(this.disk.written);
@@ -98,13 +98,13 @@ export class ClusterVersion {
    * Chooses the version of a new cluster, or adopts that of the others. A server without stored state first waits for a
    * heartbeat from each of them.
    */
-  watch(): void {
+  negotiate(): void {
     const { others, durable: { vouched } } = this.local;
     if (this.uses >= this.state.speaks) return;
-    const heard = others.flatMap((server) => this.peers.heartbeat(server) ?? []);
-    const used = heard.flatMap(({ version }) => version === undefined ? FIRST_VERSION : version.uses ?? []);
+    const heartbeats = others.flatMap((server) => this.peers.heartbeat(server) ?? []);
+    const used = heartbeats.flatMap(({ version }) => version === undefined ? FIRST_VERSION : version.uses ?? []);
     if (this.state.founding) {
-      if (heard.length < others.length && vouched === undefined) return;
+      if (heartbeats.length < others.length && vouched === undefined) return;
       // A server that an operator has confirmed to be off counts as supporting only the first version.
       if (used.length === 0) return this.#use(this.#common);
     }
@@ -133,7 +133,7 @@ export class ClusterVersion {
    * Switches to `version`, which something that another server already uses requires. Returns false if this agent does
    * not support it.
    */
-  rise(version: number): boolean {
+  adopt(version: number): boolean {
     if (version > this.state.speaks) return false;
     this.#use(version);
     return true;

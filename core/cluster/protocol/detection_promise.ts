@@ -41,7 +41,7 @@ const LONGEST_EXTENSION = 2;
 const PROMPT_DETECTION_TIMES = 2;
 
 /** How late a server's acknowledgements are. They count as late once a brief partition or stall can't explain them. */
-interface Answers {
+interface AckDelay {
   /**
    * The delay of the latest late acknowledgement: the age of the previously acknowledged heartbeat when it arrived.
    * Infinity if there was none.
@@ -62,14 +62,16 @@ export interface DetectionPromiseState {
   /** When an acknowledgement was last late. */
   lateMs: number;
   /** Server -> how late its acknowledgements are. A server without an entry is prompt. */
-  answers: Map<string, Answers>;
+  answers: Map<string, AckDelay>;
 }
 
 /** Returns the state at the agent's start, and records the configured detection time as a promise. */
 export function newDetectionPromise(local: Local): DetectionPromiseState {
   const { startedMs, durable, spec: { tieBreaker, timing } } = local;
   // Assume that acknowledgements that were late before a restart are still late.
-  const lateByMs = tieBreaker ? Math.max(0, Math.min(durable.detectionMs - timing.detectionMs, longestMs(local))) : 0;
+  const lateByMs = tieBreaker
+    ? Math.max(0, Math.min(durable.detectionMs - timing.detectionMs, maxExtensionMs(local)))
+    : 0;
   const state = {
     bindsUntilMs: startedMs + durable.detectionMs,
     lateByMs,
@@ -84,7 +86,7 @@ export function newDetectionPromise(local: Local): DetectionPromiseState {
 }
 
 /** Returns the largest extension. Other servers would reject a promise longer than `MAX_DETECTION_MS`. */
-function longestMs({ spec: { timing: { detectionMs } } }: Local): number {
+function maxExtensionMs({ spec: { timing: { detectionMs } } }: Local): number {
   return Math.min(LONGEST_EXTENSION * detectionMs, MAX_DETECTION_MS - detectionMs);
 }
 
@@ -93,8 +95,8 @@ export class DetectionPromise {
   constructor(private readonly state: DetectionPromiseState, private readonly local: Local) {}
 
   /** By how much the promises made so far exceed this server's configured detection time. */
-  get moreMs(): number {
-    return Math.max(0, this.local.durable.detectionMs - this.#ownMs);
+  get excessMs(): number {
+    return Math.max(0, this.local.durable.detectionMs - this.#configuredMs);
   }
 
   /** How much longer than the detection time this server waits after a heartbeat that arrives now. */
@@ -104,14 +106,14 @@ export class DetectionPromise {
 
   /** How long this server waits in total after a heartbeat that arrives now. */
   get waitsMs(): number {
-    return this.#ownMs + this.state.lateByMs;
+    return this.#configuredMs + this.state.lateByMs;
   }
 
   /** Applies a changed detection time. Returns whether an earlier promise is longer. */
   retime(): boolean {
     this.inherit(this.local.durable.detectionMs);
     if (this.waitsMs > this.local.durable.detectionMs) this.#promise(this.waitsMs);
-    return this.moreMs > 0;
+    return this.excessMs > 0;
   }
 
   /** Takes over the promises of another server, whose `detectionMs` counts from now. */
@@ -124,7 +126,7 @@ export class DetectionPromise {
    * Records that `server` has acknowledged a newer heartbeat. The one that it had acknowledged before was sent `tookMs`
    * ago.
    */
-  confirmed(server: string, tookMs: number): void {
+  recordAck(server: string, tookMs: number): void {
     const { nowMs, spec: { tieBreaker, timing } } = this.local;
     // Only a tie-breaker's vote depends on the acknowledgements of each single server.
     if (!tieBreaker) return;
@@ -143,8 +145,8 @@ export class DetectionPromise {
       answers.set(server, { tookMs: before?.tookMs ?? Infinity, sinceMs, lateMs: before?.lateMs ?? -Infinity });
     } else {
       // A larger value would not lengthen the wait any further.
-      const mostMs = worstConfirmationMs(timing) + longestMs(this.local);
-      answers.set(server, { tookMs: Math.round(Math.min(tookMs, mostMs)), sinceMs, lateMs: nowMs });
+      const capMs = worstConfirmationMs(timing) + maxExtensionMs(this.local);
+      answers.set(server, { tookMs: Math.round(Math.min(tookMs, capMs)), sinceMs, lateMs: nowMs });
       this.#extend(server, Math.min(tookMs, before?.tookMs ?? Infinity));
     }
   }
@@ -154,7 +156,7 @@ export class DetectionPromise {
     this.state.lateMs = nowMs;
     // Round up to whole leases, so that the promise seldom changes. A lease keeps its slack for lost heartbeats.
     const leases = Math.ceil((tookMs - worstConfirmationMs(timing)) / timing.leaseMs);
-    const lateByMs = Math.min(leases * timing.leaseMs, longestMs(this.local));
+    const lateByMs = Math.min(leases * timing.leaseMs, maxExtensionMs(this.local));
     if (lateByMs <= this.state.lateByMs) return;
     this.state.lateByMs = lateByMs;
     if (this.waitsMs > this.local.durable.detectionMs) this.#promise(this.waitsMs);
@@ -164,24 +166,24 @@ export class DetectionPromise {
   /** Returns the age of the heartbeats that `server` acknowledges, if it is late; undefined if it is prompt. */
   lateness(server: string): number | undefined {
     const answers = this.state.answers.get(server);
-    if (!answers || this.local.nowMs - answers.lateMs >= this.#ownMs) return undefined;
+    if (!answers || this.local.nowMs - answers.lateMs >= this.#configuredMs) return undefined;
     return answers.tookMs;
   }
 
   /** Drops promises that are no longer binding. */
-  watch(): void {
+  expirePromises(): void {
     const { nowMs, durable } = this.local;
     if (this.state.lateByMs > 0) {
       this.state.bindsUntilMs = Math.max(this.state.bindsUntilMs, nowMs + durable.detectionMs);
-      if (nowMs - this.state.lateMs >= PROMPT_DETECTION_TIMES * this.#ownMs) {
+      if (nowMs - this.state.lateMs >= PROMPT_DETECTION_TIMES * this.#configuredMs) {
         this.state.lateByMs = 0;
         this.state.lateMs = -Infinity;
       }
     }
-    if (this.moreMs > 0 && nowMs >= this.state.bindsUntilMs) this.#promise(this.#ownMs);
+    if (this.excessMs > 0 && nowMs >= this.state.bindsUntilMs) this.#promise(this.#configuredMs);
   }
 
-  get #ownMs(): number {
+  get #configuredMs(): number {
     return this.local.spec.timing.detectionMs;
   }
 

@@ -31,7 +31,7 @@ import type { Disk } from "../votes/disk.ts";
 import { STOP_TIME_VERSION } from "../votes/durable.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { ClusterVersion } from "./cluster_version.ts";
-import type { AdmittedHeartbeat, GroupNews } from "./message.ts";
+import type { AdmittedHeartbeat, HeartbeatGroup } from "./message.ts";
 import type { Peers } from "./peers.ts";
 
 /** The volatile state. The promises themselves are in the durable state. */
@@ -52,7 +52,7 @@ export class GroupWaits {
   /** Group -> the wait that this server's configuration needs. Only groups with a `stopTime` have an entry. */
   readonly #own: ReadonlyMap<string, number>;
   /** The wait that the configured cluster-wide timing needs. */
-  readonly #fileMs: number;
+  readonly #clusterWaitMs: number;
 
   constructor(
     private readonly state: GroupWaitsState,
@@ -61,7 +61,7 @@ export class GroupWaits {
     private readonly peers: Peers,
     private readonly version: ClusterVersion,
   ) {
-    this.#fileMs = safeDetectionMs(local.spec.timing);
+    this.#clusterWaitMs = safeDetectionMs(local.spec.timing);
     const slow = local.spec.groups.filter(({ stopTimeMs }) => stopTimeMs !== undefined);
     this.#own = new Map(slow.map((group) => [group.name, neededWaitMs(groupTiming(local.spec, group))]));
   }
@@ -78,8 +78,8 @@ export class GroupWaits {
     const long = groupTiming(spec, group);
     if (long.stopTimeMs === 0) return long;
     const willEcho = (server: string) => {
-      const isThere = this.peers.fresh(server) && !this.peers.left(server);
-      return isThere ? this.#speaks(server) : !spec.tieBreaker || this.isEchoed(server, group.name, long);
+      const isReachable = this.peers.isReachable(server) && !this.peers.left(server);
+      return isReachable ? this.#supportsStopTime(server) : !spec.tieBreaker || this.isEchoed(server, group.name, long);
     };
     return this.#isInUse && others.every(willEcho) ? long : groupTiming(spec, group, false);
   }
@@ -87,56 +87,56 @@ export class GroupWaits {
   /** Returns whether `server` waits long enough for a lease with this timing, by its latest heartbeat. */
   isEchoed(server: string, group: string, timing: GroupTiming): boolean {
     const neededMs = neededWaitMs(timing);
-    if (this.#isNamed(timing)) return (this.peers.news(server, group)?.waitsMs ?? 0) >= neededMs;
+    if (this.#needsAnnouncing(timing)) return (this.peers.groupReport(server, group)?.waitsMs ?? 0) >= neededMs;
     // `voter_set.ts` checks the configured timing. A lease may still have the timing of an earlier configuration.
-    return (neededMs <= this.#fileMs && timing.owedMs === undefined) ||
+    return (neededMs <= this.#clusterWaitMs && timing.owedMs === undefined) ||
       (this.local.durable.theirDetectionMs[server] ?? 0) >= neededMs;
   }
 
   /** Returns whether `server` would keep the promises of a vote that it gets from this one. */
-  isKeptBy(server: string): boolean {
-    return this.local.durable.waitsMs === undefined || this.#speaks(server);
+  canKeepPromises(server: string): boolean {
+    return this.local.durable.waitsMs === undefined || this.#supportsStopTime(server);
   }
 
   /** Adds the wait that this server announces, and the one that it echoes, to a group's entry in the heartbeat. */
-  addToHeartbeat({ name: group, lease }: { name: string; lease: Lease | null }, news: GroupNews): void {
+  addToHeartbeat({ name: group, lease }: { name: string; lease: Lease | null }, report: HeartbeatGroup): void {
     let needsMs = this.#own.get(group) ?? 0;
     for (let one = lease ?? undefined; one; one = one.next) {
-      if (this.#isNamed(one.timing)) needsMs = Math.max(needsMs, neededWaitMs(one.timing));
+      if (this.#needsAnnouncing(one.timing)) needsMs = Math.max(needsMs, neededWaitMs(one.timing));
     }
-    if (needsMs > 0 && this.#isInUse) news.needsMs = needsMs;
+    if (needsMs > 0 && this.#isInUse) report.needsMs = needsMs;
     const waitsMs = Math.min(this.disk.written.waitsMs?.[group] ?? 0, this.local.durable.waitsMs?.[group] ?? 0);
-    if (waitsMs > 0) news.waitsMs = waitsMs;
+    if (waitsMs > 0) report.waitsMs = waitsMs;
   }
 
   receive({ groups }: AdmittedHeartbeat): void {
     for (const { name, removed } of this.local.spec.groups) {
-      this.#ask(name, groups[name]?.needsMs);
+      this.#requestWait(name, groups[name]?.needsMs);
       // Only the others still know how long the old dead man's switch of a removed group may take here.
-      if (removed && !this.local.remembers) this.#ask(name, groups[name]?.waitsMs);
+      if (removed && !this.local.remembers) this.#requestWait(name, groups[name]?.waitsMs);
     }
   }
 
   /** Takes over the promises of a vote that the sender transfers to this server. */
   inherit({ groups }: AdmittedHeartbeat): void {
     for (const [name, { waitsMs }] of Object.entries(groups)) {
-      this.#ask(name, waitsMs);
+      this.#requestWait(name, waitsMs);
       this.state.bindsUntilMs.delete(name);
     }
   }
 
   /** Promises the waits that are needed, and drops promises that are no longer binding. */
-  watch(): void {
+  updatePromises(): void {
     if (!this.#isInUse) return;
     const { wantedWaitMs, bindsUntilMs } = this.state;
     const { durable, nowMs, others } = this.local;
-    for (const [group, ms] of this.#own) this.#ask(group, ms);
+    for (const [group, ms] of this.#own) this.#requestWait(group, ms);
     for (const [group, ms] of wantedWaitMs) this.#promise(group, ms);
     wantedWaitMs.clear();
     for (const [group, ms] of Object.entries(durable.waitsMs ?? {})) {
-      const named = (server: string) =>
-        this.peers.everHeard(server) ? this.peers.news(server, group)?.needsMs ?? 0 : ms;
-      const neededMs = Math.max(this.#own.get(group) ?? 0, ...others.map(named));
+      const announcedMs = (server: string) =>
+        this.peers.everHeard(server) ? this.peers.groupReport(server, group)?.needsMs ?? 0 : ms;
+      const neededMs = Math.max(this.#own.get(group) ?? 0, ...others.map(announcedMs));
       if (neededMs >= ms) bindsUntilMs.delete(group);
       else if (!bindsUntilMs.has(group)) bindsUntilMs.set(group, nowMs + ms);
       else if (nowMs >= bindsUntilMs.get(group)!) this.#promise(group, neededMs);
@@ -144,7 +144,7 @@ export class GroupWaits {
   }
 
   /** Returns whether a lease with this timing needs a wait that its holder has to announce. */
-  #isNamed(timing: GroupTiming): boolean {
+  #needsAnnouncing(timing: GroupTiming): boolean {
     return timing.stopTimeMs > 0 || neededWaitMs(timing) > this.local.spec.timing.detectionMs;
   }
 
@@ -152,11 +152,11 @@ export class GroupWaits {
     return this.version.uses >= STOP_TIME_VERSION;
   }
 
-  #speaks(server: string): boolean {
+  #supportsStopTime(server: string): boolean {
     return (this.version.speaks(server) ?? 0) >= STOP_TIME_VERSION;
   }
 
-  #ask(group: string, ms = 0): void {
+  #requestWait(group: string, ms = 0): void {
     const promisedMs = Math.max(this.local.durable.waitsMs?.[group] ?? 0, this.state.wantedWaitMs.get(group) ?? 0);
     if (ms > promisedMs) this.state.wantedWaitMs.set(group, ms);
   }

@@ -7,8 +7,8 @@
 import type { GroupRun } from "../groups/group.ts";
 import type { GroupStatus } from "../groups/status.ts";
 import type { Parts } from "../parts.ts";
-import { alike } from "../votes/vote_record.ts";
-import type { GroupNews, Heartbeat } from "./message.ts";
+import { isSameRecord } from "../votes/vote_record.ts";
+import type { Heartbeat, HeartbeatGroup } from "./message.ts";
 
 /** Returns the heartbeat with the number `sequence` in this incarnation. */
 export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
@@ -20,10 +20,10 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
     if (ack) acks[server] = ack;
   }
   const groups: Heartbeat["groups"] = {};
-  for (const run of parts.groups) groups[run.name] = newsOf(parts, run);
-  const asked = standing.news();
-  const version = parts.version.news();
-  const revisions = parts.editions.news();
+  for (const run of parts.groups) groups[run.name] = groupReportOf(parts, run);
+  const standingRequests = standing.forHeartbeat();
+  const version = parts.version.forHeartbeat();
+  const revisions = parts.editions.forHeartbeat();
   return {
     from: local.me,
     incarnation: local.incarnation,
@@ -35,16 +35,16 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
     groups,
     leaving: leave.leaving,
     left: leave.left,
-    voteTransfer: voteTransfer.news(),
+    voteTransfer: voteTransfer.forHeartbeat(),
     third: furtherVote.supports,
     detectionMs: Math.min(detectionPromise.waitsMs, disk.written.detectionMs),
-    signs: presence.news(),
+    signs: presence.forHeartbeat(),
     waivers: true,
     ...(local.noPower ? { noPower: true } : {}),
-    ...(asked === undefined ? {} : { standing: asked }),
+    ...(standingRequests === undefined ? {} : { standing: standingRequests }),
     ...(version === undefined ? {} : { version }),
     ...(revisions === undefined ? {} : { editions: { ...revisions, stage: parts.retiming.stage } }),
-    ...parts.replacements.news(),
+    ...parts.replacements.forHeartbeat(),
     ...(local.obstacles && { obstacles: local.obstacles }),
   };
 }
@@ -59,35 +59,35 @@ function statusOf({ local, leases }: Parts, run: GroupRun): GroupStatus {
   return mayHaveSuccessor ? "offline" : run.status;
 }
 
-function newsOf(parts: Parts, run: GroupRun): GroupNews {
+function groupReportOf(parts: Parts, run: GroupRun): HeartbeatGroup {
   const { voter, disk, voteTransfer, fitness, ballot, intents, reminders, copies: replicas } = parts;
-  const memory = voter.voteRecord(run.name);
+  const inMemoryRecord = voter.voteRecord(run.name);
   const voteRecord = disk.voteRecord(run.name);
-  const news: GroupNews = {
+  const report: HeartbeatGroup = {
     voteRecord,
     idle: run.phase === "offline",
     open: voteTransfer.votes.length > 0 && voter.open(run.name),
     status: statusOf(parts, run),
-    ...fitness.news(run),
+    ...fitness.forHeartbeat(run),
     intent: reminders.intent(run.name),
     served: intents.served(run.name),
   };
-  if (run.paused) news.paused = true;
-  if (run.waives) news.waives = true;
-  if (run.handsOver) news.handsOver = true;
-  const preexisting = parts.adoption.news(run);
-  if (preexisting !== undefined) news.preexisting = preexisting;
-  if (!alike(voteRecord, memory)) news.promise = memory;
+  if (run.paused) report.paused = true;
+  if (run.waives) report.waives = true;
+  if (run.handsOver) report.handsOver = true;
+  const preexisting = parts.adoption.forHeartbeat(run);
+  if (preexisting !== undefined) report.preexisting = preexisting;
+  if (!isSameRecord(voteRecord, inMemoryRecord)) report.promise = inMemoryRecord;
   const pins = disk.pins(run.name);
-  if (Object.keys(pins).length > 0) news.pins = pins;
+  if (Object.keys(pins).length > 0) report.pins = pins;
   const data = disk.data(run.name);
-  if (data !== undefined) news.data = data;
-  if (disk.written.forgot[run.name] || parts.local.durable.forgot[run.name]) news.forgot = true;
-  const replica = replicas.news(run.name);
-  if (replica !== undefined) news.copy = replica;
-  parts.waits.addToHeartbeat(run, news);
+  if (data !== undefined) report.data = data;
+  if (disk.written.forgot[run.name] || parts.local.durable.forgot[run.name]) report.forgot = true;
+  const replica = replicas.forHeartbeat(run.name);
+  if (replica !== undefined) report.copy = replica;
+  parts.waits.addToHeartbeat(run, report);
   const incidents = parts.monitors.incidents(run);
-  if (incidents.length > 0) news.incidents = incidents;
-  if (ballot.isAsked(run)) news.claim = run.epoch;
-  return news;
+  if (incidents.length > 0) report.incidents = incidents;
+  if (ballot.isRequested(run)) report.claim = run.epoch;
+  return report;
 }

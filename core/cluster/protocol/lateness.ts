@@ -19,7 +19,7 @@
  * @module
  */
 import type { Lease } from "../votes/lease_record.ts";
-import type { FurtherVote } from "../votes/further_vote.ts";
+import type { ExternalVote } from "../votes/further_vote.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Local } from "../local.ts";
 import type { Peers } from "./peers.ts";
@@ -84,21 +84,21 @@ export class Lateness {
     private readonly local: Local,
     private readonly peers: Peers,
     private readonly voteTransfer: VoteTransfer,
-    private readonly furtherVote: FurtherVote,
+    private readonly furtherVote: ExternalVote,
     private readonly leases: Leases,
   ) {}
 
   /** Updates the measurements. Runs in every step. */
-  watch(): void {
+  measure(): void {
     const { nowMs, spec: { timing } } = this.local;
-    const byMs = this.#now();
+    const byMs = this.#currentLatenessMs();
     this.state.sinceMs = byMs === undefined ? Infinity : Math.min(this.state.sinceMs, nowMs);
     if (byMs !== undefined && nowMs - this.state.sinceMs >= LOST_HEARTBEATS * timing.intervalMs) {
       this.#recordLateness(byMs);
     }
     if (this.#lags()) this.state.laggedMs = nowMs;
     if (!this.state.lost) return;
-    const prompt = this.#votes((server) => this.#ageMs(server) <= promptMs(timing));
+    const prompt = this.#countVotes((server) => this.#ageMs(server) <= promptMs(timing));
     this.state.promptMs = prompt < this.local.majority ? Infinity : Math.min(this.state.promptMs, nowMs);
     this.state.lost = nowMs - this.state.promptMs < timing.detectionMs;
   }
@@ -109,10 +109,10 @@ export class Lateness {
    * of its servers keeps acknowledging heartbeats but has not confirmed `lease` since. A server that acknowledges
    * nothing at all does not receive this server's heartbeats, which is detected separately.
    */
-  lost(lease: Lease, confirmedMs: number): void {
+  recordLostLease(lease: Lease, confirmedMs: number): void {
     if (confirmedMs === -Infinity) return;
     const again = this.#lostAgain(lease);
-    if (!again && !this.#waited(lease, confirmedMs)) return;
+    if (!again && !this.#wasConfirmedLate(lease, confirmedMs)) return;
     this.#recordLateness(this.local.nowMs - confirmedMs);
     this.state.again = again;
     this.state.lost = true;
@@ -131,12 +131,12 @@ export class Lateness {
     return again;
   }
 
-  #waited(lease: Lease, confirmedMs: number): boolean {
-    if (this.#votes((server) => this.#steady(server)) < this.local.majority) return false;
+  #wasConfirmedLate(lease: Lease, confirmedMs: number): boolean {
+    if (this.#countVotes((server) => this.#isSteadilyReachable(server)) < this.local.majority) return false;
     const limitMs = worstConfirmationMs(this.local.spec.timing);
     return this.local.others.some((server) =>
-      this.#steady(server) && this.leases.confirmedMs(lease, server) <= confirmedMs &&
-      this.peers.listens(server, limitMs)
+      this.#isSteadilyReachable(server) && this.leases.confirmedMs(lease, server) <= confirmedMs &&
+      this.peers.keepsAcknowledging(server, limitMs)
     );
   }
 
@@ -146,14 +146,14 @@ export class Lateness {
   }
 
   /** Returns how late a reachable majority currently acknowledges; undefined if it is not late. */
-  #now(): number | undefined {
+  #currentLatenessMs(): number | undefined {
     const { majority, others, spec: { timing } } = this.local;
     const limitMs = worstConfirmationMs(timing);
     // A prompt server with a slow disk would still answer a claim late.
-    if (this.#votes((server) => this.#ageMs(server) <= limitMs && !this.peers.hasSlowDisk(server)) >= majority) {
+    if (this.#countVotes((server) => this.#ageMs(server) <= limitMs && !this.peers.hasSlowDisk(server)) >= majority) {
       return undefined;
     }
-    if (this.#votes((server) => this.#steady(server)) < majority) return undefined;
+    if (this.#countVotes((server) => this.#isSteadilyReachable(server)) < majority) return undefined;
     let byMs = Infinity;
     for (const server of others) {
       const ageMs = this.#ageMs(server);
@@ -166,15 +166,16 @@ export class Lateness {
     const { majority, spec: { timing: { intervalMs } } } = this.local;
     const keepsUp = (server: string) =>
       this.#ageMs(server) <= (2 + LAG_INTERVALS) * intervalMs &&
-      this.#ageMs(server) - this.peers.quietMs(server) <= (1 + LAG_INTERVALS) * intervalMs;
-    return this.#votes(keepsUp) < majority && this.#votes((server) => this.peers.mutual(server)) >= majority;
+      this.#ageMs(server) - this.peers.sinceLastHeartbeatMs(server) <= (1 + LAG_INTERVALS) * intervalMs;
+    return this.#countVotes(keepsUp) < majority &&
+      this.#countVotes((server) => this.peers.isMutuallyReachable(server)) >= majority;
   }
 
   /** Counts the votes of this server, of the witness or tie-breaker, and of the servers that match. */
-  #votes(are: (server: string) => boolean): number {
-    let votes = this.voteTransfer.votes.length + (this.furtherVote.visible() === undefined ? 0 : 1);
+  #countVotes(matches: (server: string) => boolean): number {
+    let votes = this.voteTransfer.votes.length + (this.furtherVote.reachableVote() === undefined ? 0 : 1);
     for (const server of this.local.others) {
-      if (!this.peers.left(server) && are(server)) votes += this.peers.heartbeat(server)?.votes.length ?? 0;
+      if (!this.peers.left(server) && matches(server)) votes += this.peers.heartbeat(server)?.votes.length ?? 0;
     }
     return votes;
   }
@@ -185,10 +186,10 @@ export class Lateness {
   }
 
   /** Returns whether the server has been continuously reachable. */
-  #steady(server: string): boolean {
+  #isSteadilyReachable(server: string): boolean {
     const { nowMs, spec: { timing } } = this.local;
-    return !this.peers.left(server) && nowMs - this.peers.heardSinceMs(server) >= worstConfirmationMs(timing) &&
-      this.peers.quietMs(server) <= timing.intervalMs * (1 + LOST_HEARTBEATS);
+    return !this.peers.left(server) && nowMs - this.peers.reachableSinceMs(server) >= worstConfirmationMs(timing) &&
+      this.peers.sinceLastHeartbeatMs(server) <= timing.intervalMs * (1 + LOST_HEARTBEATS);
   }
 
   /** The time since acknowledgements last lagged. A lag shows long before the server counts as `slow`. */

@@ -13,7 +13,7 @@ import type { FailedChange, UndoBar } from "../reasons/file.ts";
 import type { ConfigRevisionRecord } from "../files/edition.ts";
 import type { KnownMachine } from "../files/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
-import type { Asker, Condition } from "../reasons/why.ts";
+import type { Condition, Requester } from "../reasons/why.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
 import type { GroupStatus } from "../groups/status.ts";
 import type { Obstacle } from "./obstacle.ts";
@@ -41,14 +41,14 @@ export interface Heartbeat {
   votes: string[];
   /** All votes that the sender counts, its own and others' (`voter_set.ts`). */
   voterSet: readonly string[];
-  groups: Record<string, GroupNews>;
+  groups: Record<string, HeartbeatGroup>;
   /** True from the moment at which the sender begins a graceful shutdown. */
   leaving: boolean;
   /**
    * True in the last heartbeats of a graceful shutdown: all of the sender's groups are down, apart from frozen ones.
    */
   left: boolean;
-  voteTransfer: VoteTransferNews;
+  voteTransfer: HeartbeatVoteTransfer;
   /**
    * True if the tie-breaker or the witness would support a claim of the sender now, whichever other servers are down.
    */
@@ -71,7 +71,7 @@ export interface Heartbeat {
    */
   standing?: Standing;
   /** Absent if the sender supports only the first cluster version. */
-  version?: VersionNews;
+  version?: HeartbeatVersion;
   /** The configuration revision that the sender has persisted. Absent if it knows none. */
   editions?: HeartbeatRevision;
   /** The identifiers of the sender's machine, and the machines that it has on record (`files/replacements.ts`). */
@@ -82,7 +82,7 @@ export interface Heartbeat {
   /** Hashes that identify this cluster's records in the witness. Added by the agent; the engine ignores them. */
   marks?: readonly string[];
   /** The version of the sender's configuration. Added by the agent. */
-  file?: FileNews;
+  file?: HeartbeatConfig;
   /** The ID of the sender's EC2 instance. Added by the agent if `aws.watchInstances` is set. */
   instance?: string;
   /**
@@ -112,7 +112,7 @@ export interface HeartbeatRevision extends ConfigRevisionRecord {
 }
 
 /** The sender's cluster versions (`cluster_version.ts`). */
-export interface VersionNews {
+export interface HeartbeatVersion {
   /** The newest version that its agent supports. */
   speaks: number;
   /** The version in use, as persisted. Absent if the sender does not know it yet, or is still writing it. */
@@ -120,7 +120,7 @@ export interface VersionNews {
 }
 
 /** The part of a heartbeat that differs each time. The rest changes only when the sender's state does. */
-export type Pulse = Pick<Heartbeat, "from" | "incarnation" | "sequence" | "sentMs" | "acks" | "signs">;
+export type HeartbeatHeader = Pick<Heartbeat, "from" | "incarnation" | "sequence" | "sentMs" | "acks" | "signs">;
 
 declare const ADMITTED: unique symbol;
 
@@ -142,7 +142,7 @@ export interface SwitchRelease {
 }
 
 /** The version of a server's configuration. */
-export interface FileNews {
+export interface HeartbeatConfig {
   /** The number of configurations that were applied; 0 if none ever was. */
   generation: number;
   /** The SHA-256 of the committed configuration, in hex. Before 0.3.0: of cluster.yaml on disk. */
@@ -156,11 +156,11 @@ export interface FileNews {
   /** A short digest of each committed drop-in file, by its path. Absent if there are none, or if unknown. */
   dropIns?: Readonly<Record<string, string>>;
   /** Present while a group that served before the configuration was committed has not served with it. */
-  watch?: WatchNews;
+  watch?: HeartbeatConfigWatch;
 }
 
 /** A server's observation of a newly committed configuration, which is undone if a group fails to start with it. */
-export interface WatchNews {
+export interface HeartbeatConfigWatch {
   /** Each entry is a group that has not served with the configuration yet. */
   groups: readonly string[];
   /** Why Baton does not undo the change by itself; absent if it may. */
@@ -181,7 +181,7 @@ export interface Ack {
 }
 
 /** The sender's state for one group. */
-export interface GroupNews {
+export interface HeartbeatGroup {
   /** The sender's vote, as persisted. */
   voteRecord: VoteRecord;
   /**
@@ -246,11 +246,11 @@ export interface GroupNews {
   /** The latest version of the intent whose move has been executed. */
   served: number;
   /** The checks that still fail after recovery. Absent if there are none, or in earlier Baton releases. */
-  incidents?: readonly IncidentNews[];
+  incidents?: readonly HeartbeatIncident[];
 }
 
 /** A check that still fails after recovery, and the servers on which it has failed (`recovery/incident.ts`). */
-export interface IncidentNews {
+export interface HeartbeatIncident {
   monitor: string;
   /** Empty if the sender has adopted the group, and does not know yet whether the check passes. */
   failedOn: readonly string[];
@@ -271,7 +271,7 @@ export interface Intent {
   /** Present if a freeze of the group has been requested. */
   frozen?: Frozen;
   /** The operator, or the part of the cluster, that asked; for the journal. */
-  by: Asker;
+  by: Requester;
 }
 
 /** The operator's note on a freeze, for people. */
@@ -285,12 +285,14 @@ export interface Frozen {
 }
 
 /** Returns the vote record that the sender acts on, whether or not it is persisted yet. */
-export function decided({ voteRecord, promise }: Pick<GroupNews, "voteRecord" | "promise">): VoteRecord {
+export function effectiveVoteRecord(
+  { voteRecord, promise }: Pick<HeartbeatGroup, "voteRecord" | "promise">,
+): VoteRecord {
   return promise ?? voteRecord;
 }
 
 /** Returns whether both come from the same incarnation. The later one then supersedes the earlier one. */
-export function ofOneLife(a: Heartbeat, b: Heartbeat): boolean {
+export function isSameIncarnation(a: Heartbeat, b: Heartbeat): boolean {
   return a.from === b.from && a.incarnation === b.incarnation;
 }
 
@@ -319,7 +321,7 @@ function keyOf(value: unknown): string {
 }
 
 /** The sender's vote transfers (`vote_transfer.ts`). */
-export interface VoteTransferNews {
+export interface HeartbeatVoteTransfer {
   /** An offer to `to` to hold these votes: server -> serial number of the transfer. */
   give?: { to: string; votes: Record<string, number> };
   /** A returning server's request to get its vote back. `votes` are all votes that were transferred with it. */

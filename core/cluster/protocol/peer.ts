@@ -34,7 +34,7 @@ export interface Peer {
   /** Incarnations that have been superseded, or reported dead by their dead man's switch; the latest is last. */
   former: string[];
   /** The heartbeats of the incarnation in `candidate`; null if there are none, or only outdated ones. */
-  knock: Knock | null;
+  knock: UnverifiedHeartbeats | null;
   /** True if it has been logged that the server is unreachable. */
   silent: boolean;
   /** True if it has been logged that its heartbeats are invalid: they acknowledge something that was never sent. */
@@ -47,7 +47,7 @@ export interface Peer {
  * The heartbeats of an incarnation that has yet to prove that it is alive. A replay comes to an end, whereas a live
  * server that receives nothing from this one keeps sending.
  */
-interface Knock {
+interface UnverifiedHeartbeats {
   incarnation: string;
   sequence: number;
   sinceMs: number;
@@ -56,15 +56,15 @@ interface Knock {
 
 /** Returns the peers of a server that has just started. `detectionPromise` is that server's own. */
 export function newPeers(local: Local, detectionPromise: DetectionPromise): Map<string, Peer> {
-  return new Map(local.others.map((name) => [name, newPeer(name, local.startedMs, detectionPromise.moreMs)]));
+  return new Map(local.others.map((name) => [name, newPeer(name, local.startedMs, detectionPromise.excessMs)]));
 }
 
 /** Returns a peer from which no heartbeat has arrived yet. Its silence counts from `extraWaitMs` after `bornMs`. */
-export function newPeer(name: string, bornMs: number, moreMs: number): Peer {
+export function newPeer(name: string, bornMs: number, extraWaitMs: number): Peer {
   return {
     name,
     heartbeat: null,
-    heardMs: bornMs + moreMs,
+    heardMs: bornMs + extraWaitMs,
     bornMs,
     takenMs: -Infinity,
     lost: false,

@@ -25,7 +25,7 @@
  * @module
  */
 import type { Local } from "../local.ts";
-import type { Ack, AdmittedHeartbeat, GroupNews, Heartbeat } from "./message.ts";
+import type { Ack, AdmittedHeartbeat, Heartbeat, HeartbeatGroup } from "./message.ts";
 import type { DetectionPromise } from "./detection_promise.ts";
 import { newPeer, type Peer } from "./peer.ts";
 import { info, warning } from "../reasons.ts";
@@ -34,7 +34,7 @@ import { extraLeaseMs, LOST_HEARTBEATS, ROUND_TRIP_MS } from "../timing.ts";
 import { isRestart, NO_PIN } from "../freeze/pin.ts";
 
 /** The number of earlier incarnations that are remembered per server. */
-const MAX_FORMER = 64;
+const MAX_FORMER_INCARNATIONS = 64;
 
 /** The other servers as this one knows them. */
 export class Peers {
@@ -51,17 +51,17 @@ export class Peers {
    */
   admit(received: Heartbeat): AdmittedHeartbeat | undefined {
     const peer = this.peers.get(received.from);
-    if (!peer || this.#impossible(peer, received) || peer.former.at(-1) === received.incarnation) return undefined;
+    if (!peer || this.#checkInvalidAck(peer, received) || peer.former.at(-1) === received.incarnation) return undefined;
     if (peer.heartbeat?.incarnation === received.incarnation) {
       // A heartbeat that acknowledges something sent since the latest one arrived is newer, whatever its sequence
       // number.
-      if (received.sequence <= peer.heartbeat.sequence && !this.#alive(peer, received)) return undefined;
-    } else if (isOver(peer, received, this.local)) return undefined;
-    else if (!this.#alive(peer, received)) {
+      if (received.sequence <= peer.heartbeat.sequence && !this.#provesAlive(peer, received)) return undefined;
+    } else if (isFormerIncarnation(peer, received, this.local)) return undefined;
+    else if (!this.#provesAlive(peer, received)) {
       // Respond at once, but only once: every heartbeat goes to all servers, so responses to responses would never end.
       if (peer.candidate?.incarnation !== received.incarnation) this.local.urgent = true;
       peer.candidate = { incarnation: received.incarnation, sentMs: received.sentMs, taken: false };
-      this.#knocks(peer, received);
+      this.#recordUnverified(peer, received);
       return undefined;
     }
     const heartbeat = this.voterSet.admit(received) as AdmittedHeartbeat;
@@ -77,25 +77,25 @@ export class Peers {
       const stays = restarts ? { restarts } : frozen.length > 0 ? { frozen } : {};
       this.local.log(info({ kind: "peer-left", peer: heartbeat.from, ...stays }));
     }
-    if (peer.heartbeat?.incarnation !== heartbeat.incarnation || !this.fresh(peer.name)) {
+    if (peer.heartbeat?.incarnation !== heartbeat.incarnation || !this.isReachable(peer.name)) {
       peer.sinceMs = this.local.nowMs;
     }
     const before = this.confirmedMs(peer.name);
     if (peer.heartbeat && peer.heartbeat.incarnation !== heartbeat.incarnation) {
-      peer.former = [...peer.former, peer.heartbeat.incarnation].slice(-MAX_FORMER);
+      peer.former = [...peer.former, peer.heartbeat.incarnation].slice(-MAX_FORMER_INCARNATIONS);
     }
     this.#trackPausesAndWaivers(peer, heartbeat);
     peer.heartbeat = heartbeat;
     if (this.confirmedMs(peer.name) > before) {
       peer.advancedMs = this.local.nowMs;
-      this.detectionPromise.confirmed(peer.name, this.local.nowMs - before);
+      this.detectionPromise.recordAck(peer.name, this.local.nowMs - before);
     }
     peer.candidate = null;
     peer.knock = null;
     peer.doubted = false;
     peer.takenMs = this.local.nowMs;
     peer.lost = false;
-    this.#countSilence();
+    this.#applyPromisedWait();
     peer.silent = false;
     return heartbeat;
   }
@@ -107,11 +107,11 @@ export class Peers {
   #trackPausesAndWaivers(peer: Peer, { groups }: Heartbeat): void {
     let waives = false;
     for (const { name } of this.local.spec.groups) {
-      const news = groups[name];
-      if (news?.waives) waives = true;
-      if (!news?.paused) continue;
-      const before = this.fresh(peer.name) ? peer.heartbeat?.groups[name] : undefined;
-      if (!before?.paused || before.waives !== news.waives) this.local.urgent = true;
+      const report = groups[name];
+      if (report?.waives) waives = true;
+      if (!report?.paused) continue;
+      const before = this.isReachable(peer.name) ? peer.heartbeat?.groups[name] : undefined;
+      if (!before?.paused || before.waives !== report.waives) this.local.urgent = true;
     }
     peer.waivesMs = waives ? Math.min(peer.waivesMs, this.local.nowMs) : Infinity;
   }
@@ -131,7 +131,7 @@ export class Peers {
    * Postpones the start of each server's silence by the extra wait that this server has promised
    * (`detection_promise.ts`).
    */
-  #countSilence(): void {
+  #applyPromisedWait(): void {
     const { lateByMs } = this.detectionPromise;
     for (const peer of this.peers.values()) peer.heardMs = Math.max(peer.heardMs, peer.takenMs + lateByMs);
   }
@@ -142,7 +142,7 @@ export class Peers {
    * content is ignored. Its arrival is still acknowledged: its sender may itself have received a false time, and the
    * response shows it which servers are alive.
    */
-  #impossible(peer: Peer, { acks, incarnation: theirs, sentMs: theirMs }: Heartbeat): boolean {
+  #checkInvalidAck(peer: Peer, { acks, incarnation: theirs, sentMs: theirMs }: Heartbeat): boolean {
     const { me, incarnation, sentMs } = this.local;
     const ack = acks[me];
     // The condition tests for a valid time, so that NaN counts as invalid too.
@@ -156,7 +156,7 @@ export class Peers {
     return true;
   }
 
-  #knocks(peer: Peer, { incarnation, sequence }: Heartbeat): void {
+  #recordUnverified(peer: Peer, { incarnation, sequence }: Heartbeat): void {
     const { nowMs, spec: { timing } } = this.local;
     const known = peer.knock?.incarnation === incarnation ? peer.knock : null;
     if (known && sequence <= known.sequence) return;
@@ -168,7 +168,7 @@ export class Peers {
    * Returns when the first and the latest heartbeat arrived from an unverified incarnation of `name`, which does not
    * receive this server's heartbeats. Undefined if there is none, or if it has been silent for `withinMs`.
    */
-  knocking(name: string, withinMs: number): { sinceMs: number; latestMs: number } | undefined {
+  unverifiedHeartbeats(name: string, withinMs: number): { sinceMs: number; latestMs: number } | undefined {
     const knock = this.peers.get(name)?.knock;
     return knock && this.local.nowMs - knock.latestMs < withinMs ? knock : undefined;
   }
@@ -177,7 +177,7 @@ export class Peers {
    * Returns whether the heartbeat was created after the latest accepted one arrived, because it acknowledges something
    * that was sent since then.
    */
-  #alive(peer: Peer, heartbeat: Heartbeat): boolean {
+  #provesAlive(peer: Peer, heartbeat: Heartbeat): boolean {
     const ack = heartbeat.acks[this.local.me];
     return ack?.incarnation === this.local.incarnation && ack.sentMs > peer.takenMs;
   }
@@ -186,9 +186,9 @@ export class Peers {
    * Records a heartbeat that arrived while this server was not processing heartbeats (`resume_check.ts`). It only shows
    * that the sender is not silent.
    */
-  overheard(heartbeat: Heartbeat): void {
+  recordArrivalOnly(heartbeat: Heartbeat): void {
     const peer = this.peers.get(heartbeat.from);
-    if (peer && !this.#impossible(peer, heartbeat)) peer.heardMs = Math.max(peer.heardMs, this.local.nowMs);
+    if (peer && !this.#checkInvalidAck(peer, heartbeat)) peer.heardMs = Math.max(peer.heardMs, this.local.nowMs);
   }
 
   /** Returns what to acknowledge to `name`; undefined if nothing has come from it. */
@@ -203,10 +203,12 @@ export class Peers {
   }
 
   /** Logs the servers that have become unreachable, except those whose packets arrive but can't be used. */
-  watch(there: (name: string) => unknown): void {
+  logUnreachable(unusablePacketsFrom: (name: string) => unknown): void {
     for (const peer of this.peers.values()) {
       const silentMs = this.silentMs(peer.name);
-      if (peer.silent || silentMs < this.local.spec.timing.detectionMs || there(peer.name) !== undefined) continue;
+      if (
+        peer.silent || silentMs < this.local.spec.timing.detectionMs || unusablePacketsFrom(peer.name) !== undefined
+      ) continue;
       peer.silent = true;
       if (peer.heartbeat?.left) continue;
       this.local.log(warning({ kind: "peer-silent", peer: peer.name, forMs: Math.round(silentMs) }));
@@ -237,16 +239,16 @@ export class Peers {
   }
 
   /** Applies a new configuration: its list of servers, and the votes that count. */
-  follow(): void {
+  applyConfiguration(): void {
     const { others, nowMs } = this.local;
-    const { moreMs } = this.detectionPromise;
+    const { excessMs } = this.detectionPromise;
     for (const [name, peer] of this.peers) {
       if (!others.includes(name)) {
         this.local.droppedMs = Math.max(this.local.droppedMs, peer.heardMs);
         this.peers.delete(name);
       } else if (peer.heartbeat) peer.heartbeat = this.voterSet.admit(peer.heartbeat) as AdmittedHeartbeat;
     }
-    for (const name of others) if (!this.peers.has(name)) this.peers.set(name, newPeer(name, nowMs, moreMs));
+    for (const name of others) if (!this.peers.has(name)) this.peers.set(name, newPeer(name, nowMs, excessMs));
   }
 
   /** Returns whether any heartbeat of `name` has been accepted since this agent started. */
@@ -258,7 +260,7 @@ export class Peers {
    * Returns whether a heartbeat of `name` was accepted within the last lease time. This is not the same as a short
    * silence: a start, a sleep of the machine or an inherited vote resets the silence, even of long-dead servers.
    */
-  fresh(name: string): boolean {
+  isReachable(name: string): boolean {
     const peer = this.peers.get(name);
     return peer !== undefined && this.local.nowMs - peer.takenMs < this.local.spec.timing.leaseMs;
   }
@@ -268,10 +270,10 @@ export class Peers {
    * (sent at `confirmedMs`). It then receives nothing from this server. A healthy peer lags only by one interval plus
    * any lost heartbeats.
    */
-  deaf(name: string, confirmedMs: number): boolean {
+  missesOurHeartbeats(name: string, confirmedMs: number): boolean {
     const { leaseMs, intervalMs } = this.local.spec.timing;
     const takenMs = this.peers.get(name)?.takenMs ?? -Infinity;
-    return this.fresh(name) && takenMs - confirmedMs >= leaseMs - 2 * intervalMs;
+    return this.isReachable(name) && takenMs - confirmedMs >= leaseMs - 2 * intervalMs;
   }
 
   /**
@@ -284,7 +286,7 @@ export class Peers {
   }
 
   /** Returns since when `name` has been reachable without a gap of one lease time. */
-  heardSinceMs(name: string): number {
+  reachableSinceMs(name: string): number {
     return this.peers.get(name)?.sinceMs ?? Infinity;
   }
 
@@ -292,7 +294,7 @@ export class Peers {
    * Returns the time since the latest accepted heartbeat of `name`, in milliseconds, for display; Infinity if there was
    * none.
    */
-  quietMs(name: string): number {
+  sinceLastHeartbeatMs(name: string): number {
     return this.local.nowMs - (this.peers.get(name)?.takenMs ?? -Infinity);
   }
 
@@ -301,7 +303,7 @@ export class Peers {
    * created after the one that it acknowledges. Its arrival time gives no bound, because a packet may have waited in
    * the network or for a stalled process. Infinity if none was accepted since this agent started or stalled.
    */
-  understoodMs(name: string): number {
+  maxHeartbeatAgeMs(name: string): number {
     const ack = this.heartbeat(name)?.acks[this.local.me];
     if (this.peers.get(name)?.lost !== false || ack?.incarnation !== this.local.incarnation) return Infinity;
     return this.local.nowMs - ack.sentMs;
@@ -317,13 +319,13 @@ export class Peers {
    * Returns whether `name` keeps acknowledging newer heartbeats, however late, and so receives them: the latest new
    * acknowledgement arrived at most `withinMs` ago.
    */
-  listens(name: string, withinMs = LOST_HEARTBEATS * this.local.spec.timing.intervalMs): boolean {
+  keepsAcknowledging(name: string, withinMs = LOST_HEARTBEATS * this.local.spec.timing.intervalMs): boolean {
     return this.local.nowMs - (this.peers.get(name)?.advancedMs ?? -Infinity) <= withinMs;
   }
 
   /** Returns whether `name` is reachable, and has recently acknowledged a heartbeat of this server. */
-  mutual(name: string): boolean {
-    return this.fresh(name) &&
+  isMutuallyReachable(name: string): boolean {
+    return this.isReachable(name) &&
       this.local.nowMs - this.confirmedMs(name) < this.local.spec.timing.leaseMs + this.extraLeaseMs(name);
   }
 
@@ -337,14 +339,14 @@ export class Peers {
   }
 
   /** Returns when the latest invalid heartbeat of `name` arrived; -Infinity if there was none. */
-  doubtedMs(name: string): number {
+  lastInvalidMs(name: string): number {
     return this.peers.get(name)?.doubtedMs ?? -Infinity;
   }
 
   /**
    * Returns the send time of this server's latest packet that `name` reports as received but unusable (`presence.ts`).
    */
-  noticedMs(name: string): number {
+  reportedSignMs(name: string): number {
     const sign = this.heartbeat(name)?.signs?.[this.local.me];
     // As with an acknowledgement, this can't be later than the latest heartbeat sent.
     return sign?.incarnation === this.local.incarnation && sign.sentMs <= this.local.sentMs ? sign.sentMs : -Infinity;
@@ -380,26 +382,26 @@ export class Peers {
    */
   hasSlowDisk(name: string): boolean {
     for (const { name: group } of this.local.spec.groups) {
-      const news = this.news(name, group);
-      if (news) return news.slow?.kind === "disk-waits" || news.slow?.kind === "disk-took";
+      const report = this.groupReport(name, group);
+      if (report) return report.slow?.kind === "disk-waits" || report.slow?.kind === "disk-took";
     }
     return false;
   }
 
-  news(name: string, group: string): GroupNews | undefined {
+  groupReport(name: string, group: string): HeartbeatGroup | undefined {
     return this.peers.get(name)?.heartbeat?.groups[group];
   }
 
   /** Discounts a stall of this server that lasted `forMs` milliseconds from the silence of all peers. */
-  unheard(forMs: number): void {
+  discountStall(forMs: number): void {
     for (const peer of this.peers.values()) peer.heardMs += forMs;
   }
 
   /** Resets the silence of all peers. Every earlier confirmation to any of them counts as given just now. */
-  startAnew(): void {
-    this.local.droppedMs = this.local.nowMs + this.detectionPromise.moreMs;
+  resetSilence(): void {
+    this.local.droppedMs = this.local.nowMs + this.detectionPromise.excessMs;
     for (const peer of this.peers.values()) {
-      peer.heardMs = this.local.nowMs + this.detectionPromise.moreMs;
+      peer.heardMs = this.local.nowMs + this.detectionPromise.excessMs;
       peer.lost = true;
       peer.anewMs = this.local.nowMs;
     }
@@ -407,7 +409,7 @@ export class Peers {
 }
 
 /** Returns whether `received` is known to come from an incarnation that is over; see the top of this file. */
-function isOver(
+function isFormerIncarnation(
   { heartbeat, former }: Peer,
   { incarnation, acks }: Heartbeat,
   { me, incarnation: mine }: Local,

@@ -64,16 +64,16 @@ import { WARNING_OFFSET } from "../numbers.ts";
 import type { AdmittedHeartbeat, Moment } from "./message.ts";
 import type { Peers } from "./peers.ts";
 import { info, warning } from "../reasons.ts";
-import type { Condition, Obscurity, Unclear } from "../reasons/why.ts";
+import type { Condition, UnusableCause, UnusablePacket } from "../reasons/why.ts";
 import { CLOCK_DRIFT } from "../timing.ts";
 
 /** The code for `baton explain`. */
 export const UNCLEAR_CODE = 51;
 /** The minimum interval between identical log entries, in milliseconds. Unauthenticated senders can trigger them. */
-const QUIET_MS = 60_000;
+const LOG_INTERVAL_MS = 60_000;
 
 interface Sign {
-  cause: Obscurity;
+  cause: UnusableCause;
   message: string;
   /** When the latest sign came, on this server's clock. */
   latestMs: number;
@@ -112,9 +112,9 @@ export class Presence {
     if (blind) this.state.blindMs.set(server, nowMs);
     const known = this.state.signs.get(server);
     // Don't log for a reachable server, which has only lost a packet or two, unless a second server has its name.
-    const shouldLog = cause === "name" || !this.peers.fresh(server);
+    const shouldLog = cause === "name" || !this.peers.isReachable(server);
     const key = `${server} ${cause}`;
-    if (shouldLog && nowMs - (this.state.toldMs.get(key) ?? -Infinity) >= QUIET_MS) {
+    if (shouldLog && nowMs - (this.state.toldMs.get(key) ?? -Infinity) >= LOG_INTERVAL_MS) {
       this.state.toldMs.set(key, nowMs);
       const unclear = { code: UNCLEAR_CODE + WARNING_OFFSET, cause, message };
       this.local.log(warning({ kind: "peer-unclear", peer: server, unclear }));
@@ -133,7 +133,7 @@ export class Presence {
   /**
    * Clears the signs of a server whose heartbeat was accepted. A second server with the same name remains a problem.
    */
-  heard({ from }: AdmittedHeartbeat): void {
+  clearSigns({ from }: AdmittedHeartbeat): void {
     this.state.excused.delete(from);
     const sign = this.state.signs.get(from);
     if (!sign || sign.cause === "name") return;
@@ -154,21 +154,22 @@ export class Presence {
    * Returns why `server` counts as present although none of its packets can be used; undefined if it is silent or
    * reachable. A sign counts for `waitMs`.
    */
-  there(server: string, waitMs = this.local.spec.timing.detectionMs): Unclear | undefined {
-    if (this.state.excused.has(server) || this.peers.fresh(server)) return undefined;
+  unusablePacketsFrom(server: string, waitMs = this.local.spec.timing.detectionMs): UnusablePacket | undefined {
+    if (this.state.excused.has(server) || this.peers.isReachable(server)) return undefined;
     const { nowMs, spec: { timing, killStopMs } } = this.local;
-    if (nowMs - this.peers.doubtedMs(server) < waitMs) return { cause: "impossible" };
+    if (nowMs - this.peers.lastInvalidMs(server) < waitMs) return { cause: "impossible" };
     const sign = this.state.signs.get(server);
     if (!sign) return undefined;
     // No group has a longer lease than this.
     const leaseMs = timing.leaseMs + Math.max(0, timing.stopMs - (killStopMs ?? Infinity));
-    const lately = this.peers.understoodMs(server) < (2 * timing.detectionMs - leaseMs) * (1 - 2 * CLOCK_DRIFT);
-    const sinceMs = lately ? sign.provenMs : sign.latestMs;
+    const wasUnderstoodRecently =
+      this.peers.maxHeartbeatAgeMs(server) < (2 * timing.detectionMs - leaseMs) * (1 - 2 * CLOCK_DRIFT);
+    const sinceMs = wasUnderstoodRecently ? sign.provenMs : sign.latestMs;
     return nowMs - sinceMs < waitMs ? { cause: sign.cause, message: sign.message } : undefined;
   }
 
   /** Returns why this server must not run any group; undefined unless an agent too old to notice signs is present. */
-  yields(): Condition | undefined {
+  whyMustYield(): Condition | undefined {
     const { nowMs, spec: { tieBreaker, timing } } = this.local;
     if (!tieBreaker) return undefined;
     for (const [to, ms] of this.state.blindMs) {
@@ -181,27 +182,27 @@ export class Presence {
   /**
    * Returns the latest sign within the detection time for the status, even if it delays nothing; null if there is none.
    */
-  view(server: string): { cause: Obscurity; message: string } | null {
+  view(server: string): { cause: UnusableCause; message: string } | null {
     const sign = this.state.signs.get(server);
     if (!sign || this.local.nowMs - sign.latestMs >= this.local.spec.timing.detectionMs) return null;
-    if (sign.cause !== "name" && this.peers.fresh(server)) return null;
+    if (sign.cause !== "name" && this.peers.isReachable(server)) return null;
     return { cause: sign.cause, message: sign.message };
   }
 
   /** Records an operator's confirmation that the server is off. Returns false if nothing was waiting for that. */
-  excuse(server: string): boolean {
-    if (this.there(server) === undefined) return false;
+  confirmOff(server: string): boolean {
+    if (this.unusablePacketsFrom(server) === undefined) return false;
     this.state.excused.add(server);
     return true;
   }
 
   /** Returns, for the heartbeat, the time of the latest proven sign of each server that is not understood. */
-  news(): Record<string, Moment> {
-    const news: Record<string, Moment> = {};
+  forHeartbeat(): Record<string, Moment> {
+    const moments: Record<string, Moment> = {};
     for (const [server, { provenMs, moment }] of this.state.signs) {
       if (!moment || this.state.excused.has(server)) continue;
-      if (this.local.nowMs - provenMs < this.local.spec.timing.detectionMs) news[server] = moment;
+      if (this.local.nowMs - provenMs < this.local.spec.timing.detectionMs) moments[server] = moment;
     }
-    return news;
+    return moments;
   }
 }

@@ -51,27 +51,27 @@ export class ResumeCheck {
   constructor(
     private readonly state: ResumeState,
     private readonly local: Local,
-    private readonly peers: Pick<Peers, "startAnew" | "unheard">,
+    private readonly peers: Pick<Peers, "resetSilence" | "discountStall">,
     private readonly groups: readonly GroupRun[],
   ) {}
 
   /** Runs at the beginning of each step. Returns the time since the previous step if it exceeds a lease. */
-  step(event: Event): number | undefined {
+  detectStall(event: Event): number | undefined {
     const { nowMs, spec: { timing, tieBreaker } } = this.local;
     const awayMs = nowMs - this.state.steppedMs;
-    const slept = awayMs > timing.leaseMs;
+    const isLongStall = awayMs > timing.leaseMs;
     // A normal gap between two steps is at most this long, unless the server has just woken up.
-    const rested = awayMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
-    if (!slept && !rested) this.peers.unheard(awayMs);
+    const isNormalGap = awayMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
+    if (!isLongStall && !isNormalGap) this.peers.discountStall(awayMs);
     const isLongSleep = event.type === "suspended" && !this.#isShort(event);
-    if (tieBreaker && (isLongSleep || slept)) this.state.untilMs = nowMs + timing.stopMs;
+    if (tieBreaker && (isLongSleep || isLongStall)) this.state.untilMs = nowMs + timing.stopMs;
     if (event.type === "suspended" && !isLongSleep) {
       const isExtended = this.groups.some(({ lease }) => lease?.extension);
       const recent = this.state.suspensions.filter(({ atMs }) => isExtended || nowMs - atMs < timing.detectionMs);
       this.state.suspensions = [...recent, { atMs: nowMs, forMs: event.forMs }];
     }
     this.state.steppedMs = nowMs;
-    return slept ? awayMs : undefined;
+    return isLongStall ? awayMs : undefined;
   }
 
   /** Returns how much time the clock has missed since `ms` because of short sleeps. */
@@ -87,13 +87,13 @@ export class ResumeCheck {
   }
 
   /** True if the server has just woken up and a group may not be fenced yet. Heartbeats are withheld meanwhile. */
-  get pending(): boolean {
+  get withholdsHeartbeats(): boolean {
     return this.local.nowMs < this.state.untilMs && this.groups.some(({ leased, fenced }) => leased && !fenced);
   }
 
   /** Resumes heartbeats once all groups are fenced. Groups that start later don't interrupt them again. */
-  settle(): void {
-    if (!this.pending) this.state.untilMs = -Infinity;
+  resumeIfFenced(): void {
+    if (!this.withholdsHeartbeats) this.state.untilMs = -Infinity;
   }
 
   /** The latest time at which heartbeats resume. */
@@ -108,11 +108,11 @@ export class ResumeCheck {
   handleSleep(sleep: SleepEvent): void {
     const { forMs } = sleep;
     this.local.log(warning({ kind: "suspended", forMs: Math.round(forMs) }));
-    this.peers.startAnew();
+    this.peers.resetSilence();
     if (this.#isShort(sleep)) return;
     for (const run of this.groups) {
       // Heartbeats from before the sleep confirm nothing now, even for a group that is already stopping.
-      run.doubtLease();
+      run.requireFreshConfirmations();
       if (!run.leased && run.phase !== "claiming") continue;
       run.selfFence({ kind: "suspended", forMs: Math.round(forMs) }, true);
     }
@@ -122,9 +122,9 @@ export class ResumeCheck {
    * Self-fences all groups after a long stall, whatever the votes are by now. The leases went unchecked for that long,
    * and the dead man's switch has taken everything down.
    */
-  overslept(forMs: number): void {
+  handleLongStall(forMs: number): void {
     // The stall is not silence of the peers: all other servers may have received heartbeats that this one missed.
-    this.peers.startAnew();
+    this.peers.resetSilence();
     const { leaseMs, pauseMs } = this.local.spec.timing;
     for (const run of this.groups) {
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;

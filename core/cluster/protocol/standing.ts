@@ -47,7 +47,7 @@ export function suspensionIn(standing: Standing | undefined, monitor: string): S
  * derived rather than stored, so it also holds for a request that an earlier Baton release accepted, and can't outlast
  * that request.
  */
-export function silencerOf(
+export function suspendedVia(
   standing: Standing | undefined,
   { name, suspendedWith }: { name: string; suspendedWith?: readonly string[] },
 ): string | undefined {
@@ -55,7 +55,7 @@ export function silencerOf(
 }
 
 /** Returns the monitors that the name of a monitor, a resource or a group stands for in a suspension. */
-export function monitorsMeant<Monitor extends { name: string; group: string | null; covers?: readonly string[] }>(
+export function monitorsMatching<Monitor extends { name: string; group: string | null; covers?: readonly string[] }>(
   monitors: readonly Monitor[],
   name: string,
 ): Monitor[] {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Kept } from "../reasons/recovery.ts";
+import type { KeepReason } from "../reasons/recovery.ts";
 
 /**
  * The kinds of trouble. `stray` is reported by a standby on which the resource runs. The active server reports:
@@ -45,7 +45,7 @@ export interface Trouble {
   /** True if the fault shows that the group is not serving clients. */
   unserved?: true;
   /** Why the group stays up despite the error. */
-  kept?: Kept;
+  kept?: KeepReason;
   /** True if the group keeps running without the resource. */
   optional?: true;
   /** The numeric code; `baton explain` describes it. */

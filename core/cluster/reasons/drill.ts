@@ -4,13 +4,13 @@
  * How a drill takes a group from its active server. `move`: a graceful switchover. `agent`: the agent there is killed.
  * `isolation`: the agent sends and receives nothing for a while. `power`: the fence powers off its machine.
  */
-export type DrillHow = "move" | "agent" | "isolation" | "power";
+export type DrillMethod = "move" | "agent" | "isolation" | "power";
 
 /** The result of a drill. Times are in milliseconds. */
 export interface DrillResult {
   group: string;
   by: string;
-  how: DrillHow;
+  how: DrillMethod;
   /** The active server that lost the group. */
   carrier: string;
   /** True if a probe has measured the outage; false if it was derived from the history. */
@@ -29,7 +29,7 @@ export interface DrillJournalEvents {
    * Operator `by` rehearses the loss of the active server (`carrier`), or a switchover. `forMs`: the length of an
    * isolation, else null.
    */
-  "drill": { group: string; by: string; how: DrillHow; carrier: string; forMs: number | null };
+  "drill": { group: string; by: string; how: DrillMethod; carrier: string; forMs: number | null };
   "drill-ended": DrillResult;
   /** The isolation is over: this server sends and receives again. */
   "isolation-ended": { me: string };

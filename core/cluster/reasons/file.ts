@@ -37,7 +37,7 @@ export interface FailedChange {
 }
 
 /** An error that testing a configuration has found before its commit. */
-export interface Mistake {
+export interface ConfigMistake {
   /** `check`: a changed check fails. `preflight`: a changed resource can't start. `script`: a drop-in does not parse. */
   kind: "check" | "preflight" | "script";
   server: string;
@@ -68,7 +68,7 @@ export type StartFailure = Union<{
 }>;
 
 /** The kinds of {@linkcode ReloadWait}, and their fields. */
-export interface FileWaits {
+export interface ReloadWaits {
   /** `server` restarts before this one. */
   "comes-before": { server: string; is: "unheard" | "behind" | "without-vote" };
   "no-majority": unknown;
@@ -104,7 +104,7 @@ export interface FileWaits {
 }
 
 /** What an agent waits for before it runs the configuration on its disk. */
-export type FileWait = Union<FileWaits>;
+export type ReloadWait = Union<ReloadWaits>;
 
 /** The changes that a running agent has reloaded. The lists contain names. */
 export interface ReloadedChanges {
@@ -122,7 +122,7 @@ export interface ReloadedChanges {
 }
 
 /** The kinds of {@linkcode ApplyObstacle}, and their fields. */
-export interface FileObstacles {
+export interface ApplyObstacles {
   "unheard": { server: string };
   "frozen": { group: string };
   /** `old`: the servers whose release is the reason. */
@@ -170,20 +170,20 @@ export interface FileObstacles {
 }
 
 /** A condition that the operator has to change, or to allow, before a configuration can be applied. */
-export type FileObstacle = Union<FileObstacles>;
+export type ApplyObstacle = Union<ApplyObstacles>;
 
 /** The kinds of {@linkcode ApplyRefusal}, and their fields. */
-export interface FileRefusals {
+export interface ApplyRefusals {
   /** This server is already applying a configuration, for the operator `by`. */
   "applying": { by: string };
   "no-majority": unknown;
   "generations-ended": { generation: number };
   "no-such-server": { server: string };
   "not-absent": { server: string };
-  "obstacles": { obstacles: readonly FileObstacle[] };
-  "mistakes": { mistakes: readonly Mistake[] };
+  "obstacles": { obstacles: readonly ApplyObstacle[] };
+  "mistakes": { mistakes: readonly ConfigMistake[] };
   /** These servers did not accept the configuration. Empty if the operation was aborted. */
-  "not-accepted": { servers: readonly { server: string; why: FileRefusal }[] };
+  "not-accepted": { servers: readonly { server: string; why: ApplyRefusal }[] };
   /** The server `by` is applying another configuration to the cluster. */
   "busy": { by: string };
   "silent": { withinMs: number };
@@ -201,4 +201,4 @@ export interface FileRefusals {
 }
 
 /** Why a configuration was not applied. */
-export type FileRefusal = Union<FileRefusals>;
+export type ApplyRefusal = Union<ApplyRefusals>;

@@ -10,7 +10,7 @@
  */
 import type { DrillJournalEvents } from "./drill.ts";
 import type { FailedStopJournalEvents } from "./failed_stop.ts";
-import type { FailedChange, FileWait, ReloadedChanges, StartFailure } from "./file.ts";
+import type { FailedChange, ReloadedChanges, ReloadWait, StartFailure } from "./file.ts";
 import type { NotifyJournalEvents } from "./notify.ts";
 import type { RecoveryJournalEvents } from "./recovery.ts";
 import type { RepairJournalEvents } from "./repair.ts";
@@ -19,7 +19,7 @@ import type { PauseJournalEvents } from "./pause.ts";
 import type { SwitchJournalEvents } from "./switch.ts";
 import type { ReportedFailure, Union } from "./kinds.ts";
 import type { ReasonCode } from "./code.ts";
-import type { ActiveServer, Condition, Obscurity, Step, Why } from "./why.ts";
+import type { ActiveServer, Condition, Step, UnusableCause, Why } from "./why.ts";
 import type { RestartJournalEvents } from "./restart.ts";
 
 /** The fields of an event that concerns a group. */
@@ -28,7 +28,7 @@ interface OfGroup {
   epoch?: number;
 }
 
-type Coming = "start" | "failover" | "move";
+type AcquisitionCause = "start" | "failover" | "move";
 
 interface OfResource extends OfGroup {
   resource: string;
@@ -50,7 +50,7 @@ interface PeerJournalEvents {
   "peer-silent": { peer: string; forMs: number };
   /** `frozen`: groups that keep running there without an agent, if any. */
   "peer-left": { peer: string; frozen?: readonly string[]; restarts?: true };
-  "peer-unclear": { peer: string; unclear: ReportedFailure & { cause: Obscurity } };
+  "peer-unclear": { peer: string; unclear: ReportedFailure & { cause: UnusableCause } };
   /** `peer` acknowledges a heartbeat that was not sent yet. */
   "peer-impossible": { peer: string; me: string };
   "suspended": { forMs: number };
@@ -102,7 +102,7 @@ interface GroupJournalEvents {
   "claim": OfGroup & { me: string; why: Why };
   "claim-lost": OfGroup & { why: Why };
   /** `cause`: taking the group from another server is a `failover`, or a `move` if an operator requested it. */
-  "won": OfGroup & { me: string; why: Why; votes: readonly string[]; total: number; cause: Coming };
+  "won": OfGroup & { me: string; why: Why; votes: readonly string[]; total: number; cause: AcquisitionCause };
   "epoch-raised": OfGroup & { me: string; peer: string };
   "activated": OfResource;
   /** `next`: the number of the next attempt, out of `tries`. Absent if there is none. */
@@ -331,7 +331,7 @@ interface AgentJournalEvents {
   /** A commit has replaced a file whose edits were not in use. `kept` is the path of its copy. */
   "file-set-aside": { path: string; kept: string };
   "file-warning": { path: string; message: string };
-  "file-not-taken-up": { why: FileWait };
+  "file-not-taken-up": { why: ReloadWait };
   /** No agent can start with the new configuration, so this one runs the previous one, which is at `before`. */
   "file-rejected": { digest: string; why: StartFailure; before: string };
   /** A group does not start with the configuration of this generation. */
@@ -370,7 +370,7 @@ interface SafeguardJournalEvents {
 }
 
 /** Why a packet, an RPC request or a connection from another agent is rejected. */
-export interface Refusals {
+export interface TrafficRefusals {
   "other-version": unknown;
   "no-key": unknown;
   /** The sender has the cluster key, but the content is not a valid heartbeat of this version. */
@@ -385,13 +385,13 @@ export interface Refusals {
   "second-sender": { peer: string };
 }
 
-/** One of {@linkcode Refusals}. */
-export type Refusal = Union<Refusals>;
+/** One of {@linkcode TrafficRefusals}. */
+export type TrafficRefusal = Union<TrafficRefusals>;
 
 /** Errors on the interconnect. `times`: the number of occurrences since the last entry about the same error. */
 interface TrafficJournalEvents {
   /** `from`: the address of the latest sender. */
-  "traffic-refused": { what: "packet" | "question" | "connection"; why: Refusal; from?: string; times: number };
+  "traffic-refused": { what: "packet" | "question" | "connection"; why: TrafficRefusal; from?: string; times: number };
   "heartbeat-too-large": { maxBytes: number; times: number };
   "packets-dropped": { peer: string; waiting: number; times: number };
   "packet-not-sent": { what: string; address: string; message: string; times: number };
@@ -433,7 +433,7 @@ export interface JournalEvents
 export type JournalEvent = Union<JournalEvents>;
 
 /** An error on the interconnect, without the fields that vary between its occurrences. */
-export type Trouble = Union<
+export type TrafficError = Union<
   {
     [Kind in keyof TrafficJournalEvents]: Omit<TrafficJournalEvents[Kind], "times" | "from">;
   }

@@ -4,13 +4,13 @@ import type { ReportedFailure } from "./kinds.ts";
  * Why a group counts as serving although its check fails. `refused`: the check's own credentials or certificate trust
  * are wrong. `unrecovered`: recovery has not made the check pass.
  */
-export type Kept = "refused" | "unrecovered";
+export type KeepReason = "refused" | "unrecovered";
 
 /** The journal events about a recovery that is cut short or deferred. Times are in milliseconds. */
 export interface RecoveryJournalEvents {
   /** A local restart has used up its budget. `usualMs`: the time that the service normally needs. */
   "restart-given-up": { monitor: string; afterMs: number; usualMs: number };
-  "service-kept": { monitor: string; because: Kept; failedOn: readonly string[]; failure: ReportedFailure };
+  "service-kept": { monitor: string; because: KeepReason; failedOn: readonly string[]; failure: ReportedFailure };
   /** A failed check starts no recovery yet. */
   "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" | "progress" };
 }

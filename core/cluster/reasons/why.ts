@@ -107,18 +107,18 @@ export interface Conditions {
  * Why a server's packets can't be used: a different cluster key, a second server with the same name, a network path
  * that drops large packets, or invalid content.
  */
-export type Obscurity = "key" | "name" | "size" | "content";
+export type UnusableCause = "key" | "name" | "size" | "content";
 
 /**
  * A packet in the name of a server that could not be used. `message` is the error of the component that rejected it.
  */
-export type Unclear = { cause: Obscurity; message: string } | { cause: "impossible" };
+export type UnusablePacket = { cause: UnusableCause; message: string } | { cause: "impossible" };
 
 /** Who requested a group's desired state: an operator's name, or a component of the cluster. */
-export type Asker = string | Union<Askers>;
+export type Requester = string | Union<Requesters>;
 
 /** The kinds of {@linkcode Requester} besides operators, and their fields. */
-export interface Askers {
+export interface Requesters {
   "failback": unknown;
   /** The recovery of a monitor on `server`. */
   "recovery": { monitor: string; server: string };
@@ -159,9 +159,9 @@ interface GroupWhys {
   "stop-timeout": { group: string; withinMs: number };
   /** Self-fencing has failed. `again`: why it is retried. */
   "stop-again": { failure: Why; again: Why };
-  "stopped": { by: Asker };
-  "moved": { by: Asker; to: string };
-  "asked-again": { by: Asker };
+  "stopped": { by: Requester };
+  "moved": { by: Requester; to: string };
+  "asked-again": { by: Requester };
   "restart-requested": { target: string; by: string };
   "asked-to-leave": { by: string };
   "leaves": { server: string };
@@ -243,7 +243,7 @@ interface WaitWhys {
   /** Of a drained server: `group` went first, and is not online elsewhere yet. */
   "drains-after": { group: string };
   /** Of a drained server: `before` are the other servers of the group. */
-  "no-other-able": { before: readonly Passed[] };
+  "no-other-able": { before: readonly PassedOver[] };
 }
 
 /** The fencing progress of a server that must be off before a claim. */
@@ -258,10 +258,10 @@ export type FenceWait =
 
 /** Which server placement chooses, and what happened to the previous active server. */
 interface PlacementWhys {
-  "asked-for": { by: Asker; server: string };
+  "asked-for": { by: Requester; server: string };
   /** `before`: the servers that would have come first. */
-  "none-able": { before: readonly Passed[] };
-  "next": { server: string; before: readonly Passed[] };
+  "none-able": { before: readonly PassedOver[] };
+  "next": { server: string; before: readonly PassedOver[] };
   "had-it-last": { server: string };
   "first": { server: string };
   "never-carried": unknown;
@@ -271,7 +271,7 @@ interface PlacementWhys {
 }
 
 /** A server that placement has passed over. */
-export interface Passed {
+export interface PassedOver {
   server: string;
   is: Condition;
 }
@@ -297,8 +297,8 @@ interface VoteWhys {
   "tie-breaker-other-times": { server: string };
   "tie-breaker-not-silent": { server: string; silentMs: number; ofMs: number };
   "tie-breaker-restarted": { server: string; whom: string };
-  "tie-breaker-unclear": { server: string; unclear: Unclear };
-  "fence-unclear": { server: string; unclear: Unclear };
+  "tie-breaker-unclear": { server: string; unclear: UnusablePacket };
+  "fence-unclear": { server: string; unclear: UnusablePacket };
   "no-witness": unknown;
   "witness-lost": ReportedFailure;
   "witness-empty": { group: string; unseen: readonly string[]; differs?: true };
@@ -366,7 +366,7 @@ interface RefusalWhys {
   /** `server` runs the group, so there is nothing to discard. */
   "discards-nothing": { group: string; server: string };
   /** `server` is running, but its packets can't be used. */
-  "is-there": { server: string; unclear: Unclear };
+  "is-there": { server: string; unclear: UnusablePacket };
   /** `server` may still be running the group unseen, so it is not yet known what would be discarded. */
   "may-still-write": { server: string; why: Why };
   /** `server` is silent, and neither a fence nor an operator has confirmed that it is off. */

@@ -26,12 +26,12 @@ export class Alternatives {
    * Returns why no other server could run `group`, or by default the groups that are active here; undefined if one
    * could.
    */
-  lastServer(group?: string): Why | undefined {
+  whyLastServer(group?: string): Why | undefined {
     const { me, others } = this.local;
     const groups = this.groups.filter(({ name, active }) => group === undefined ? active : name === group);
     if (groups.length === 0) {
-      const there = others.some((server) => this.peers.fresh(server) && !this.peers.left(server));
-      return there ? undefined : { kind: "no-other-runs" };
+      const isAnyPeerUp = others.some((server) => this.peers.isReachable(server) && !this.peers.left(server));
+      return isAnyPeerUp ? undefined : { kind: "no-other-runs" };
     }
     const stranded = groups.filter((run) =>
       !this.candidates.of(run).some(({ server, alive, ready }) => server !== me && alive && ready)
@@ -43,7 +43,7 @@ export class Alternatives {
   backing(run: GroupRun): Backing {
     return {
       confirmedUntilMs: this.leases.renewedUntilMs(run.lease),
-      othersReady: this.lastServer(run.name) === undefined,
+      othersReady: this.whyLastServer(run.name) === undefined,
     };
   }
 
@@ -51,18 +51,19 @@ export class Alternatives {
    * Like `backing`, but a server that last reported itself ready counts as ready until the detection time has passed,
    * because a slow server receives its heartbeats late.
    */
-  lateBacking(run: GroupRun): Backing {
+  lenientBacking(run: GroupRun): Backing {
     const { peers, local: { spec: { timing } } } = this;
     const backing = this.backing(run);
     const wasReady = (server: string) =>
-      peers.quietMs(server) < timing.detectionMs && !peers.left(server) && peers.news(server, run.name)?.ready === true;
+      peers.sinceLastHeartbeatMs(server) < timing.detectionMs && !peers.left(server) &&
+      peers.groupReport(server, run.name)?.ready === true;
     return { ...backing, othersReady: backing.othersReady || run.spec.servers.some(wasReady) };
   }
 
   /** Returns whether another server may be running the group, or may take it over, as far as is known here. */
   mayRunElsewhere(run: GroupRun): boolean {
-    const unheard = (server: string) => !this.peers.fresh(server) && !this.peers.left(server);
-    return this.lastServer(run.name) === undefined ||
-      run.spec.servers.some((server) => server !== this.local.me && unheard(server));
+    const isUnreachable = (server: string) => !this.peers.isReachable(server) && !this.peers.left(server);
+    return this.whyLastServer(run.name) === undefined ||
+      run.spec.servers.some((server) => server !== this.local.me && isUnreachable(server));
   }
 }

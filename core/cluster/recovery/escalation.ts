@@ -19,7 +19,7 @@ import type { FinalAction, MonitorSpec, RecoveryStep, RecoveryTarget } from "../
 export type MonitorError = Extract<Why, { kind: "monitor-error" }>;
 
 /** The queries and actions through which a recovery reaches the groups. `monitors.ts` implements them. */
-export interface RecoveryHands {
+export interface RecoveryActions {
   /** Returns whether the target is online here, so that it can be recovered. */
   targetActive(target: RecoveryTarget): boolean;
   /** Returns whether the resource's start command has succeeded here, and its group is not stopping. */
@@ -29,9 +29,9 @@ export interface RecoveryHands {
   /** Returns a group of the target that is frozen here. Then nothing is recovered. */
   frozen(target: RecoveryTarget): string | undefined;
   /** Returns whether the target is starting or stopping. Then recovery waits. */
-  targetMoving(target: RecoveryTarget): boolean;
+  targetInTransition(target: RecoveryTarget): boolean;
   /** Returns another monitor whose step for the same target is in progress. */
-  sharedWith(monitor: string, target: RecoveryTarget): string | undefined;
+  otherRecoveringMonitor(monitor: string, target: RecoveryTarget): string | undefined;
   /** Returns whether an operator has suspended the monitor. Then it recovers nothing. */
   suspended(monitor: string): boolean;
   /** Returns whether the agent is shutting down. Then nothing is recovered. */
@@ -59,15 +59,15 @@ export interface Failover {
 }
 
 /** This many recoveries within an hour are reported as a loop. At most `MAX_TRACKED_RECOVERIES` are counted. */
-const LOOP = 5;
+const LOOP_THRESHOLD = 5;
 const HOUR_MS = 3_600_000;
-const MAX_BEGUN = 99;
+const MAX_TRACKED_RECOVERIES = 99;
 
 /** The steps that may be taken for an error. */
-export type Steps = "all" | "no-reactivation" | "script-only";
+export type AllowedSteps = "all" | "no-reactivation" | "script-only";
 
 /** A step in progress. */
-export interface Taken {
+export interface StepInProgress {
   step: Step;
   /** The error that triggered the step. */
   why: MonitorError;
@@ -83,7 +83,7 @@ export interface EscalationState {
   /** True if the final action was taken. */
   finished: boolean;
   /** The step whose script is running: the recovery script itself, or a step that waits for its own script. */
-  waiting: (Taken & { request: number; cancelled: boolean }) | null;
+  waiting: (StepInProgress & { request: number; cancelled: boolean }) | null;
   /** The number of scripts that were run so far. */
   requests: number;
   /** The number of recoveries that began. */
@@ -118,7 +118,7 @@ export class Escalation {
     private readonly spec: MonitorSpec,
     readonly state: EscalationState,
     private readonly local: Local,
-    private readonly hands: RecoveryHands,
+    private readonly actions: RecoveryActions,
   ) {}
 
   /** True if a script runs. A step may follow it. */
@@ -129,7 +129,7 @@ export class Escalation {
   /** True if a failover step is left, and a standby is available for it. */
   get mayFailOver(): boolean {
     const { name, recovery: { target, maxFailovers } } = this.spec;
-    return (this.state.failovers < maxFailovers || this.state.stranded) && this.hands.canFailOver(target, name);
+    return (this.state.failovers < maxFailovers || this.state.stranded) && this.actions.canFailOver(target, name);
   }
 
   /** Allows one more step of a kind, even if all were taken. */
@@ -172,27 +172,28 @@ export class Escalation {
   }
 
   /** Takes one step, unless the previous step, or another monitor's step for the same target, is still in flight. */
-  escalate(why: MonitorError, steps: Steps = "all"): void {
+  escalate(why: MonitorError, steps: AllowedSteps = "all"): void {
     const { target, before } = this.spec.recovery;
-    if (this.state.waiting || this.hands.leaving() || this.#skipIfFrozen()) return;
-    if (target.kind !== "local-server" && this.hands.targetMoving(target)) return;
-    const other = this.hands.sharedWith(this.spec.name, target);
+    if (this.state.waiting || this.actions.leaving() || this.#skipIfFrozen()) return;
+    if (target.kind !== "local-server" && this.actions.targetInTransition(target)) return;
+    const other = this.actions.otherRecoveringMonitor(this.spec.name, target);
     if (other !== undefined) return this.#skipOnce({ kind: "recovery-shared", monitor: this.spec.name, other });
-    if (!this.#reachable()) {
+    if (!this.#isTargetActive()) {
       return this.#skipOnce({ kind: "recovery-unreachable", monitor: this.spec.name, skipped: null });
     }
     this.state.toldSkipped = null;
-    const fresh = this.state.scripts + this.state.reactivations + this.state.failovers === 0 && !this.state.finished;
-    const step = this.#next(steps);
+    const isFirstStep = this.state.scripts + this.state.reactivations + this.state.failovers === 0 &&
+      !this.state.finished;
+    const step = this.#countNextStep(steps);
     if (step === undefined) return;
-    if (fresh) this.#begin();
-    const taken: Taken = { step: this.#count(step), why };
+    if (isFirstStep) this.#countRecovery();
+    const taken: StepInProgress = { step: this.#describeStep(step), why };
     if (step === "script") {
       this.#logStep(taken);
-      this.#run(taken, this.state.scripts);
+      this.#runScript(taken, this.state.scripts);
     } else if (before?.includes(step)) {
       this.#logStep(taken, true);
-      this.#run(
+      this.#runScript(
         taken,
         step === "reactivation" ? this.state.reactivations : step === "failover" ? this.state.failovers : 1,
       );
@@ -200,7 +201,7 @@ export class Escalation {
   }
 
   /** The number of recoveries that began within the last hour. */
-  get begun(): number {
+  get recoveriesLastHour(): number {
     return this.state.begunMs.filter((ms) => this.local.nowMs - ms < HOUR_MS).length;
   }
 
@@ -208,18 +209,20 @@ export class Escalation {
    * Counts a recovery, and reports a loop. Each successful recovery resets the steps, so a fault that keeps returning
    * would otherwise be recovered forever without a report.
    */
-  #begin(): void {
+  #countRecovery(): void {
     const { nowMs } = this.local;
     this.state.recoveries += 1;
-    this.state.begunMs = [...this.state.begunMs.filter((ms) => nowMs - ms < HOUR_MS), nowMs].slice(-MAX_BEGUN);
-    if (this.state.begunMs.length < LOOP || nowMs - this.state.loopToldMs < HOUR_MS) return;
+    this.state.begunMs = [...this.state.begunMs.filter((ms) => nowMs - ms < HOUR_MS), nowMs].slice(
+      -MAX_TRACKED_RECOVERIES,
+    );
+    if (this.state.begunMs.length < LOOP_THRESHOLD || nowMs - this.state.loopToldMs < HOUR_MS) return;
     this.state.loopToldMs = nowMs;
     const { name: monitor } = this.spec;
     this.local.log(warning({ kind: "recovery-loops", monitor, times: this.state.begunMs.length }));
   }
 
   /** Notes that a script has ended. */
-  ran(request: number, failure?: Failure): void {
+  scriptEnded(request: number, failure?: Failure): void {
     const taken = this.state.waiting;
     if (taken?.request !== request) return;
     this.state.waiting = null;
@@ -231,33 +234,33 @@ export class Escalation {
         ? warning({ kind: "recovery-script-failed", ...facts, failure })
         : info({ kind: "recovery-script-ended", ...facts }),
     );
-    if (step === "script" || this.hands.leaving() || this.#skipIfFrozen()) return;
-    if (this.hands.suspended(name)) return this.#skip({ kind: "recovery-suspended", monitor: name, skipped: step });
+    if (step === "script" || this.actions.leaving() || this.#skipIfFrozen()) return;
+    if (this.actions.suspended(name)) return this.#skip({ kind: "recovery-suspended", monitor: name, skipped: step });
     if (taken.cancelled) return this.#skip({ kind: "recovery-not-needed", monitor: name, skipped: step });
-    if (!this.#reachable() || (target.kind !== "local-server" && this.hands.targetMoving(target))) {
+    if (!this.#isTargetActive() || (target.kind !== "local-server" && this.actions.targetInTransition(target))) {
       return this.#skip({ kind: "recovery-unreachable", monitor: name, skipped: step });
     }
     this.#takeStep(taken);
   }
 
   /** `first`: the step's script runs first, and the step itself follows. */
-  #logStep({ step }: Taken, first = false): void {
+  #logStep({ step }: StepInProgress, first = false): void {
     this.local.log(warning({ kind: "recovery", monitor: this.spec.name, taken: step, first }));
   }
 
   #skipIfFrozen(): boolean {
-    const group = this.hands.frozen(this.spec.recovery.target);
+    const group = this.actions.frozen(this.spec.recovery.target);
     if (group !== undefined) this.#skipOnce({ kind: "recovery-frozen", monitor: this.spec.name, group });
     return group !== undefined;
   }
 
-  #reachable(): boolean {
+  #isTargetActive(): boolean {
     const { target } = this.spec.recovery;
-    return target.kind === "local-server" || this.hands.targetActive(target);
+    return target.kind === "local-server" || this.actions.targetActive(target);
   }
 
   /** Returns the next step and counts it as taken; undefined if none is left. */
-  #next(steps: Steps): RecoveryStep | undefined {
+  #countNextStep(steps: AllowedSteps): RecoveryStep | undefined {
     const { target, maxScripts = 0, maxReactivations, maxFailovers } = this.spec.recovery;
     if (this.state.scripts < maxScripts) {
       this.state.scripts += 1;
@@ -273,14 +276,14 @@ export class Escalation {
         this.state.failovers += 1;
         return "failover";
       }
-      if (this.state.stranded && this.hands.canFailOver(target, this.spec.name)) return "failover";
+      if (this.state.stranded && this.actions.canFailOver(target, this.spec.name)) return "failover";
     }
     if (this.state.finished) return undefined;
     this.state.finished = true;
     return "finalAction";
   }
 
-  #count(step: RecoveryStep): Step {
+  #describeStep(step: RecoveryStep): Step {
     const { maxScripts = 0, maxReactivations, maxFailovers } = this.spec.recovery;
     switch (step) {
       case "script":
@@ -294,31 +297,31 @@ export class Escalation {
     }
   }
 
-  #run(taken: Taken, count: number): void {
+  #runScript(taken: StepInProgress, count: number): void {
     const request = ++this.state.requests;
     this.state.waiting = { ...taken, request, cancelled: false };
     this.local.order({ do: "script", monitor: this.spec.name, request, step: taken.step.step, count });
   }
 
-  #takeStep(taken: Taken): void {
+  #takeStep(taken: StepInProgress): void {
     const { step, why } = taken;
     const { name, recovery: { target, finalAction } } = this.spec;
     switch (step.step) {
       case "reactivation":
         this.#logStep(taken);
-        return this.hands.reactivate(target, { ...why, step });
+        return this.actions.reactivate(target, { ...why, step });
       case "failover":
         return this.#failOver(taken);
       case "finalAction":
-        return this.hands.finalAction(finalAction, target, why, name);
+        return this.actions.finalAction(finalAction, target, why, name);
       case "script":
         return;
     }
   }
 
-  #failOver({ step, why }: Taken): void {
+  #failOver({ step, why }: StepInProgress): void {
     const { name: monitor, recovery: { target } } = this.spec;
-    const groups = this.hands.failOver(target, { ...why, step }, monitor);
+    const groups = this.actions.failOver(target, { ...why, step }, monitor);
     const moved = groups.flatMap(({ group, to }) => to === undefined ? [] : [{ group, to }]);
     if (moved.length > 0) this.local.log(warning({ kind: "recovery-moves", monitor, taken: step, groups: moved }));
     const stay = groups.filter(({ to }) => to === undefined);

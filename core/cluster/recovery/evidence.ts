@@ -41,7 +41,7 @@ export function isPass({ status, symptom }: EngineVerdict): boolean {
  * Returns whether an unscheduled check has failed. Such a failure does not count, because a starting service, and the
  * later steps of a recovery, get the whole check interval.
  */
-export function isFailedExtra({ isExtra, status }: EngineVerdict): boolean {
+export function isFailedExtraCheck({ isExtra, status }: EngineVerdict): boolean {
   return isExtra === true && (status === "error" || status === "unknown");
 }
 
@@ -68,7 +68,7 @@ export function isOverloaded({ symptom, timedOut, activity }: EngineVerdict): bo
 /**
  * Returns whether a crash recovery could explain the failure. A wrong answer can't be explained so: that service is up.
  */
-export function mayBeRecovery({ symptom, stopped }: Symptomatic): boolean {
+export function mayBeCrashRecovery({ symptom, stopped }: Symptomatic): boolean {
   return !stopped && (symptom === undefined || symptom === "program-failed" || symptom === "connection-refused");
 }
 

@@ -23,13 +23,13 @@ export function newFailures(): FailuresState {
 export class Failures {
   constructor(private readonly state: FailuresState) {}
 
-  started(resource: string, failure: Failure | undefined): void {
-    note(this.state.starts, resource, failure);
+  recordStart(resource: string, failure: Failure | undefined): void {
+    setOrClear(this.state.starts, resource, failure);
     if (!failure) this.state.final.delete(resource);
   }
 
-  stopped(resource: string, failure: Failure | undefined): void {
-    note(this.state.stops, resource, failure);
+  recordStop(resource: string, failure: Failure | undefined): void {
+    setOrClear(this.state.stops, resource, failure);
   }
 
   /** Notes that the start of the resource is not tried again. */
@@ -42,7 +42,7 @@ export class Failures {
     for (const resource of resources) this.state.final.delete(resource);
   }
 
-  forGood(resource: string): boolean {
+  hasFailedFinally(resource: string): boolean {
     return this.state.final.has(resource);
   }
 
@@ -52,7 +52,7 @@ export class Failures {
   }
 }
 
-function note(failures: Map<string, Failure>, resource: string, failure: Failure | undefined): void {
+function setOrClear(failures: Map<string, Failure>, resource: string, failure: Failure | undefined): void {
   if (failure) failures.set(resource, failure);
   else failures.delete(resource);
 }

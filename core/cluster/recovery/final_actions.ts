@@ -22,13 +22,13 @@ import type { Alternatives } from "./alternatives.ts";
 import type { Blocks } from "../groups/blocks.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import { type Backing, isCurable, mayRelax, patienceMs, selfFencingAgain } from "../stopping/last_resort.ts";
+import { type Backing, isRelaxable, maxStopDelayMs, mayRelax, selfFencingAgain } from "../stopping/last_resort.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
 import type { GroupHooks } from "../groups/phase.ts";
 import { error, warning } from "../reasons.ts";
-import type { Asker, Why } from "../reasons/why.ts";
-import type { Again } from "../stopping/emergency_stop.ts";
+import type { Requester, Why } from "../reasons/why.ts";
+import type { SelfFenceRetry } from "../stopping/emergency_stop.ts";
 import type { FinalAction, FinalCause, GroupFinalAction, PowerAction } from "../spec.ts";
 
 /** The counts of final actions. */
@@ -63,7 +63,7 @@ export class FinalActions implements GroupHooks {
   ) {}
 
   /** Takes the driver's updated count of power actions within the last hour. */
-  counted(powerActions: number): void {
+  setPowerActionCount(powerActions: number): void {
     if (this.#limited && powerActions < this.#limit) {
       this.local.log(warning({ kind: "power-allowed" }));
     }
@@ -76,12 +76,12 @@ export class FinalActions implements GroupHooks {
    */
   execute(action: FinalAction, cause: FinalCause, why: Why, facts: Facts = {}): boolean {
     if (action === "none") return false;
-    const restraint = this.#restraint(action, cause, facts.group);
-    if (restraint !== undefined) {
-      this.local.log(error({ kind: "final-action-suppressed", action, why, because: restraint, ...facts }));
+    const suppression = this.#whySuppressed(action, cause, facts.group);
+    if (suppression !== undefined) {
+      this.local.log(error({ kind: "final-action-suppressed", action, why, because: suppression, ...facts }));
       return false;
     }
-    const taken = this.#asLast(action);
+    const taken = this.#rebootIfLastServer(action);
     if (this.#withholds(taken)) {
       this.local.log(error({ kind: "final-action-withheld", action: taken, why, ...facts }));
       return false;
@@ -97,7 +97,7 @@ export class FinalActions implements GroupHooks {
         return true;
       case "shutdown":
       case "reboot":
-        if (!this.leave.power) this.state.powerActions += 1;
+        if (!this.leave.hasPowerAction) this.state.powerActions += 1;
         this.leave.force(why, { action: taken, counts: true });
         return true;
     }
@@ -113,56 +113,61 @@ export class FinalActions implements GroupHooks {
   block(group: string): boolean {
     const run = this.groups.find(({ name }) => name === group);
     // If the machine is going down anyway, a block would only keep the group from the other servers.
-    if (!run || this.leave.power || !this.blocks.isHeldUpByNew(run)) return false;
+    if (!run || this.leave.hasPowerAction || !this.blocks.isHeldUpByNew(run)) return false;
     this.blocks.block(run);
     return true;
   }
 
   /** Ignores ready standbys while a new resource holds up the stop: they are no reason to give up on it. */
-  #patient(run: GroupRun, backing: Backing): Backing {
+  #backingForStop(run: GroupRun, backing: Backing): Backing {
     return this.blocks.isHeldUpByNew(run) ? { ...backing, othersReady: false } : backing;
   }
 
-  giveUp(group: string, by: Asker): void {
-    this.intents.want(group, { run: false }, by);
+  giveUp(group: string, by: Requester): void {
+    this.intents.record(group, { run: false }, by);
   }
 
   /** Gives a stopping group more time, or ends that time (`last_resort.ts`). */
-  watch(run: GroupRun): void {
+  superviseStop(run: GroupRun): void {
     const { nowMs } = this.local;
     const { leftover, relaxedMs } = run;
-    if (leftover !== null) return this.#watchLeftovers(run, leftover === "seen");
+    if (leftover !== null) return this.#superviseLeftovers(run, leftover === "seen");
     if (run.fenced || run.paused) return;
-    if (run.phase === "emergency-stop" && isCurable(run.why) && !this.leave.power) {
-      if (mayRelax(nowMs, run.relaxations, this.#patient(run, this.alternatives.lateBacking(run)))) run.relax();
-    } else if (run.phase === "deactivating" && nowMs - relaxedMs >= patienceMs(run.timing)) {
-      if (this.#patient(run, this.alternatives.backing(run)).othersReady) run.insist(Math.round(nowMs - relaxedMs));
+    if (run.phase === "emergency-stop" && isRelaxable(run.why) && !this.leave.hasPowerAction) {
+      if (mayRelax(nowMs, run.relaxations, this.#backingForStop(run, this.alternatives.lenientBacking(run)))) {
+        run.switchToGracefulStop();
+      }
+    } else if (run.phase === "deactivating" && nowMs - relaxedMs >= maxStopDelayMs(run.timing)) {
+      if (this.#backingForStop(run, this.alternatives.backing(run)).othersReady) {
+        run.returnToSelfFencing(Math.round(nowMs - relaxedMs));
+      }
     }
   }
 
-  #watchLeftovers(run: GroupRun, seen: boolean): void {
+  #superviseLeftovers(run: GroupRun, seen: boolean): void {
     const { nowMs, spec: { emergencyStop: selfFencing } } = this.local;
     const holds = run.lease !== null;
     if (!(holds || seen) || nowMs - run.bornMs < run.timing.leaseMs) return;
-    if (this.blocks.spares(run)) return;
+    if (this.blocks.avoidsPowerAction(run)) return;
     const isConfirmed = nowMs < this.alternatives.backing(run).confirmedUntilMs;
-    if (isConfirmed && nowMs - run.bornMs < patienceMs(run.timing)) return;
+    if (isConfirmed && nowMs - run.bornMs < maxStopDelayMs(run.timing)) return;
     if (!this.alternatives.mayRunElsewhere(run) && (isConfirmed || !holds)) return;
     // If the action is withheld, the startup cleanup continues, and may yet succeed.
-    if (!this.#withholds(this.#asLast(selfFencing))) run.abandon(this);
+    if (!this.#withholds(this.#rebootIfLastServer(selfFencing))) run.triggerLastResort(this);
   }
 
-  selfFencingAgain(group: string, tries: number): Again | undefined {
+  selfFencingAgain(group: string, tries: number): SelfFenceRetry | undefined {
     const run = this.groups.find(({ name }) => name === group);
-    const why = run && selfFencingAgain(this.local.nowMs, tries, this.#patient(run, this.alternatives.backing(run)));
+    const why = run &&
+      selfFencingAgain(this.local.nowMs, tries, this.#backingForStop(run, this.alternatives.backing(run)));
     if (why !== undefined) return { why, withheld: false };
-    const taken = this.#asLast(this.local.spec.emergencyStop);
+    const taken = this.#rebootIfLastServer(this.local.spec.emergencyStop);
     if (!this.#withholds(taken) || this.leave.leaving) return undefined;
     return { why: { kind: "power-withheld", action: taken, group }, withheld: true };
   }
 
   selfFencingFailed(group: string, action: PowerAction, why: Why): void {
-    const taken = this.#asLast(action);
+    const taken = this.#rebootIfLastServer(action);
     if (this.#withholds(taken)) {
       this.local.log(error({ kind: "final-action-withheld", action: taken, why, group }));
       return this.leave.force(why, null);
@@ -172,7 +177,7 @@ export class FinalActions implements GroupHooks {
     // Only a reboot that replaces a shutdown counts towards the limit. Another server may rely on the configured
     // action.
     const counts = taken !== action;
-    if (counts && !this.leave.power) this.state.powerActions += 1;
+    if (counts && !this.leave.hasPowerAction) this.state.powerActions += 1;
     this.leave.force(why, { action: taken, counts });
   }
 
@@ -180,9 +185,9 @@ export class FinalActions implements GroupHooks {
    * Replaces a shutdown by a reboot if no other server could run the groups: a machine that comes back is then worth
    * more than one that is off.
    */
-  #asLast<Action extends FinalAction>(action: Action): Action | "reboot" {
+  #rebootIfLastServer<Action extends FinalAction>(action: Action): Action | "reboot" {
     if (action !== "shutdown" || this.#limited) return action;
-    return this.alternatives.lastServer() === undefined ? action : "reboot";
+    return this.alternatives.whyLastServer() === undefined ? action : "reboot";
   }
 
   /** Returns whether `--no-power` prevents the action, so that it is only logged. */
@@ -190,8 +195,8 @@ export class FinalActions implements GroupHooks {
     return this.local.noPower && (action === "shutdown" || action === "reboot");
   }
 
-  #logAction(asked: FinalAction, taken: FinalAction, why: Why, facts: Facts): void {
-    const instead = asked === taken ? {} : { instead: asked };
+  #logAction(configured: FinalAction, taken: FinalAction, why: Why, facts: Facts): void {
+    const instead = configured === taken ? {} : { instead: configured };
     this.local.log(error({ kind: "final-action", action: taken, why, ...instead, ...facts }));
   }
 
@@ -200,7 +205,7 @@ export class FinalActions implements GroupHooks {
     if (!run) return;
     if (action === "stop-resource" && resource !== undefined && run.stopResource(resource, why)) return;
     if (this.intents.of(run.name).run) {
-      this.intents.want(run.name, { run: false }, { kind: "final-action", server: this.local.me });
+      this.intents.record(run.name, { run: false }, { kind: "final-action", server: this.local.me });
     }
   }
 
@@ -214,17 +219,17 @@ export class FinalActions implements GroupHooks {
   }
 
   /** Returns why the action is suppressed; undefined if it is not. */
-  #restraint(action: FinalAction, cause: FinalCause, group: string | undefined): Why | undefined {
+  #whySuppressed(action: FinalAction, cause: FinalCause, group: string | undefined): Why | undefined {
     const frozen = this.groups.find((run) => run.frozen);
     if (frozen && (action === "shutdown" || action === "reboot")) {
       return { kind: "frozen", group: frozen.name, server: this.local.me };
     }
     if (this.local.spec.lastServer?.[cause] === "keep") {
       const stops = action === "stop-group" || action === "stop-resource";
-      const last = this.alternatives.lastServer(stops ? group : undefined);
+      const last = this.alternatives.whyLastServer(stops ? group : undefined);
       if (last !== undefined) return { kind: "last-server", why: last, cause };
     }
-    if ((action === "shutdown" || action === "reboot") && this.#limited && !this.leave.power) {
+    if ((action === "shutdown" || action === "reboot") && this.#limited && !this.leave.hasPowerAction) {
       return { kind: "power-limit", server: this.local.me, times: this.state.powerActions, limit: this.#limit };
     }
     return undefined;

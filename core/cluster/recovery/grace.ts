@@ -65,7 +65,7 @@ export function incidentBudgetMs(usualMs: number): number {
  * Returns whether a check has failed after the budget ran out. The budget counts from the latest progress, and a long
  * crash recovery may show none for as long as it has worked so far.
  */
-export function isSpent({ sinceMs, progressMs, failedMs, failures }: Grace, budgetMs: number): boolean {
+export function isBudgetSpent({ sinceMs, progressMs, failedMs, failures }: Grace, budgetMs: number): boolean {
   return failures > 0 && failedMs - progressMs >= Math.max(budgetMs, progressMs - sinceMs);
 }
 

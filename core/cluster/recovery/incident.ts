@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { decided, type GroupNews, type IncidentNews } from "../protocol/message.ts";
+import { effectiveVoteRecord, type HeartbeatGroup, type HeartbeatIncident } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { MonitorSpec } from "../spec.ts";
 
@@ -56,17 +56,19 @@ export class IncidentReports {
    * Returns the report that replaces `known`; "over" if the group is online on a server that has no incident.
    * `isNewAgent`: the reports of standbys count too.
    */
-  read(monitor: MonitorSpec, known: Incident, isNewAgent: boolean): IncidentNews | "over" | undefined {
-    let latest: { epoch: number; report: IncidentNews } | undefined;
+  read(monitor: MonitorSpec, known: Incident, isNewAgent: boolean): HeartbeatIncident | "over" | undefined {
+    let latest: { epoch: number; report: HeartbeatIncident } | undefined;
     for (const server of this.servers) {
-      const news = this.peers.fresh(server) ? this.peers.news(server, this.group) : undefined;
+      const news = this.peers.isReachable(server) ? this.peers.groupReport(server, this.group) : undefined;
       if (!news) continue;
       const report = reportIn(news, monitor);
       if (news.status === "online") return report ?? "over";
-      if (!this.#reports(server) && !known.failedOn.includes(server) && hasGivenUp(server, news, monitor, known)) {
+      if (
+        !this.#reportsIncidents(server) && !known.failedOn.includes(server) && hasGivenUp(server, news, monitor, known)
+      ) {
         return { monitor: monitor.name, failedOn: [...known.failedOn, server] };
       }
-      const { holder, won, epoch } = decided(news);
+      const { holder, won, epoch } = effectiveVoteRecord(news);
       if (report && (isNewAgent || (holder === server && won)) && epoch > (latest?.epoch ?? -1)) {
         latest = { epoch, report };
       }
@@ -77,21 +79,21 @@ export class IncidentReports {
   /**
    * Returns the servers to which a failover would not help. A monitor that also runs on a standby may recover there.
    */
-  futile(monitor: MonitorSpec, { failedOn, revisits }: Incident): readonly string[] {
+  futileServers(monitor: MonitorSpec, { failedOn, revisits }: Incident): readonly string[] {
     if (revisits) return [];
     if (monitor.timing === "active") return failedOn;
     return failedOn.filter((server) =>
-      !this.#reports(server) || reportIn(this.peers.news(server, this.group), monitor)
+      !this.#reportsIncidents(server) || reportIn(this.peers.groupReport(server, this.group), monitor)
     );
   }
 
   /** Returns whether a peer's release reports incidents. That is so if it sets the heartbeat flag `waivers`. */
-  #reports(server: string): boolean {
+  #reportsIncidents(server: string): boolean {
     return this.peers.heartbeat(server)?.waivers === true;
   }
 }
 
-function reportIn(news: GroupNews | undefined, { name }: MonitorSpec): IncidentNews | undefined {
+function reportIn(news: HeartbeatGroup | undefined, { name }: MonitorSpec): HeartbeatIncident | undefined {
   return news?.incidents?.find(({ monitor }) => monitor === name);
 }
 
@@ -99,7 +101,7 @@ function reportIn(news: GroupNews | undefined, { name }: MonitorSpec): IncidentN
  * For a peer with an earlier release, infers this from its request for a failover, or from a failed start during an
  * incident.
  */
-function hasGivenUp(server: string, news: GroupNews, { name }: MonitorSpec, { failedOn }: Incident): boolean {
+function hasGivenUp(server: string, news: HeartbeatGroup, { name }: MonitorSpec, { failedOn }: Incident): boolean {
   const { intent: { by, version }, served, status } = news;
   if (status === "online-failure" && failedOn.length > 0) return true;
   return version > served && typeof by === "object" && by.kind === "recovery" && by.monitor === name &&

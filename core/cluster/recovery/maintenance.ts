@@ -19,7 +19,7 @@ import type { Trouble } from "../protocol/trouble.ts";
 import { info, warning } from "../reasons.ts";
 import type { MaintenanceOutcome } from "../reasons/service.ts";
 import type { ManagedService } from "../spec.ts";
-import { isFailedExtra, isPass, isRefusal } from "./evidence.ts";
+import { isFailedExtraCheck, isPass, isRefusal } from "./evidence.ts";
 import type { MonitorState } from "./monitor_run.ts";
 
 /** The agent reuses an answer of the service manager for this long. */
@@ -64,7 +64,7 @@ export function newMaintenance(): MaintenanceState {
 }
 
 /** The facts that the engine needs before it can judge a verdict. */
-export interface Inquiry {
+export interface ServiceQuery {
   /** The resources whose service manager the agent queries. */
   resources: readonly string[];
   /**
@@ -104,23 +104,23 @@ export class Maintenance {
   }
 
   /** Begins and ends the tracking of services as their groups start and stop. */
-  follow(): void {
-    for (const service of this.#services) service.follow((name) => this.#monitor(name)?.running === true);
+  updateTracking(): void {
+    for (const service of this.#services) service.updateTracking((name) => this.#monitor(name)?.running === true);
     for (const resource of this.state.services.keys()) {
       if (!this.#byResource.has(resource)) this.state.services.delete(resource);
     }
   }
 
   /** Takes a report of the service manager. */
-  reported(resource: string, report: ServiceReport): void {
-    this.#byResource.get(resource)?.reported(report);
+  handleReport(resource: string, report: ServiceReport): void {
+    this.#byResource.get(resource)?.handleReport(report);
   }
 
   /** Returns what the agent must query before it passes a verdict to the engine. */
-  inquiry(name: string, verdict: EngineVerdict): Inquiry {
+  inquiry(name: string, verdict: EngineVerdict): ServiceQuery {
     const monitor = this.#monitor(name);
-    if (isFailedExtra(verdict)) return { resources: [], needs: "nothing" };
-    const resources = this.#behind(name).filter(({ tracking }) => tracking).map(({ resource }) => resource);
+    if (isFailedExtraCheck(verdict)) return { resources: [], needs: "nothing" };
+    const resources = this.#servicesOf(name).filter(({ tracking }) => tracking).map(({ resource }) => resource);
     if (resources.length === 0 || !monitor || monitor.forcedBy !== null) return { resources: [], needs: "nothing" };
     if (isAnswer(verdict)) return { resources, needs: monitor.grace ? "nothing" : "order" };
     if (!mayBeExcused(monitor, verdict)) return { resources: [], needs: "nothing" };
@@ -131,20 +131,20 @@ export class Maintenance {
 
   /** Returns the verdict that counts; undefined if a job explains the failure, or the verdict is out of date. */
   admit(monitor: MonitorState, verdict: EngineVerdict): EngineVerdict | undefined {
-    const behind = this.#behind(monitor.name);
+    const dependencies = this.#servicesOf(monitor.name);
     const endedMs = this.local.nowMs - (verdict.delay?.ms ?? 0);
     // Baton has stopped or restarted something while the verdict waited for the service manager.
     const hasEnded = ({ resource }: Service): boolean => (this.state.endedMs.get(resource) ?? -Infinity) > endedMs;
-    if (verdict.delay && (monitor.grace || behind.some(hasEnded))) return undefined;
-    const services = behind.filter(({ tracking }) => tracking);
+    if (verdict.delay && (monitor.grace || dependencies.some(hasEnded))) return undefined;
+    const services = dependencies.filter(({ tracking }) => tracking);
     if (services.length === 0 || monitor.forcedBy !== null) return verdict;
     const startedMs = endedMs - (verdict.took?.ms ?? 0);
     if (isAnswer(verdict)) {
-      for (const service of services) service.passed(monitor.name, startedMs);
+      for (const service of services) service.recordPass(monitor.name, startedMs);
       return verdict;
     }
     if (!mayBeExcused(monitor, verdict)) return verdict;
-    const outcomes = services.map((service) => service.failed(monitor, startedMs));
+    const outcomes = services.map((service) => service.judgeFailure(monitor, startedMs));
     if (outcomes.includes("withheld")) return undefined;
     const overdue = services[outcomes.indexOf("overdue")];
     if (!overdue || verdict.status !== "warning") return verdict;
@@ -158,7 +158,7 @@ export class Maintenance {
   }
 
   /** Returns the services on which a monitor depends. */
-  #behind(monitor: string): Service[] {
+  #servicesOf(monitor: string): Service[] {
     return this.#services.filter((service) => service.affects(monitor));
   }
 
@@ -191,7 +191,7 @@ class Service {
     return this.#monitors.includes(monitor);
   }
 
-  follow(isRunning: (monitor: string) => boolean): void {
+  updateTracking(isRunning: (monitor: string) => boolean): void {
     const { name: group, phase, raised, epoch } = this.run, { tracking } = this;
     if (phase === "activating") this.state.startedHere.add(group);
     const started = phase === "online" ? raised : phase === "activating" || phase === "deactivating" ? raised - 1 : 0;
@@ -210,7 +210,7 @@ class Service {
     }
   }
 
-  reported({ ages, ...report }: ServiceReport): void {
+  handleReport({ ages, ...report }: ServiceReport): void {
     const { tracking } = this, { nowMs } = this.local;
     if (!tracking) return;
     const startedMs = nowMs - (ages.startMs ?? Infinity);
@@ -235,13 +235,13 @@ class Service {
     }
   }
 
-  passed(monitor: string, startedMs: number): void {
+  recordPass(monitor: string, startedMs: number): void {
     this.tracking!.passedMs.set(monitor, startedMs);
     this.#release(monitor, "back");
   }
 
   /** Decides about a failed check that began at `startedMs`. */
-  failed(monitor: MonitorState, startedMs: number): "withheld" | "overdue" | "counts" {
+  judgeFailure(monitor: MonitorState, startedMs: number): "withheld" | "overdue" | "counts" {
     const tracking = this.tracking!, { nowMs } = this.local, { waitMs: limitMs } = this.spec;
     if (!this.#isExplained(monitor)) {
       this.#release(monitor.name, nowMs - (tracking.wait?.sinceMs ?? nowMs) < limitMs ? "failed" : "timeout");
@@ -296,8 +296,8 @@ class Service {
     const { wait } = this.tracking!;
     if (!wait || wait.isOverdue) return;
     const waitedMs = Math.round(this.local.nowMs - wait.sinceMs);
-    const line = outcome === "back" || outcome === "dropped" ? info : warning;
-    this.local.log(line({ kind: "maintenance-over", ...this.#subject, outcome, waitedMs }));
+    const entry = outcome === "back" || outcome === "dropped" ? info : warning;
+    this.local.log(entry({ kind: "maintenance-over", ...this.#subject, outcome, waitedMs }));
   }
 
   get #subject(): { group: string; epoch: number; resource: string } {

@@ -12,13 +12,19 @@
  */
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { Local } from "../local.ts";
-import { Escalation, type EscalationState, newEscalation, type RecoveryHands, type Steps } from "./escalation.ts";
+import {
+  type AllowedSteps,
+  Escalation,
+  type EscalationState,
+  newEscalation,
+  type RecoveryActions,
+} from "./escalation.ts";
 import {
   isConclusive,
   isOverloaded,
   isPass,
   isRefusal,
-  mayBeRecovery,
+  mayBeCrashRecovery,
   mayBeStall,
   showsProgress,
   type Symptomatic,
@@ -27,14 +33,14 @@ import {
   failedStart,
   type Grace,
   incidentBudgetMs,
-  isSpent,
+  isBudgetSpent,
   restartBudgetMs,
   type Start,
   usualStartMs,
 } from "./grace.ts";
 import { addFailed, type Incident, isRetryDue, noIncident } from "./incident.ts";
 import { newProbation, type Probation } from "./probation.ts";
-import type { Kept } from "../reasons/recovery.ts";
+import type { KeepReason } from "../reasons/recovery.ts";
 import { shownCode } from "../numbers.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { ReportedFailure } from "../reasons/kinds.ts";
@@ -47,7 +53,7 @@ export type MonitorStatus = "normal" | "warning" | "error" | "unknown" | "offlin
 /** A check that takes more than this share of its timeout is reported as slow. */
 const SLOW_SHARE = 0.8;
 /** The longest wait for a running service that is starting or blocked, if the monitor has no grace period. */
-const DEFERRAL_MS = 60_000;
+const DEFAULT_DEFERRAL_MS = 60_000;
 
 /** The results of one monitor on this server. */
 export interface MonitorState {
@@ -80,7 +86,7 @@ export interface MonitorState {
   /** The time that the service normally needs to pass after a start; null if it was never measured. */
   startTookMs: number | null;
   /** Why the group counts as serving although the monitor is in error; null if it does not. */
-  kept: Kept | null;
+  kept: KeepReason | null;
   /** If the group has stopped waiting for a grace period early: when that period ends. No step is taken before then. */
   patientUntilMs: number;
   /** When the recovery was first deferred since the latest pass; null if it was not. */
@@ -135,32 +141,32 @@ export class MonitorRun {
     readonly spec: MonitorSpec,
     readonly state: MonitorState,
     private readonly local: Local,
-    private readonly hands: RecoveryHands,
+    private readonly actions: RecoveryActions,
   ) {
-    this.escalation = new Escalation(spec, state.escalation, local, hands);
+    this.escalation = new Escalation(spec, state.escalation, local, actions);
   }
 
   /** Stops the monitor's checks, for example because it is no longer configured. */
-  end(): void {
+  stop(): void {
     if (this.state.running) this.local.order({ do: "monitor", monitor: this.spec.name, run: false });
     this.state.running = false;
   }
 
   /** True if the monitor should run here now. */
-  get wanted(): boolean {
+  get shouldRun(): boolean {
     if (this.spec.servers && !this.spec.servers.includes(this.local.me)) return false;
-    if (this.hands.suspended(this.spec.name)) return false;
-    if (this.hands.targetPaused(this.spec.recovery.target)) return false;
-    if (this.spec.checks) return this.hands.hasStarted(this.spec.checks);
-    return this.spec.timing === "always" || this.hands.targetActive(this.spec.recovery.target);
+    if (this.actions.suspended(this.spec.name)) return false;
+    if (this.actions.targetPaused(this.spec.recovery.target)) return false;
+    if (this.spec.checks) return this.actions.hasStarted(this.spec.checks);
+    return this.spec.timing === "always" || this.actions.targetActive(this.spec.recovery.target);
   }
 
   /** Starts or stops the monitor, so that it runs exactly when it should. */
-  follow(): void {
-    const wanted = this.wanted;
-    if (wanted === this.state.running) return;
-    this.state.running = wanted;
-    if (!wanted) {
+  startOrStop(): void {
+    const shouldRun = this.shouldRun;
+    if (shouldRun === this.state.running) return;
+    this.state.running = shouldRun;
+    if (!shouldRun) {
       this.state.status = "offline";
       this.state.failures = 0;
       this.state.passes = 0;
@@ -169,15 +175,15 @@ export class MonitorRun {
       this.state.kept = null;
       this.state.deferredMs = null;
     }
-    this.local.order({ do: "monitor", monitor: this.spec.name, run: wanted });
+    this.local.order({ do: "monitor", monitor: this.spec.name, run: shouldRun });
   }
 
   /** Restarts the monitor because its target has just started, with a grace period if it has one. */
-  started(start: Start): void {
-    if (!this.wanted) return;
+  restartAfterStart(start: Start): void {
+    if (!this.shouldRun) return;
     const { name: monitor, graceMs } = this.spec;
     // A check that is in flight says nothing about this start.
-    this.end();
+    this.stop();
     this.state.running = true;
     this.state.failures = 0;
     this.state.passes = 0;
@@ -186,7 +192,7 @@ export class MonitorRun {
     this.state.kept = null;
     this.state.incident.retryMs = null;
     this.state.incident.revisits = false;
-    this.#endPatience();
+    this.#clearDeferrals();
     const { nowMs } = this.local;
     this.state.grace = graceMs === undefined
       ? null
@@ -207,7 +213,7 @@ export class MonitorRun {
    * first being reported online. While the agent lags (`isLate`), a pass may be waiting in its queue, so the grace
    * period lasts up to twice as long.
    */
-  watchGrace(isLate: boolean): Failure | undefined {
+  expireGrace(isLate: boolean): Failure | undefined {
     const { grace, forcedBy } = this.state;
     const { name: monitor, graceMs: withinMs = 0, checks, retries } = this.spec;
     if (!grace) return undefined;
@@ -218,7 +224,7 @@ export class MonitorRun {
     if (!isCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;
     this.endGrace();
     const verdict = grace.latest ?? { status: "error", ...failedStart(monitor, grace) };
-    const keeps = this.#keeps(verdict);
+    const keeps = this.#shouldKeep(verdict);
     if (isOver && !isCertain) this.local.log(warning({ kind: "grace-over", monitor, withinMs }));
     else if (keeps) this.state.patientUntilMs = grace.sinceMs + withinMs;
     else if (!isCertain) {
@@ -232,7 +238,7 @@ export class MonitorRun {
     }
     if (grace.latest === null && !checks) return undefined;
     this.state.failures = keeps || verdict.died ? retries : Math.min(grace.failures - 1, retries);
-    this.#failed(verdict);
+    this.#handleFailure(verdict);
     return undefined;
   }
 
@@ -241,11 +247,11 @@ export class MonitorRun {
     const { incident, startTookMs } = this.state;
     if (incident.failedOn.length > 0 && this.#mayKeep(this.state)) {
       // A resource that needs the service would fail, and so abort a start that is merely slow.
-      if (checks && this.hands.hasFragileDependent(checks)) return false;
-      return isSpent(grace, incidentBudgetMs(startTookMs ?? 0));
+      if (checks && this.actions.hasFragileDependent(checks)) return false;
+      return isBudgetSpent(grace, incidentBudgetMs(startTookMs ?? 0));
     }
     if (!adaptive?.shortRestart || !grace.isRestart || startTookMs === null || isLate) return false;
-    return isSpent(grace, restartBudgetMs(startTookMs)) && this.escalation.mayFailOver;
+    return isBudgetSpent(grace, restartBudgetMs(startTookMs)) && this.escalation.mayFailOver;
   }
 
   /** Notes that the group leaves this server while the check fails. */
@@ -256,17 +262,17 @@ export class MonitorRun {
   /** Returns whether the check itself may be at fault, and the configuration lets the service stay up in that case. */
   #mayKeep(found: Symptomatic): boolean {
     return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null && !isConclusive(found) &&
-      !this.hands.isUnfit(this.spec);
+      !this.actions.isUnfit(this.spec);
   }
 
   /** Returns whether the service stays up: a failover has not helped, or a start has not and there is no standby. */
-  #keeps(verdict: EngineVerdict): boolean {
+  #shouldKeep(verdict: EngineVerdict): boolean {
     const { name, checks, recovery: { target } } = this.spec;
     const { incident, hasAnswered, escalation: { finished } } = this.state;
-    if (!this.#mayKeep(verdict) || !(checks || this.hands.targetActive(target))) return false;
+    if (!this.#mayKeep(verdict) || !(checks || this.actions.targetActive(target))) return false;
     if (incident.failedOn.length > 0) return true;
     // A failed start fails over regardless of the recovery's counts.
-    if (checks && hasAnswered === false && !finished) return !this.hands.canFailOver(target, name);
+    if (checks && hasAnswered === false && !finished) return !this.actions.canFailOver(target, name);
     return (hasAnswered === false || finished) && !this.escalation.mayFailOver;
   }
 
@@ -281,23 +287,23 @@ export class MonitorRun {
   }
 
   /** Notes that the service has answered, which ends the grace period and the incident. */
-  #answered(): void {
+  #recordAnswer(): void {
     this.endGrace();
-    this.#endPatience();
+    this.#clearDeferrals();
     this.state.hasAnswered = true;
     if (!this.#hasRecovered) this.state.answers += 1;
     if (this.state.incident.failedOn.length > 0) this.local.urgent = true;
     this.state.incident = noIncident();
   }
 
-  #passed(): void {
+  #recordPass(): void {
     const { grace, startTookMs } = this.state;
     // A restart of a part of the group says nothing about the whole.
     const isPartial = grace?.isRestart && startTookMs === null && this.spec.recovery.target.kind === "group";
     if (grace && this.spec.adaptive && !isPartial) {
       this.state.startTookMs = usualStartMs(startTookMs, grace, this.local.nowMs);
     }
-    this.#answered();
+    this.#recordAnswer();
   }
 
   /** True if the service has answered often enough for earlier failures to be forgotten. */
@@ -305,7 +311,7 @@ export class MonitorRun {
     return this.state.answers >= (this.spec.successes ?? 1);
   }
 
-  #endPatience(): void {
+  #clearDeferrals(): void {
     this.state.patientUntilMs = -Infinity;
     this.state.deferredMs = null;
   }
@@ -323,7 +329,7 @@ export class MonitorRun {
 
   judge(found: EngineVerdict): void {
     if (!this.state.running) return;
-    this.#watchDelay(found);
+    this.#logIfSlow(found);
     const verdict: EngineVerdict = this.state.forcedBy === null ? found : {
       status: "error",
       message: `${this.state.forcedBy} forced this failure; the actual check result is: ${found.status}`,
@@ -332,9 +338,9 @@ export class MonitorRun {
     if (verdict.symptom === "role-unknown" && this.spec.checks && this.state.grace) {
       const { message, symptom, code } = verdict;
       Object.assign(this.state, { message, symptom, code: shownCode("error", code) });
-      return this.#notYet({ ...verdict, status: "error" }, this.state.grace);
+      return this.#handleFailureInGrace({ ...verdict, status: "error" }, this.state.grace);
     }
-    if (isPass(verdict)) this.#passed();
+    if (isPass(verdict)) this.#recordPass();
     const { successes = 1, recovery: { onUnknown, onTimeout = onUnknown } } = this.spec;
     this.state.passes = verdict.status === "normal" ? Math.min(this.state.passes + 1, successes) : 0;
     // Until enough checks have passed, the status keeps the message of the failure.
@@ -351,34 +357,34 @@ export class MonitorRun {
       case "normal":
         this.state.failures = 0;
         this.escalation.clear();
-        return this.#become("normal", verdict);
+        return this.#setStatus("normal", verdict);
       case "warning":
         this.endGrace();
         if (isPass(verdict) && this.#hasRecovered) {
           this.state.failures = 0;
           this.escalation.clear();
         }
-        return this.#become("warning", verdict);
+        return this.#setStatus("warning", verdict);
       case "unknown":
         if (!this.#hasRecovered) this.state.answers = 0;
         if (this.spec.trustsStart) this.endGrace();
         if (this.state.grace) this.state.grace = { ...this.state.grace, failures: 0, latest: verdict };
-        return policy === "warn" ? this.#become("unknown", verdict) : undefined;
+        return policy === "warn" ? this.#setStatus("unknown", verdict) : undefined;
       case "error":
-        if (this.#isOnlyRefused(verdict)) return this.#refused(verdict);
+        if (this.#isOnlyRefused(verdict)) return this.#handleRefusal(verdict);
         if (!this.state.grace && this.#waitsForMirror(verdict)) return;
-        return this.state.grace ? this.#notYet(verdict, this.state.grace) : this.#failed(verdict);
+        return this.state.grace ? this.#handleFailureInGrace(verdict, this.state.grace) : this.#handleFailure(verdict);
     }
   }
 
-  #refused(verdict: EngineVerdict): void {
+  #handleRefusal(verdict: EngineVerdict): void {
     const { name: monitor, retries } = this.spec;
     // No start waits for the retries, and the group must not look healthy meanwhile.
     if (this.state.grace) this.state.failures = retries;
-    this.#answered();
+    this.#recordAnswer();
     if (this.#hasRecovered) this.escalation.clearExceptScripts();
     if (!this.#countFailure(verdict)) return;
-    this.#keep("refused", verdict);
+    this.#setKept("refused", verdict);
     this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#failureOf(verdict) }, "script-only");
   }
 
@@ -401,13 +407,13 @@ export class MonitorRun {
    * Defers the recovery of a running service. Returns false once it has been deferred for as long as a start may take.
    */
   #defer(because: "mirror" | "starting" | "overload" | "progress"): boolean {
-    const { name: monitor, graceMs = DEFERRAL_MS } = this.spec;
+    const { name: monitor, graceMs = DEFAULT_DEFERRAL_MS } = this.spec;
     if (this.state.deferredMs === null) this.local.log(info({ kind: "recovery-deferred", monitor, because }));
     this.state.deferredMs ??= this.local.nowMs;
     return this.local.nowMs - this.state.deferredMs < graceMs;
   }
 
-  #notYet(verdict: EngineVerdict, grace: Grace): void {
+  #handleFailureInGrace(verdict: EngineVerdict, grace: Grace): void {
     const isLogged = grace.latest !== null;
     grace.failures += 1;
     grace.latest = verdict;
@@ -421,7 +427,7 @@ export class MonitorRun {
   }
 
   /** Reports a slow check once, until a check is quick again. */
-  #watchDelay({ timedOut, took }: EngineVerdict): void {
+  #logIfSlow({ timedOut, took }: EngineVerdict): void {
     if (took === undefined) return;
     const slow = !timedOut && took.ms > SLOW_SHARE * took.ofMs;
     if (slow && !this.state.toldSlow) {
@@ -431,7 +437,7 @@ export class MonitorRun {
     this.state.toldSlow = slow;
   }
 
-  #failed(verdict: EngineVerdict): void {
+  #handleFailure(verdict: EngineVerdict): void {
     const { name: monitor, adaptive, retries } = this.spec;
     // Refusals have not used up the retries of a real failure.
     if (this.state.kept === "refused" && this.state.failures > retries) this.state.failures = 0;
@@ -439,14 +445,14 @@ export class MonitorRun {
     this.state.answers = 0;
     if (!this.#countFailure(verdict)) return;
     const isStarting = adaptive && verdict.symptom === "starting" && this.state.hasAnswered !== false;
-    this.#keep(this.#keeps(verdict) ? "unrecovered" : null, verdict);
+    this.#setKept(this.#shouldKeep(verdict) ? "unrecovered" : null, verdict);
     if (isStarting && this.#defer("starting")) return;
     if (adaptive && this.state.hasAnswered !== false && isOverloaded(verdict) && this.#defer("overload")) return;
     if (adaptive && this.state.hasAnswered !== false && this.#isRecovering(verdict) && this.#defer("progress")) return;
     if (this.state.kept && this.local.nowMs < this.state.patientUntilMs) return;
     this.escalation.escalate(
       { kind: "monitor-error", monitor, failure: this.#failureOf(verdict) },
-      this.#steps(verdict),
+      this.#allowedSteps(verdict),
     );
   }
 
@@ -454,14 +460,14 @@ export class MonitorRun {
    * Returns whether the service seems to be in crash recovery. It may show no I/O for as long as it has worked so far.
    */
   #isRecovering(verdict: EngineVerdict): boolean {
-    if (!mayBeRecovery(verdict) || this.state.forcedBy !== null) return false;
+    if (!mayBeCrashRecovery(verdict) || this.state.forcedBy !== null) return false;
     const { nowMs } = this.local;
     if (verdict.activity === "busy") this.state.busyMs = nowMs;
     const { busyMs, deferredMs } = this.state;
     return nowMs - busyMs <= busyMs - (deferredMs ?? nowMs);
   }
 
-  #keep(because: Kept | null, verdict: EngineVerdict): void {
+  #setKept(because: KeepReason | null, verdict: EngineVerdict): void {
     const { kept, incident } = this.state;
     this.state.kept = because;
     if (because === "unrecovered") addFailed(incident, this.local.me);
@@ -473,9 +479,9 @@ export class MonitorRun {
   }
 
   /** Returns the steps that can still help. */
-  #steps(verdict: EngineVerdict): Steps {
+  #allowedSteps(verdict: EngineVerdict): AllowedSteps {
     const { kept, hasAnswered, forcedBy } = this.state;
-    if (kept && this.#retry(verdict) === "reactivations") return "all";
+    if (kept && this.#allowRetryIfDue(verdict) === "reactivations") return "all";
     if (!this.spec.adaptive?.oneRestart || forcedBy !== null) return "all";
     return kept || (hasAnswered === false && this.escalation.mayFailOver) ? "no-reactivation" : "all";
   }
@@ -484,7 +490,7 @@ export class MonitorRun {
    * A kept service may really be broken. After growing delays, this allows a failover to a server that has not tried
    * the check, or a restart if no process runs or no other server has confirmed the failure.
    */
-  #retry(verdict: EngineVerdict): "reactivations" | "failovers" | undefined {
+  #allowRetryIfDue(verdict: EngineVerdict): "reactivations" | "failovers" | undefined {
     const { name, checks, adaptive, recovery: { target, maxFailovers, maxReactivations } } = this.spec;
     const { incident, escalation: { reactivations } } = this.state;
     if (!isRetryDue(incident, this.local.nowMs)) return undefined;
@@ -495,7 +501,7 @@ export class MonitorRun {
     const isDown = verdict.activity === "absent" ||
       (verdict.symptom === "connection-refused" && !showsProgress(verdict));
     incident.revisits = isDown && this.state.startTookMs !== null && incident.retries + reactivations === 0;
-    const moves = maxFailovers > 0 && this.hands.canFailOver(target, name);
+    const moves = maxFailovers > 0 && this.actions.canFailOver(target, name);
     if (!moves && !isUnconfirmed && !isGone) return undefined;
     const step = moves ? "failovers" : "reactivations";
     incident.retries += 1;
@@ -514,11 +520,11 @@ export class MonitorRun {
       this.local.log(info({ kind: "monitor-failed", monitor, failure, failures, of: retries + 1 }));
       return false;
     }
-    this.#become("error", verdict);
+    this.#setStatus("error", verdict);
     return true;
   }
 
-  #become(status: MonitorStatus, verdict: EngineVerdict): void {
+  #setStatus(status: MonitorStatus, verdict: EngineVerdict): void {
     const { status: before, code, saidCode, saidSymptom } = this.state;
     if (status !== "error") this.state.kept = null;
     // An unknown result is logged again if its cause has changed.

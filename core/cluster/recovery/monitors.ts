@@ -5,27 +5,27 @@
  * @module
  */
 import type { Decisions } from "../groups/decisions.ts";
-import type { Failover, RecoveryHands } from "./escalation.ts";
+import type { Failover, RecoveryActions } from "./escalation.ts";
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { FinalActions } from "./final_actions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
 import type { ReplicasState } from "../copies/copies.ts";
-import type { IncidentNews } from "../protocol/message.ts";
+import type { HeartbeatIncident } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { isConclusive } from "./evidence.ts";
 import { groupOf } from "./grace.ts";
 import { IncidentReports, noIncident } from "./incident.ts";
-import { beginProbation, watchProbation } from "./probation.ts";
+import { advanceProbation, beginProbation } from "./probation.ts";
 import { isUnproven, MonitorRun, type MonitorState } from "./monitor_run.ts";
 import type { Why } from "../reasons/why.ts";
-import { silencerOf, suspensionIn } from "../protocol/standing.ts";
+import { suspendedVia, suspensionIn } from "../protocol/standing.ts";
 import type { FinalAction, MonitorSpec, RecoveryTarget } from "../spec.ts";
-import type { Starts } from "../groups/starts.ts";
+import type { StartThrottle } from "../groups/starts.ts";
 
 /** The monitors of one server. */
-export class Monitors implements RecoveryHands {
+export class Monitors implements RecoveryActions {
   readonly monitors: readonly MonitorRun[];
   readonly #byName: ReadonlyMap<string, GroupRun>;
   /** Group -> its monitors whose recovery is adaptive. */
@@ -38,7 +38,7 @@ export class Monitors implements RecoveryHands {
     private readonly decisions: Decisions,
     private readonly leave: Leave,
     private readonly finalActions: FinalActions,
-    private readonly starts: Pick<Starts, "isLate">,
+    private readonly starts: Pick<StartThrottle, "isLate">,
     private readonly peers: Peers,
     private readonly replicas: Pick<ReplicasState, "seen">,
   ) {
@@ -49,16 +49,16 @@ export class Monitors implements RecoveryHands {
   }
 
   /** Stops the monitors that the new configuration no longer has. */
-  end(specs: readonly MonitorSpec[]): void {
-    for (const run of this.monitors) if (!specs.some(({ name }) => name === run.spec.name)) run.end();
+  stopRemoved(specs: readonly MonitorSpec[]): void {
+    for (const run of this.monitors) if (!specs.some(({ name }) => name === run.spec.name)) run.stop();
   }
 
   judge(monitor: string, verdict: EngineVerdict): void {
     const found = this.find(monitor);
-    if (found?.spec.adaptive) this.#watchMirror(found);
+    if (found?.spec.adaptive) this.#noteMirrorWait(found);
     found?.judge(verdict);
     // A start that waits for this monitor can then continue in the same step.
-    if (!this.leaving()) this.#watchStarts();
+    if (!this.leaving()) this.#advanceStarts();
   }
 
   /** Takes the usual start time that an earlier agent has measured. */
@@ -68,8 +68,8 @@ export class Monitors implements RecoveryHands {
   }
 
   /** Notes that a script of a monitor's recovery has ended. */
-  ran(monitor: string, request: number, failure?: Failure): void {
-    this.find(monitor)?.escalation.ran(request, failure);
+  scriptEnded(monitor: string, request: number, failure?: Failure): void {
+    this.find(monitor)?.escalation.scriptEnded(request, failure);
   }
 
   /** Clears a group's recovery history, at an operator's request. */
@@ -84,7 +84,7 @@ export class Monitors implements RecoveryHands {
 
   suspended(monitor: string): boolean {
     const { standing } = this.local.durable;
-    return standing?.suspend !== undefined && silencerOf(standing, this.find(monitor)!.spec) !== undefined;
+    return standing?.suspend !== undefined && suspendedVia(standing, this.find(monitor)!.spec) !== undefined;
   }
 
   /** Forces a monitor to fail for an operator, or ends that (`clear`). Returns why the request is refused. */
@@ -97,20 +97,20 @@ export class Monitors implements RecoveryHands {
   }
 
   /** Starts and stops monitors as their targets come and go. An agent that is shutting down starts none. */
-  follow(leaving: boolean): void {
-    if (!leaving) this.#watchStarts();
+  update(leaving: boolean): void {
+    if (!leaving) this.#advanceStarts();
     for (const monitor of this.monitors) {
-      if (!leaving || !monitor.wanted) monitor.follow();
+      if (!leaving || !monitor.shouldRun) monitor.startOrStop();
       const { grace } = monitor.state;
       if (grace && !this.#byName.get(grace.group)?.awaited) monitor.endGrace();
-      if (monitor.spec.adaptive) this.#watchMirror(monitor);
-      if (monitor.spec.adaptive?.keepsService) this.#learnIncident(monitor);
-      if (monitor.state.probation.groups.length > 0) this.#watchProbation(monitor);
+      if (monitor.spec.adaptive) this.#noteMirrorWait(monitor);
+      if (monitor.spec.adaptive?.keepsService) this.#syncIncident(monitor);
+      if (monitor.state.probation.groups.length > 0) this.#updateProbation(monitor);
     }
   }
 
   /** Returns a group's incidents (where its checks have failed, `incident.ts`), for the heartbeat. */
-  incidents(run: GroupRun): IncidentNews[] {
+  incidents(run: GroupRun): HeartbeatIncident[] {
     return (this.#adaptive.get(run.name) ?? []).flatMap(({ spec, state }) => {
       const { name: monitor, incident: { failedOn }, hasAnswered, running, startTookMs } = state;
       const isUndecided = running && hasAnswered === null && isOnline(run);
@@ -119,7 +119,7 @@ export class Monitors implements RecoveryHands {
     });
   }
 
-  #learnIncident({ spec, state, escalation }: MonitorRun): void {
+  #syncIncident({ spec, state, escalation }: MonitorRun): void {
     const run = this.#groupOf(spec);
     // This server's own results take precedence over its peers' reports.
     if (!run || (run.active && state.hasAnswered !== null) || (state.running && !isUnproven(state))) return;
@@ -144,52 +144,56 @@ export class Monitors implements RecoveryHands {
    * Notes when the mirror holds writes. They stall as soon as the other replica is unreachable, seconds before the
    * mirror reports it.
    */
-  #watchMirror({ spec, state }: MonitorRun): void {
+  #noteMirrorWait({ spec, state }: MonitorRun): void {
     const replica = state.running ? this.replicas.seen.get(groupOf(spec) ?? "") : undefined;
     if (!replica) return;
     const { nowMs, spec: { timing: { intervalMs, detectionMs } } } = this.local;
     const isOverdue = (server: string): boolean =>
-      this.peers.quietMs(server) > 2 * intervalMs && this.peers.quietMs(server) < detectionMs;
+      this.peers.sinceLastHeartbeatMs(server) > 2 * intervalMs && this.peers.sinceLastHeartbeatMs(server) < detectionMs;
     if (replica.held !== undefined || replica.together.some(isOverdue)) state.mirrorWaitedMs = nowMs;
   }
 
-  #watchProbation({ state }: MonitorRun): void {
+  #updateProbation({ state }: MonitorRun): void {
     const { probation } = state;
     // Drop the groups whose errors an operator's request has cleared.
     probation.groups = probation.groups.filter((group) => this.#byName.get(group)?.errors);
-    for (const group of watchProbation(probation, state.running && !isUnproven(state), this.local.nowMs)) {
-      this.#byName.get(group)?.pardon();
+    for (const group of advanceProbation(probation, state.running && !isUnproven(state), this.local.nowMs)) {
+      this.#byName.get(group)?.retractError();
     }
   }
 
   /** Begins and ends the waits of starts for monitors (`grace.ts`). */
-  #watchStarts(): void {
+  #advanceStarts(): void {
     for (const run of this.groups) {
       // The end of one wait may begin the next.
-      do this.#watchStart(run); while (run.awaited?.told === false);
+      do this.#advanceStart(run); while (run.awaited?.told === false);
     }
   }
 
-  #watchStart(run: GroupRun): void {
+  #advanceStart(run: GroupRun): void {
     const { awaited } = run;
     if (!awaited) return;
     const monitors = this.monitors.filter(({ spec }) => awaited.monitors.includes(spec.name));
     if (!awaited.told) {
       // Without a `check`, the service has been starting while the later resources came up.
       const beganMs = awaited.resource === null ? awaited.beganMs : this.local.nowMs;
-      for (const monitor of monitors) monitor.started({ group: run.name, beganMs, isRestart: run.isRestart });
+      for (const monitor of monitors) monitor.restartAfterStart({ group: run.name, beganMs, isRestart: run.isRestart });
     }
     let failure: Failure | undefined;
     for (const monitor of monitors) {
-      monitor.follow();
+      monitor.startOrStop();
       // A start job has its own timeout, and uses up no budget.
       const { grace } = monitor.state;
       if (grace && run.isUnfinished(awaited.resource)) grace.progressMs = this.local.nowMs;
-      failure ??= monitor.watchGrace(this.starts.isLate);
+      failure ??= monitor.expireGrace(this.starts.isLate);
       // A recovery has ended the start.
       if (run.awaited !== awaited) return;
     }
-    run.awaits(monitors.filter(({ state }) => state.grace).map(({ spec }) => spec.name), failure, this.finalActions);
+    run.setAwaitedMonitors(
+      monitors.filter(({ state }) => state.grace).map(({ spec }) => spec.name),
+      failure,
+      this.finalActions,
+    );
   }
 
   hasStarted({ group, resource }: { group: string; resource: string }): boolean {
@@ -216,14 +220,14 @@ export class Monitors implements RecoveryHands {
     return groups.find(({ frozen }) => frozen)?.name;
   }
 
-  targetMoving(target: RecoveryTarget): boolean {
+  targetInTransition(target: RecoveryTarget): boolean {
     return this.#targets(target).some(({ phase }) =>
       phase === "activating" || phase === "deactivating" || phase === "emergency-stop" || phase === "claiming" ||
       phase === "resuming"
     );
   }
 
-  sharedWith(monitor: string, target: RecoveryTarget): string | undefined {
+  otherRecoveringMonitor(monitor: string, target: RecoveryTarget): string | undefined {
     const server = target.kind === "local-server";
     const groups = this.#targets(target);
     return this.monitors.find(({ spec, escalation }) => {
@@ -248,7 +252,7 @@ export class Monitors implements RecoveryHands {
     const policy = spec.recovery.failoverTarget ?? "stable";
     const by = { kind: "recovery", monitor, server: this.local.me } as const;
     return this.#targets(target).filter(isOnline).map((run) => {
-      const failover = this.decisions.failOver(run, { why, by, policy, except: this.#futile(run, monitor) });
+      const failover = this.decisions.failOver(run, { why, by, policy, except: this.#futileServers(run, monitor) });
       if (failover.to === undefined) return failover;
       // Checks that share a password fail together, and one round of failovers is enough for all.
       for (const one of this.#adaptive.get(run.name) ?? []) {
@@ -263,13 +267,13 @@ export class Monitors implements RecoveryHands {
 
   canFailOver(target: RecoveryTarget, monitor: string): boolean {
     return this.#targets(target).some((run) =>
-      (isOnline(run) || run.awaited) && this.decisions.failoverTarget(run, "stable", this.#futile(run, monitor))
+      (isOnline(run) || run.awaited) && this.decisions.failoverTarget(run, "stable", this.#futileServers(run, monitor))
     );
   }
 
-  #futile(run: GroupRun, monitor: string): readonly string[] {
+  #futileServers(run: GroupRun, monitor: string): readonly string[] {
     const { spec, state } = this.find(monitor)!;
-    const futile = this.#reports(run).futile(spec, state.incident);
+    const futile = this.#reports(run).futileServers(spec, state.incident);
     // A service that is certainly down loses nothing by another try, if no better server is left.
     return state.kept || this.decisions.failoverTarget(run, "stable", futile) ? futile : [];
   }

@@ -6,8 +6,8 @@
  * @module
  */
 
-const FIRST_MS = 5_000;
-const GROWTH = 4;
+const FIRST_PROBATION_MS = 5_000;
+const RELAPSE_FACTOR = 4;
 /** The longest wait. A failover that comes this long after the end of a probation is no relapse. */
 const HOUR_MS = 3_600_000;
 
@@ -28,7 +28,7 @@ export function newProbation(): Probation {
 
 /** Returns how long the monitor must pass. */
 export function probationMs({ relapses }: Probation): number {
-  return Math.min(HOUR_MS, FIRST_MS * GROWTH ** relapses);
+  return Math.min(HOUR_MS, FIRST_PROBATION_MS * RELAPSE_FACTOR ** relapses);
 }
 
 /** Notes that the monitor has failed a group over. */
@@ -41,7 +41,7 @@ export function beginProbation(probation: Probation, group: string, nowMs: numbe
 }
 
 /** Updates the probation with the monitor's state. Returns the groups that may fail back now. */
-export function watchProbation(probation: Probation, passes: boolean, nowMs: number): readonly string[] {
+export function advanceProbation(probation: Probation, passes: boolean, nowMs: number): readonly string[] {
   const { groups } = probation;
   probation.sinceMs = passes ? probation.sinceMs ?? nowMs : null;
   if (probation.sinceMs === null || nowMs - probation.sinceMs < probationMs(probation)) return [];

@@ -66,7 +66,7 @@ export class Repairs {
       if (failure && isFirst) this.local.log(warning({ kind: "repair-failed", group, resource, monitor, failure }));
       return verdict;
     }
-    this.#note(state, this.#repairableEpoch(group), verdict);
+    this.#recordResult(state, this.#repairableEpoch(group), verdict);
     const { code, symptom = "", message } = verdict;
     const isDue = verdict.status === "error" && !verdict.repair && state.errors!.count > tolerated;
     if (isDue && state.epoch !== null && symptoms.includes(symptom)) {
@@ -89,7 +89,7 @@ export class Repairs {
   }
 
   /** Notes that the repair that was ordered has succeeded. */
-  repaired({ name: monitor, repairs }: MonitorSpec, tookMs: number): void {
+  recordRepair({ name: monitor, repairs }: MonitorSpec, tookMs: number): void {
     const state = this.state.get(monitor), { nowMs } = this.local;
     if (!repairs || !state?.ordered || !state.errors || state.epoch === null) return;
     const { epoch, passedMs, errors: { sinceMs }, ordered: failure } = state;
@@ -108,7 +108,7 @@ export class Repairs {
     }));
   }
 
-  #note(state: RepairState, epoch: number | null, { status, took }: EngineVerdict): void {
+  #recordResult(state: RepairState, epoch: number | null, { status, took }: EngineVerdict): void {
     const startedMs = this.local.nowMs - (took?.ms ?? 0);
     if (epoch !== state.epoch) state.passedMs = state.errors = null;
     state.epoch = epoch;

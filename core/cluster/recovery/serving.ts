@@ -23,7 +23,7 @@ const [LONG_SERIES_CHECKS, LONG_SERIES_MS] = [3, 10_000];
 /** A first check that takes longer than this has waited for the service. */
 const SLOW_FIRST_CHECK_MS = 500;
 /** The symptoms of a check that got no answer from AWS. */
-const AWS_SILENT = /^(?:no-credentials|credentials-.*|throttled|metadata-silent|endpoint-silent|aws-failed)$/;
+const AWS_FAILURE_SYMPTOM = /^(?:no-credentials|credentials-.*|throttled|metadata-silent|endpoint-silent|aws-failed)$/;
 
 /** The results of one check of a service since its group began to start. */
 interface Results {
@@ -87,12 +87,12 @@ export class Serving {
   }
 
   /** Logs which groups have stopped serving in this step, and which serve again. */
-  follow(): void {
+  logChanges(): void {
     for (const [group, checks] of this.state) {
       const run = this.#group(group);
       if (!run || !isUpOrStarting(run.status)) this.state.delete(group);
-      if (run && isOnline(run)) this.#followOnline(run, checks);
-      if (checks.newError) this.#fails(group, checks, checks.newError);
+      if (run && isOnline(run)) this.#updateOnline(run, checks);
+      if (checks.newError) this.#markFailing(group, checks, checks.newError);
       checks.newError = null;
     }
   }
@@ -122,12 +122,12 @@ export class Serving {
     };
   }
 
-  #followOnline({ name: group, epoch }: GroupRun, checks: GroupChecks): void {
+  #updateOnline({ name: group, epoch }: GroupRun, checks: GroupChecks): void {
     for (const [monitor, { missed }] of checks.results) {
       if (missed === null && checks.failing.size === 0) continue;
       // The end of a grace period causes an error without a verdict.
-      if (this.#isFailing(checks, monitor)) this.#fails(group, checks, { monitor, epoch });
-      else this.#answers(group, checks, { monitor, epoch });
+      if (this.#isFailing(checks, monitor)) this.#markFailing(group, checks, { monitor, epoch });
+      else this.#markServing(group, checks, { monitor, epoch });
       // A monitor that was suspended starts afresh.
       const { status = "offline", running } = this.#monitor(monitor) ?? {};
       if (status === "offline" && !running) checks.results.delete(monitor);
@@ -144,7 +144,7 @@ export class Serving {
     return status === "error" || (isLong === true && this.#unanswered(checks).includes(monitor));
   }
 
-  #fails(group: string, { results, failing }: GroupChecks, { monitor, epoch }: MonitorInEpoch): void {
+  #markFailing(group: string, { results, failing }: GroupChecks, { monitor, epoch }: MonitorInEpoch): void {
     const { passedMs = null, missed } = results.get(monitor) ?? {};
     if (!missed?.showsFailure || missed.failedMs === null || failing.has(monitor)) return;
     if (this.#monitor(monitor)?.forcedBy || this.#isKept(monitor) || failing.add(monitor).size > 1) return;
@@ -152,7 +152,7 @@ export class Serving {
     this.local.log(error({ kind: "service-fails", group, epoch, monitor, failedAgoMs, passedAgoMs }));
   }
 
-  #answers(group: string, { results, failing }: GroupChecks, { monitor, epoch }: MonitorInEpoch): void {
+  #markServing(group: string, { results, failing }: GroupChecks, { monitor, epoch }: MonitorInEpoch): void {
     if (!failing.delete(monitor) || failing.size > 0) return;
     const agoMs = this.#ago(results.get(monitor)?.passingSinceMs ?? this.local.nowMs);
     const kept = this.#isKept(monitor) ? { kept: true } as const : {};
@@ -172,8 +172,8 @@ export class Serving {
   #unanswered(checks: GroupChecks | undefined): string[] {
     const running = this.local.spec.monitors
       .filter(({ name }) => checks?.results.has(name) && this.#monitor(name)?.status !== "offline");
-    const written = running.filter(({ service }) => !service?.isAutomatic);
-    const names = (written.length > 0 ? written : running).map(({ name }) => name);
+    const configured = running.filter(({ service }) => !service?.isAutomatic);
+    const names = (configured.length > 0 ? configured : running).map(({ name }) => name);
     const isUnanswered = (name: string): boolean =>
       checks?.results.get(name)?.missed?.isLong === true && this.#monitor(name)?.status === "unknown";
     return names.every(isUnanswered) ? names : [];
@@ -229,7 +229,7 @@ function addResult(results: Results, verdict: EngineVerdict, retries: number, no
     return;
   }
   results.passingSinceMs = null;
-  if (verdict.status === "unknown" && AWS_SILENT.test(verdict.symptom ?? "")) return;
+  if (verdict.status === "unknown" && AWS_FAILURE_SYMPTOM.test(verdict.symptom ?? "")) return;
   const missed = results.missed ??= {
     count: 0,
     sinceMs: startedMs,

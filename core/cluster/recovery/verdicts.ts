@@ -6,7 +6,7 @@
  * @module
  */
 import type { EngineVerdict } from "../events.ts";
-import { isFailedExtra } from "./evidence.ts";
+import { isFailedExtraCheck } from "./evidence.ts";
 import type { Maintenance } from "./maintenance.ts";
 import type { MonitorRun } from "./monitor_run.ts";
 import type { Monitors } from "./monitors.ts";
@@ -32,14 +32,14 @@ export class Verdicts {
   }
 
   /** Takes the report that a repair has succeeded. */
-  repaired(monitor: string, tookMs: number): void {
+  handleRepaired(monitor: string, tookMs: number): void {
     const run = this.monitors.find(monitor);
-    if (run) this.repairs.repaired(run.spec, tookMs);
+    if (run) this.repairs.recordRepair(run.spec, tookMs);
   }
 
   /** Returns the verdict that counts; undefined if none does. */
   #admit({ spec, state }: MonitorRun, reported: EngineVerdict): EngineVerdict | undefined {
-    if (isFailedExtra(reported)) return undefined;
+    if (isFailedExtraCheck(reported)) return undefined;
     const unrepaired = this.repairs.admit(spec, reported);
     return unrepaired && this.maintenance.admit(state, unrepaired);
   }

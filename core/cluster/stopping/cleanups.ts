@@ -13,10 +13,10 @@ import type { Local } from "../local.ts";
 import type { Alternatives } from "../recovery/alternatives.ts";
 import type { FinalActions } from "../recovery/final_actions.ts";
 import type { GroupFinalAction } from "../spec.ts";
-import { patienceMs } from "./last_resort.ts";
+import { maxStopDelayMs } from "./last_resort.ts";
 
 /** The final actions, the mildest first. */
-const BY_HARM: readonly GroupFinalAction[] = ["none", "stop-group", "stop-service", "reboot", "shutdown"];
+const ACTIONS_BY_SEVERITY: readonly GroupFinalAction[] = ["none", "stop-group", "stop-service", "reboot", "shutdown"];
 
 /** Retries and escalates this server's failed cleanups. */
 export class Cleanups {
@@ -30,13 +30,13 @@ export class Cleanups {
   ) {}
 
   /** Runs in every step. */
-  watch(run: GroupRun): void {
+  retryOrEscalate(run: GroupRun): void {
     const { failedCleanup: cleanup } = run;
     if (cleanup === null) return;
     const { nowMs } = this.local;
-    if (!this.#keepsFromOthers(run)) cleanup.blocksSinceMs = null;
+    if (!this.#blocksTakeover(run)) cleanup.blocksSinceMs = null;
     else cleanup.blocksSinceMs ??= nowMs;
-    const isOverdue = cleanup.failures > 1 && nowMs - (cleanup.blocksSinceMs ?? nowMs) >= patienceMs(run.timing);
+    const isOverdue = cleanup.failures > 1 && nowMs - (cleanup.blocksSinceMs ?? nowMs) >= maxStopDelayMs(run.timing);
     if (isOverdue && !cleanup.isEscalated) {
       cleanup.isEscalated = true;
       this.finalActions.resourceFailed(run.name, finalActionOf(run), "deactivation", run.why);
@@ -48,13 +48,13 @@ export class Cleanups {
     } else if (nowMs >= cleanup.retryMs) run.retryCleanup();
   }
 
-  #keepsFromOthers(run: GroupRun): boolean {
-    return !run.waives && !this.candidates.isTaken(run) && this.alternatives.backing(run).othersReady;
+  #blocksTakeover(run: GroupRun): boolean {
+    return !run.waives && !this.candidates.isActiveElsewhere(run) && this.alternatives.backing(run).othersReady;
   }
 }
 
 /** Returns the mildest final action of the resources, because any of them may be the one that is left. */
 function finalActionOf({ spec, raised }: GroupRun): GroupFinalAction {
   const actions = spec.resources.slice(0, raised).map(({ deactivateFinalAction }) => deactivateFinalAction);
-  return BY_HARM.find((action) => actions.includes(action)) ?? "none";
+  return ACTIONS_BY_SEVERITY.find((action) => actions.includes(action)) ?? "none";
 }

@@ -23,7 +23,7 @@ export function selfFenceBudgetMs({ stopMs, stopTimeMs }: Pick<GroupTiming, "sto
 }
 
 /** Why failed self-fencing is retried. */
-export interface Again {
+export interface SelfFenceRetry {
   why: Why;
   /** True if the machine should have shut down or rebooted, but `--no-power` prevented that. */
   withheld: boolean;
@@ -55,8 +55,8 @@ export interface FailedCleanup {
 }
 
 /** The first and the longest delay before a cleanup is retried, in milliseconds. It doubles with each failure. */
-const RETRY_MS = 1_000;
-const MAX_RETRY_MS = 15_000;
+const FIRST_CLEANUP_RETRY_MS = 1_000;
+const MAX_CLEANUP_RETRY_MS = 15_000;
 
 /** The progress of self-fencing. */
 export interface SelfFencingState {
@@ -118,7 +118,7 @@ export class SelfFencing {
   }
 
   /** Notes that no part of the group can act. */
-  fenced(): void {
+  markFenced(): void {
     this.state.fence = this.state.pause ? "frozen" : "final";
     this.state.deadlineMs = Infinity;
     this.state.failure = undefined;
@@ -128,7 +128,7 @@ export class SelfFencing {
   /** Schedules the next cleanup. Failures are logged with exponential backoff, because they may continue for hours. */
   cleanupFailed(why: Why, group: { group: string; epoch: number }): void {
     const cleanup = this.state.cleanup ??= { failures: 0, retryMs: Infinity, blocksSinceMs: null, isEscalated: false };
-    const inMs = Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** cleanup.failures);
+    const inMs = Math.min(MAX_CLEANUP_RETRY_MS, FIRST_CLEANUP_RETRY_MS * 2 ** cleanup.failures);
     cleanup.failures += 1;
     cleanup.retryMs = this.local.nowMs + inMs;
     if (Number.isInteger(Math.log2(cleanup.failures))) {
@@ -146,10 +146,10 @@ export class SelfFencing {
    * Logs that this attempt has failed because of `why`, with exponential backoff, because failures may continue for
    * hours.
    */
-  logFailure(why: Why, again: Again, group: { group: string; epoch: number }): void {
-    const news = again.withheld && !this.state.withheld;
+  logFailure(why: Why, again: SelfFenceRetry, group: { group: string; epoch: number }): void {
+    const isNewlyWithheld = again.withheld && !this.state.withheld;
     this.state.withheld = again.withheld;
-    if (!news && !Number.isInteger(Math.log2(this.state.tries))) return;
+    if (!isNewlyWithheld && !Number.isInteger(Math.log2(this.state.tries))) return;
     const facts = { ...group, why, again: again.why };
     this.local.log(
       again.withheld
@@ -165,10 +165,10 @@ export class SelfFencing {
     if (lease) lease.endedMs = this.state.sinceMs;
     this.state.tries = 0;
     this.state.withheld = false;
-    this.next();
+    this.nextAttempt();
   }
 
-  next(): void {
+  nextAttempt(): void {
     this.state.tries += 1;
     this.state.failure = undefined;
     this.state.deadlineMs = this.local.nowMs + this.budgetMs;

@@ -115,11 +115,11 @@ export function runStop(request: StopRequest, port: StopPort, done: (left: StopF
 }
 
 /** The cleanup waits this long before it forces storage to fail the I/O that keeps killed processes from exiting. */
-const UNBLOCK_MS = 500;
+const FIRST_UNBLOCK_DELAY_MS = 500;
 /** That wait doubles up to this. */
-const MAX_UNBLOCK_MS = 4_000;
+const MAX_UNBLOCK_DELAY_MS = 4_000;
 /** The timeout of those kill commands. */
-const FORCE_MS = 15_000;
+const UNBLOCK_TIMEOUT_MS = 15_000;
 const NO_TIME: StepFailure = {};
 
 interface Task {
@@ -143,7 +143,7 @@ class StopRun {
   #isFenced = false;
   #isOver = false;
   #cancelTimer = (): void => {};
-  #times: ReturnType<typeof timesOf>;
+  #times: ReturnType<typeof phaseDeadlines>;
 
   constructor(
     private readonly request: StopRequest,
@@ -152,8 +152,8 @@ class StopRun {
   ) {
     this.#fenced = new Set(request.resources.filter((resource) => resource.excused || isFencedByOthers(resource)));
     this.#processesCanAct = request.resources.some(({ programs }) => programs);
-    this.#times = timesOf(request, port.nowMs());
-    this.#phases = this.#all();
+    this.#times = phaseDeadlines(request, port.nowMs());
+    this.#phases = this.#runPhases();
   }
 
   advance(): void {
@@ -169,7 +169,7 @@ class StopRun {
     this.#cancelTimer();
   }
 
-  *#all(): Phase {
+  *#runPhases(): Phase {
     for (const phase of MODES[this.request.mode]) yield* this[phase]();
   }
 
@@ -234,7 +234,7 @@ class StopRun {
     if (unconfirmed) return `Baton could not verify that the processes were paused: ${unconfirmed.message}`;
     this.port.report({ kind: "paused" });
     const failure = yield* this.#failureOf(this.#begin({ do: "hold" }, Infinity));
-    this.#times = timesOf(this.request, this.port.nowMs());
+    this.#times = phaseDeadlines(this.request, this.port.nowMs());
     return failure?.message ?? "the pause ended unexpectedly";
   }
 
@@ -252,18 +252,18 @@ class StopRun {
   }
 
   *ask(): Phase {
-    const resources = downTo(this.#notDown().filter(({ address }) => !address), (one) => !isFencedByOthers(one));
-    const isPatient = (this.request.timing?.stopTimeMs ?? 0) > 0;
+    const resources = upToLast(this.#notDown().filter(({ address }) => !address), (one) => !isFencedByOthers(one));
+    const hasStopTime = (this.request.timing?.stopTimeMs ?? 0) > 0;
     const { askUntilMs, stopsMs } = this.#times;
     for (const [index, resource] of resources.entries()) {
       if (resource.storage && resources.slice(0, index).some((above) => !this.#down.has(above))) continue;
       const untilMs = this.#turnEndsMs(
         askUntilMs,
         resources.length - index,
-        isPatient ? stopsMs / resources.length : Infinity,
+        hasStopTime ? stopsMs / resources.length : Infinity,
       );
       yield* this.#wait([this.#stopBy(resource, untilMs)]);
-      if (!isPatient || !resource.programs || !this.#down.has(resource)) continue;
+      if (!hasStopTime || !resource.programs || !this.#down.has(resource)) continue;
       yield* this.#wait([this.#beginBy({ do: "await-members", resource: resource.name }, untilMs)]);
     }
   }
@@ -297,7 +297,7 @@ class StopRun {
     const { confirmUntilMs } = this.#times;
     // Storage that is fenced has to stop now only if it rests on a resource that is not.
     const unfenced = this.#unfenced();
-    const needed = downTo(this.#notDown(), (one) => unfenced.includes(one))
+    const needed = upToLast(this.#notDown(), (one) => unfenced.includes(one))
       .filter((resource) => unfenced.includes(resource) || resource.storage);
     for (const resource of needed) {
       if (this.#removals.get(resource)?.isDone) this.#removals.set(resource, this.#stopBy(resource, confirmUntilMs));
@@ -344,11 +344,14 @@ class StopRun {
    * their writes, and may keep it busy.
    */
   *#unblock(task: Task, stopping?: PlannedResource): Phase {
-    for (let waitMs = stopping?.storage ? MAX_UNBLOCK_MS : UNBLOCK_MS;; waitMs = Math.min(2 * waitMs, MAX_UNBLOCK_MS)) {
+    for (
+      let waitMs = stopping?.storage ? MAX_UNBLOCK_DELAY_MS : FIRST_UNBLOCK_DELAY_MS;;
+      waitMs = Math.min(2 * waitMs, MAX_UNBLOCK_DELAY_MS)
+    ) {
       yield* this.#wait([task], this.port.nowMs() + waitMs);
       if (task.isDone) return;
       const storage = this.#notDown().filter(({ storage }) => storage);
-      yield* this.#wait(storage.map(({ name }) => this.#begin({ do: "kill", resource: name }, FORCE_MS)));
+      yield* this.#wait(storage.map(({ name }) => this.#begin({ do: "kill", resource: name }, UNBLOCK_TIMEOUT_MS)));
     }
   }
 
@@ -374,29 +377,29 @@ class StopRun {
   /** Begins a stop that is part of self-fencing. With `Infinity` it has its normal timeout. */
   #stopBy(resource: PlannedResource, untilMs: number): Task {
     const step = { do: "stop", resource: resource.name } as const;
-    const note = (failure?: StepFailure) => {
+    const onResult = (failure?: StepFailure) => {
       if (failure && !resource.excused) return void this.#failures.set(resource, failure);
       this.#failures.delete(resource);
       this.#down.add(resource);
     };
-    if (untilMs === Infinity) return this.#begin(step, resource.timeoutMs, note);
-    if (untilMs - this.#times.graceMs > this.port.nowMs()) return this.#beginBy(step, untilMs, note);
-    note(this.#failures.get(resource) ?? NO_TIME);
+    if (untilMs === Infinity) return this.#begin(step, resource.timeoutMs, onResult);
+    if (untilMs - this.#times.graceMs > this.port.nowMs()) return this.#beginBy(step, untilMs, onResult);
+    onResult(this.#failures.get(resource) ?? NO_TIME);
     return { isDone: true };
   }
 
-  #beginBy(step: StopStep, untilMs: number, note?: (failure?: StepFailure) => void): Task {
+  #beginBy(step: StopStep, untilMs: number, onResult?: (failure?: StepFailure) => void): Task {
     const { graceMs } = this.#times;
-    return this.#begin(step, Math.max(1, untilMs - graceMs - this.port.nowMs()), note, { graceMs });
+    return this.#begin(step, Math.max(1, untilMs - graceMs - this.port.nowMs()), onResult, { graceMs });
   }
 
-  #begin(step: StopStep, timeoutMs: number, note?: (failure?: StepFailure) => void, grace = {}): Task {
+  #begin(step: StopStep, timeoutMs: number, onResult?: (failure?: StepFailure) => void, grace = {}): Task {
     const task: Task = { isDone: false };
     this.port.run(step, { timeoutMs, ...grace }, (failure) => {
       if (this.#isOver) return;
       Object.assign(task, { isDone: true, failure });
-      if (note) {
-        note(failure);
+      if (onResult) {
+        onResult(failure);
         this.#reportIfFenced();
       }
       this.advance();
@@ -425,7 +428,7 @@ class StopRun {
 }
 
 /** Returns the deadline of each phase of self-fencing. Time that a phase does not use goes to the next one. */
-function timesOf({ budgetMs = 0, timing = {} }: StopRequest, nowMs: number) {
+function phaseDeadlines({ budgetMs = 0, timing = {} }: StopRequest, nowMs: number) {
   const { addressesMs, stopsMs, killMs, againMs, graceMs } = selfFencingBudget(budgetMs, timing);
   const addressesUntilMs = nowMs + addressesMs;
   const askUntilMs = addressesUntilMs + stopsMs + (timing.stopTimeMs ?? 0);
@@ -438,6 +441,6 @@ function hasProcesses({ fencedBy }: PlannedResource): boolean {
 }
 
 /** Returns the resources up to and including the last one for which `counts` is true. */
-function downTo(resources: PlannedResource[], counts: (resource: PlannedResource) => boolean): PlannedResource[] {
+function upToLast(resources: PlannedResource[], counts: (resource: PlannedResource) => boolean): PlannedResource[] {
   return resources.slice(0, resources.findLastIndex(counts) + 1);
 }

@@ -51,9 +51,9 @@ import { type FenceTarget, type FencingState, isTermination, newTarget } from ".
 export const HEAD_START_MS = 10_000;
 
 /** The first delay after a failed attempt, in milliseconds. It doubles with each further failure. */
-export const FENCE_AGAIN_MS = 5_000;
+export const FENCE_RETRY_DELAY_MS = 5_000;
 /** The longest delay after a failed attempt, in milliseconds. */
-export const MAX_FENCE_AGAIN_MS = 60_000;
+export const MAX_FENCE_RETRY_DELAY_MS = 60_000;
 
 /**
  * For this time after its own start, a server does not fence a peer from which it has had no heartbeat, because that
@@ -67,7 +67,7 @@ export const BOOT_GRACE_MS = 120_000;
  */
 const BOOT_HEAD_START_MS = 30_000;
 
-const NOBODY: readonly string[] = [];
+const NO_SERVERS: readonly string[] = [];
 
 /** The fencing of other servers by this one. */
 export class Fencing {
@@ -101,37 +101,41 @@ export class Fencing {
   }
 
   /** Returns whether the server is confirmed off, and no heartbeat has come from it since. */
-  stopped(server: string): boolean {
+  isConfirmedOff(server: string): boolean {
     return (this.state.targets.get(server)?.stoppedMs ?? -Infinity) !== -Infinity;
   }
 
   /** Returns the servers whose votes this server may count because they are off. */
-  removed(): string[] {
+  fencedVoters(): string[] {
     if (!this.countsVotes) return [];
-    return this.local.others.filter((server) => this.voterSet.same(server) && this.#certain(server));
+    return this.local.others.filter((server) => this.voterSet.same(server) && this.#isRecentlyConfirmedOff(server));
   }
 
   /** Returns the servers whose votes this server could count if it fenced them. */
-  removable(): string[] {
+  fenceableVoters(): string[] {
     if (!this.countsVotes) return [];
-    return this.local.others.filter((server) => this.voterSet.same(server) && this.#silent(server));
+    return this.local.others.filter((server) => this.voterSet.same(server) && this.#isSilent(server));
   }
 
   /** Returns the servers whose votes are not needed now, because they are off, or will be before they can use them. */
   dispensable(): string[] {
     if (!this.countsVotes) return [];
     const runsGroup = this.groups.some(({ phase }) => phase === "online");
-    return this.local.others.filter((server) => this.stopped(server) || (runsGroup && !this.peers.fresh(server)));
+    return this.local.others.filter((server) =>
+      this.isConfirmedOff(server) || (runsGroup && !this.peers.isReachable(server))
+    );
   }
 
   /** Returns the servers whose confirmation `lease` does not need. */
   standsInFor(lease: Lease): readonly string[] {
-    if (!this.countsVotes) return NOBODY;
-    if (!isWon(lease)) return this.removed();
+    if (!this.countsVotes) return NO_SERVERS;
+    if (!isWon(lease)) return this.fencedVoters();
     return this.local.others.filter((server) => {
       // A server whose configuration has a third vote could take over without fencing this one.
       if (!this.voterSet.same(server)) return false;
-      const voteRecord = this.peers.fresh(server) ? this.peers.news(server, lease.group)?.voteRecord : undefined;
+      const voteRecord = this.peers.isReachable(server)
+        ? this.peers.groupReport(server, lease.group)?.voteRecord
+        : undefined;
       return voteRecord === undefined || voteRecord.holder === this.local.me;
     });
   }
@@ -140,38 +144,41 @@ export class Fencing {
    * Fences the servers that may still be running the group, and so must be off before a claim even if the votes
    * suffice. Returns why the claim has to wait; undefined if it need not.
    */
-  waitsFor(run: GroupRun): Why | undefined {
+  fenceBeforeClaim(run: GroupRun): Why | undefined {
     if (!this.required) return undefined;
-    const doubtful = run.spec.servers.filter((server) =>
-      server !== this.local.me && !this.peers.mutual(server) && !this.peers.left(server) && !this.#certain(server)
+    const unconfirmed = run.spec.servers.filter((server) =>
+      server !== this.local.me && !this.peers.isMutuallyReachable(server) && !this.peers.left(server) &&
+      !this.#isRecentlyConfirmedOff(server)
     );
-    if (doubtful.length === 0) return undefined;
-    for (const server of doubtful) {
-      const group = this.local.pins.keptOn(server);
+    if (unconfirmed.length === 0) return undefined;
+    for (const server of unconfirmed) {
+      const group = this.local.pins.frozenGroupOn(server);
       if (group !== undefined) return { kind: "frozen", group, server };
     }
-    for (const server of this.contested ? doubtful : []) {
-      const unclear = this.presence.there(server);
+    for (const server of this.contested ? unconfirmed : []) {
+      const unclear = this.presence.unusablePacketsFrom(server);
       if (unclear !== undefined) return { kind: "fence-unclear", server, unclear };
     }
-    for (const server of doubtful) {
+    for (const server of unconfirmed) {
       this.#fence(server, this.#delayMs(server), { kind: "to-take-over", group: run.name });
     }
-    return { kind: "fencing", servers: doubtful.map((server) => this.#progress(server)) };
+    return { kind: "fencing", servers: unconfirmed.map((server) => this.#progress(server)) };
   }
 
   /**
    * Handles a silent server that still holds `group` from a freeze, although the group was thawed: fences it if there
    * is a fence. Returns why it is not confirmed off; undefined if it is.
    */
-  makeCertain(server: string, group: string): Why | undefined {
-    if (this.#certain(server)) return undefined;
+  ensureOff(server: string, group: string): Why | undefined {
+    if (this.#isRecentlyConfirmedOff(server)) return undefined;
     // A blocked group is no reason to fence a server whose agent was stopped gracefully.
     const isBlocked = isBlock(this.local.pins.of(group, server));
     if (isBlocked && this.peers.left(server)) return { kind: "blocked", group, server };
-    const kept = this.local.pins.keptOn(server);
+    const kept = this.local.pins.frozenGroupOn(server);
     const away = this.peers.silentMs(server) >= this.local.spec.timing.detectionMs;
-    if (!this.local.spec.fence || !away || kept !== undefined || this.presence.there(server) !== undefined) {
+    if (
+      !this.local.spec.fence || !away || kept !== undefined || this.presence.unusablePacketsFrom(server) !== undefined
+    ) {
       if (isBlocked) return { kind: "blocked", group, server };
       return { kind: "frozen", group: kept ?? group, server };
     }
@@ -180,18 +187,21 @@ export class Fencing {
   }
 
   /** Fences the former holder after a failover that did not wait for fencing. */
-  follow(run: GroupRun, before: string): void {
-    if (!this.local.spec.fence || this.required || this.peers.mutual(before) || this.peers.left(before)) return;
-    this.#fence(before, 0, { kind: "carried-and-silent", group: run.name });
+  fenceFormerHolder(run: GroupRun, formerHolder: string): void {
+    if (
+      !this.local.spec.fence || this.required || this.peers.isMutuallyReachable(formerHolder) ||
+      this.peers.left(formerHolder)
+    ) return;
+    this.#fence(formerHolder, 0, { kind: "carried-and-silent", group: run.name });
   }
 
   /** Lets an active server fence a silent peer before that peer can fence it. */
-  defend(): void {
+  fencePreemptively(): void {
     if (!this.contested) return;
     for (const run of this.groups) {
       if (run.phase !== "online") continue;
       for (const server of run.spec.servers) {
-        if (server === this.local.me || this.stopped(server) || !this.#silent(server)) continue;
+        if (server === this.local.me || this.isConfirmedOff(server) || !this.#isSilent(server)) continue;
         // A peer whose packets are merely unusable sees that this server is up too, and does not fence it.
         if (!this.peers.everHeard(server) || this.presence.view(server)) continue;
         this.#fence(server, 0, { kind: "might-fence", server: this.local.me, group: run.name });
@@ -209,7 +219,7 @@ export class Fencing {
   }
 
   /** Handles the result of an attempt. */
-  answered({ type: _type, server, request, stopped, ...said }: Extract<Event, { type: "fenced" }>): void {
+  handleResult({ type: _type, server, request, stopped, ...said }: Extract<Event, { type: "fenced" }>): void {
     const target = this.state.targets.get(server);
     if (!target || target.fencedMs === null || target.request !== request) return;
     target.fencedMs = null;
@@ -226,7 +236,7 @@ export class Fencing {
       this.local.log(info({ kind: "fence-confirmed", peer: server, message: said.message }));
       return;
     }
-    this.#failed(target);
+    this.#recordFailure(target);
     this.local.log(error({ kind: "fence-unconfirmed", peer: server, failure: said }));
   }
 
@@ -235,16 +245,20 @@ export class Fencing {
    */
   confirm(server: string, by: string, isAwaited = false): Why | undefined {
     if (!this.local.others.includes(server)) return { kind: "no-server", server, servers: this.local.others };
-    if (this.peers.fresh(server)) return { kind: "not-off", server, heardAgoMs: this.peers.quietMs(server) };
-    const vouched = this.voter.vouch(server);
-    const excused = this.presence.excuse(server) || vouched || this.local.pins.isPinned(server) || isAwaited;
+    if (this.peers.isReachable(server)) {
+      return { kind: "not-off", server, heardAgoMs: this.peers.sinceLastHeartbeatMs(server) };
+    }
+    const vouched = this.voter.confirmOff(server);
+    const excused = this.presence.confirmOff(server) || vouched || this.local.pins.isPinned(server) || isAwaited;
     if (this.local.spec.fence) {
       const target = this.#target(server);
       target.fencedMs = null;
       target.stoppedMs = this.local.nowMs;
       target.said = { kind: "confirmed-by", by };
     } else if (!excused) {
-      return this.voter.unheard().includes(server) ? { kind: "off-is-not-enough", server } : { kind: "nothing-waits" };
+      return this.voter.awaitedServers().includes(server)
+        ? { kind: "off-is-not-enough", server }
+        : { kind: "nothing-waits" };
     }
     this.local.urgent = true;
     this.local.log(warning({ kind: "fence-confirmed-by", peer: server, by }));
@@ -252,8 +266,8 @@ export class Fencing {
   }
 
   /** Notes that a server is off for certain, because EC2 has terminated its instance. */
-  terminated(server: string, instance: string): void {
-    if (!this.stopped(server)) this.local.log(info({ kind: "terminated", peer: server, instance }));
+  markTerminated(server: string, instance: string): void {
+    if (!this.isConfirmedOff(server)) this.local.log(info({ kind: "terminated", peer: server, instance }));
     const said: Why = { kind: "instance-terminated", instance };
     Object.assign(this.#target(server), { fencedMs: null, stoppedMs: this.local.nowMs, failures: 0, said });
     this.local.urgent = true;
@@ -265,7 +279,7 @@ export class Fencing {
   }
 
   /** Notes that a server is alive, which voids any confirmation that it is off. */
-  heard(server: string): void {
+  markAlive(server: string): void {
     const target = this.state.targets.get(server);
     if (target && target.fencedMs === null) this.state.targets.delete(server);
     else if (target) Object.assign(target, { stoppedMs: -Infinity, heard: true });
@@ -283,12 +297,12 @@ export class Fencing {
   /**
    * Returns whether the server was confirmed off recently enough to rely on. Somebody may have started it again since.
    */
-  #certain(server: string): boolean {
+  #isRecentlyConfirmedOff(server: string): boolean {
     const stoppedMs = this.state.targets.get(server)?.stoppedMs ?? -Infinity;
     return this.local.nowMs - stoppedMs < this.local.spec.timing.detectionMs;
   }
 
-  #silent(server: string): boolean {
+  #isSilent(server: string): boolean {
     return !this.peers.left(server) && this.peers.silentMs(server) >= this.local.spec.timing.detectionMs;
   }
 
@@ -299,25 +313,25 @@ export class Fencing {
   #delayMs(server: string): number {
     const graceMs = this.peers.everHeard(server) ? 0 : this.peers.bornMs(server) + BOOT_GRACE_MS - this.local.nowMs;
     const { headStartMs = HEAD_START_MS } = this.local.spec.fence!;
-    return graceMs > 0 ? graceMs + BOOT_HEAD_START_MS * this.#ahead() : headStartMs * this.#ahead();
+    return graceMs > 0 ? graceMs + BOOT_HEAD_START_MS * this.#serversAhead() : headStartMs * this.#serversAhead();
   }
 
   /** Returns how many servers may be about to fence as well and go before this one. */
-  #ahead(): number {
+  #serversAhead(): number {
     if (!this.contested) return 0;
     const { servers } = this.local.spec;
-    const busy = this.#busy(this.local.me);
+    const busy = this.#runsAnyGroup(this.local.me);
     const mine = servers.indexOf(this.local.me);
     return servers.filter((server, index) => {
-      if (server === this.local.me || this.stopped(server)) return false;
-      return this.#busy(server) === busy ? index < mine : !busy;
+      if (server === this.local.me || this.isConfirmedOff(server)) return false;
+      return this.#runsAnyGroup(server) === busy ? index < mine : !busy;
     }).length;
   }
 
   /** Returns whether the server runs any group, as far as is known. */
-  #busy(server: string): boolean {
+  #runsAnyGroup(server: string): boolean {
     if (server === this.local.me) return this.groups.some(({ active }) => active);
-    return this.groups.some(({ name }) => isUpOrStarting(this.peers.news(server, name)?.status));
+    return this.groups.some(({ name }) => isUpOrStarting(this.peers.groupReport(server, name)?.status));
   }
 
   #target(server: string): FenceTarget {
@@ -330,7 +344,7 @@ export class Fencing {
 
   #fence(server: string, delayMs: number, why: Why): void {
     const { nowMs, pins } = this.local;
-    if (pins.keptOn(server) !== undefined) return;
+    if (pins.frozenGroupOn(server) !== undefined) return;
     if (pins.isRestarting(server)) return;
     const target = this.#target(server);
     const { leaseMs } = this.local.spec.timing;
@@ -353,16 +367,16 @@ export class Fencing {
    */
   #logWithheld(server: string, target: FenceTarget, why: Why): void {
     const { me } = this.local;
-    this.#failed(target);
+    this.#recordFailure(target);
     target.said = { kind: "confirm-by-hand", me, server };
     if (!Number.isInteger(Math.log2(target.failures))) return;
     this.local.log(error({ kind: "fencing-withheld", me, peer: server, why }));
   }
 
-  #failed(target: FenceTarget): void {
+  #recordFailure(target: FenceTarget): void {
     target.failures += 1;
     target.nextMs = this.local.nowMs +
-      Math.min(MAX_FENCE_AGAIN_MS, FENCE_AGAIN_MS * 2 ** Math.min(10, target.failures - 1));
+      Math.min(MAX_FENCE_RETRY_DELAY_MS, FENCE_RETRY_DELAY_MS * 2 ** Math.min(10, target.failures - 1));
   }
 
   #progress(server: string): FenceWait {

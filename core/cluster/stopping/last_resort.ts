@@ -61,16 +61,22 @@ import type { Why } from "../reasons/why.ts";
 import type { GroupTiming } from "../timing.ts";
 
 /** The number of failed attempts to self-fence after which the machine goes down, if a standby is ready. */
-const TRIES_BEFORE_OTHERS = 2;
+const MAX_TRIES_WITH_STANDBY = 2;
 
 /** How often self-fencing may be relaxed to an ordinary stop while a standby is ready. */
-export const MOST_RELAXATIONS = 3;
+export const MAX_RELAXATIONS = 3;
 
 /** A stop gets at least this time while a standby is ready, in milliseconds. */
-const LEAST_PATIENCE_MS = 30_000;
+const MIN_STOP_DELAY_MS = 30_000;
 
 /** The reasons for self-fencing that a new confirmation by a majority removes. */
-const CURABLE: readonly Why["kind"][] = ["lease-ended", "stood-still", "suspended", "switch-fired", "pause-failed"];
+const RELAXABLE_KINDS: readonly Why["kind"][] = [
+  "lease-ended",
+  "stood-still",
+  "suspended",
+  "switch-fired",
+  "pause-failed",
+];
 
 /** The confirmations and the standbys of a group that is stopping. */
 export interface Backing {
@@ -81,23 +87,23 @@ export interface Backing {
 }
 
 /** Returns how long a confirmed server may keep a group that does not stop from a ready standby, in milliseconds. */
-export function patienceMs({ stopTimeMs }: Pick<GroupTiming, "stopTimeMs">): number {
-  return Math.max(stopTimeMs, LEAST_PATIENCE_MS);
+export function maxStopDelayMs({ stopTimeMs }: Pick<GroupTiming, "stopTimeMs">): number {
+  return Math.max(stopTimeMs, MIN_STOP_DELAY_MS);
 }
 
 /** Returns whether self-fencing for this reason may be relaxed to an ordinary stop once the server is confirmed. */
-export function isCurable({ kind }: Why): boolean {
-  return CURABLE.includes(kind);
+export function isRelaxable({ kind }: Why): boolean {
+  return RELAXABLE_KINDS.includes(kind);
 }
 
 /** Returns whether self-fencing is relaxed now, given that it has been relaxed `relaxations` times already. */
 export function mayRelax(nowMs: number, relaxations: number, { confirmedUntilMs, othersReady }: Backing): boolean {
-  return nowMs < confirmedUntilMs && (relaxations < MOST_RELAXATIONS || !othersReady);
+  return nowMs < confirmedUntilMs && (relaxations < MAX_RELAXATIONS || !othersReady);
 }
 
 /** Returns why self-fencing is retried after `tries` attempts; undefined if the machine has to go down. */
 export function selfFencingAgain(nowMs: number, tries: number, backing: Backing): Why | undefined {
   if (nowMs >= backing.confirmedUntilMs) return undefined;
-  if (backing.othersReady && tries >= TRIES_BEFORE_OTHERS) return undefined;
+  if (backing.othersReady && tries >= MAX_TRIES_WITH_STANDBY) return undefined;
   return { kind: "still-confirmed" };
 }

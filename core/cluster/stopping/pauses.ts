@@ -68,33 +68,33 @@ export class Pauses {
   ) {}
 
   /** Runs in every step, from the one in which the pause begins. */
-  watch(run: GroupRun, leaving: boolean): void {
+  resumeOrEnd(run: GroupRun, leaving: boolean): void {
     const { pauseState: pause, lease } = run;
     if (pause === null || lease === null) return;
     const { nowMs } = this.local;
-    pause.before ??= { epoch: this.ballot.latestEpoch(run.name), votes: this.#promising(lease, null) };
+    pause.before ??= { epoch: this.ballot.latestEpoch(run.name), votes: this.#promisedVotes(lease, null) };
     if (pause.askedMs !== null) pause.askedForMs += nowMs - pause.askedMs;
     pause.askedMs = run.waives || !pause.isHeld ? null : nowMs;
-    const obstacle = this.#obstacle(run, pause.before.epoch, leaving);
+    const obstacle = this.#whyNotResume(run, pause.before.epoch, leaving);
     if (obstacle !== undefined) return run.selfFence(obstacle);
     const isConfirmed = nowMs < this.leases.renewedUntilMs(lease) && this.#isUnbroken(lease, pause.before.votes);
     if (pause.isHeld && isConfirmed) return run.unpause();
-    const overdue = this.#overdue(run, pause);
+    const overdue = this.#whyOverdue(run, pause);
     if (overdue !== undefined) run.selfFence(overdue);
   }
 
   /** Returns why the group must not resume, whatever the votes say; undefined if it may. */
-  #obstacle(run: GroupRun, knownEpoch: number, leaving: boolean): Why | undefined {
+  #whyNotResume(run: GroupRun, knownEpoch: number, leaving: boolean): Why | undefined {
     const { me, others } = this.local;
     if (leaving) return { kind: "leaves", server: me };
     for (const server of others) {
-      const status = this.peers.fresh(server) ? this.peers.news(server, run.name)?.status : undefined;
+      const status = this.peers.isReachable(server) ? this.peers.groupReport(server, run.name)?.status : undefined;
       if (status !== undefined && isUpOrStarting(status)) return { kind: "carried", server, status };
     }
     const epoch = this.ballot.latestEpoch(run.name);
-    if (epoch > knownEpoch || !this.ballot.stands(run)) return { kind: "claimed-elsewhere", epoch };
+    if (epoch > knownEpoch || !this.ballot.hasOwnVote(run)) return { kind: "claimed-elsewhere", epoch };
     // A server whose own disk has failed can continue through the mirror.
-    const is = this.replicas.broken(run);
+    const is = this.replicas.whyUnusable(run);
     if (is !== undefined && is.kind !== "copy") return { kind: "server", server: me, is };
     // With quorum, a group that is to stop resumes first, so that it stops gracefully.
     const { run: wanted, by } = this.intents.of(run.name);
@@ -102,7 +102,7 @@ export class Pauses {
   }
 
   /** Returns why the pause has lasted too long; undefined if it has not. */
-  #overdue(run: GroupRun, { askedForMs }: Pause): Why | undefined {
+  #whyOverdue(run: GroupRun, { askedForMs }: Pause): Why | undefined {
     const { nowMs, spec: { timing: { leaseMs, intervalMs } } } = this.local;
     const { maxPauseMs = 0 } = run.spec;
     if (nowMs - run.sinceMs >= maxPauseMs) return { kind: "pause-expired", limitMs: maxPauseMs };
@@ -115,19 +115,19 @@ export class Pauses {
   /** Returns whether the votes that may have gone to another server since the snapshot `before` are no majority. */
   #isUnbroken(lease: Lease, before: ReadonlyMap<string, string>): boolean {
     const sinceMs = lease.endedMs ?? Infinity;
-    let others = this.local.totalVotes + (this.fencing.countsVotes ? 1 : 0);
-    for (const [vote, incarnation] of this.#promising(lease, sinceMs)) {
-      if (before.get(vote) === incarnation) others -= 1;
+    let remainingVotes = this.local.totalVotes + (this.fencing.countsVotes ? 1 : 0);
+    for (const [vote, incarnation] of this.#promisedVotes(lease, sinceMs)) {
+      if (before.get(vote) === incarnation) remainingVotes -= 1;
     }
-    if (this.leases.confirmedMs(lease, WITNESS_VOTE) > sinceMs) others -= 1;
-    return others < this.local.majority;
+    if (this.leases.confirmedMs(lease, WITNESS_VOTE) > sinceMs) remainingVotes -= 1;
+    return remainingVotes < this.local.majority;
   }
 
   /**
    * Returns the servers' votes that are promised to this lease's epoch, each with the incarnation that holds it. With
    * `sinceMs`, returns only those that have confirmed a heartbeat sent after that time.
    */
-  #promising(lease: Lease, sinceMs: number | null): Map<string, string> {
+  #promisedVotes(lease: Lease, sinceMs: number | null): Map<string, string> {
     const { me, others, incarnation } = this.local;
     const votes = new Map<string, string>();
     for (const server of others) {

@@ -71,21 +71,27 @@ const SHARES: Readonly<Record<keyof SelfFencingBudget, number>> = {
 };
 
 /** The same with `killsFirst`. Without a `stopTime`, the kill does not wait for the addresses. */
-const FORCED_SHARES: typeof SHARES = { addressesMs: 0.125, stopsMs: 0, killMs: 0.45, againMs: 0.375, graceMs: 0.05 };
+const KILL_FIRST_SHARES: typeof SHARES = {
+  addressesMs: 0.125,
+  stopsMs: 0,
+  killMs: 0.45,
+  againMs: 0.375,
+  graceMs: 0.05,
+};
 
 /** The share of the self-fencing budget that the agent uses before `stop-service` hands over to the switch. */
-const HANDED_OVER = 0.5;
+const AGENT_SHARE_BEFORE_HANDOVER = 0.5;
 /** The share of the stop time for the exit of an agent that hands over. */
-const END_SHARE = 0.125;
+const AGENT_EXIT_SHARE = 0.125;
 /** Share of the stop time for the switch that takes over from the agent. */
-const HEIR_SHARE = 0.5;
+const SWITCH_SHARE_AFTER_HANDOVER = 0.5;
 
 /** Divides `budgetMs`, less the pool of the `stopTime`, among the phases of self-fencing. */
 export function selfFencingBudget(
   budgetMs: number,
   { stopTimeMs = 0, killsFirst = false }: Partial<StopShape> = {},
 ): SelfFencingBudget {
-  const shares = killsFirst ? FORCED_SHARES : SHARES;
+  const shares = killsFirst ? KILL_FIRST_SHARES : SHARES;
   const part = (key: keyof SelfFencingBudget) => Math.floor(Math.max(0, budgetMs - stopTimeMs) * shares[key]);
   return {
     addressesMs: part("addressesMs"),
@@ -98,7 +104,9 @@ export function selfFencingBudget(
 
 /** Returns how much of the engine's `budgetMs` the agent's own self-fencing may take, in milliseconds. */
 export function agentSelfFenceMs(budgetMs: number, action: SelfFencingAction, stopTimeMs = 0): number {
-  return action === "stop-service" ? Math.floor((budgetMs - stopTimeMs) * HANDED_OVER) + stopTimeMs : budgetMs;
+  return action === "stop-service"
+    ? Math.floor((budgetMs - stopTimeMs) * AGENT_SHARE_BEFORE_HANDOVER) + stopTimeMs
+    : budgetMs;
 }
 
 /** Returns the longest stop that self-fencing would not cut off, in milliseconds. */
@@ -113,8 +121,8 @@ export function uncutStopMs(timing: GroupTiming, action: SelfFencingAction): num
 }
 
 /** Returns how long an agent that leaves something up may take to exit, in milliseconds. */
-export function endMs(stopMs: number): number {
-  return Math.floor(stopMs * END_SHARE);
+export function agentExitMs(stopMs: number): number {
+  return Math.floor(stopMs * AGENT_EXIT_SHARE);
 }
 
 /**
@@ -161,20 +169,20 @@ export function inheritedDeadlineMs(leaseLeftMs: number, timing: StopTiming, usu
  * The agent sends a new lease expiry to the dead man's switch only if it is later by this share of `pauseMs`. So the
  * switch may fire that much earlier.
  */
-export const SWITCH_NEWS = 0.25;
+export const SWITCH_UPDATE_SHARE = 0.25;
 
 /**
  * Returns how long ago the dead man's switch fired, at most, in milliseconds; null if it has not. `overMs`: how long
  * ago the lease expired, while the agent was stalled.
  */
 export function switchActedMs(overMs: number, pauseMs: number): number | null {
-  const agoMs = Math.round(overMs - pauseMs * (1 - SWITCH_NEWS));
+  const agoMs = Math.round(overMs - pauseMs * (1 - SWITCH_UPDATE_SHARE));
   return agoMs > 0 && agoMs < Infinity ? agoMs : null;
 }
 
 /** Returns how long the dead man's switch may work, in milliseconds. */
 export function switchMs(stopMs: number, action: SelfFencingAction, stopTimeMs = 0): number {
-  const share = action === "stop-service" ? HEIR_SHARE : SELF_FENCING_SHARE;
+  const share = action === "stop-service" ? SWITCH_SHARE_AFTER_HANDOVER : SELF_FENCING_SHARE;
   return Math.floor((stopMs - stopTimeMs) * share) + stopTimeMs;
 }
 

@@ -20,11 +20,11 @@
 import type { StopRequest } from "./executor.ts";
 
 /** The delay before the second and every later retry. */
-const RETRY_MS = 200;
+const RETRY_DELAY_MS = 200;
 /** Less time than this is not worth a graceful stop. */
 const MIN_POOL_MS = 100;
 /** The time budget of a retry doubles up to this. */
-const MAX_RETRY_MS = 3_600_000;
+const MAX_RETRY_BUDGET_MS = 3_600_000;
 
 /** The times of a switch, in milliseconds. */
 export interface SwitchTimes {
@@ -71,12 +71,12 @@ export interface SwitchPort {
 export function firingDeadlineMs(
   { sharesMs, poolMs = 0, stopTimeMs = 0 }: SwitchTimes,
   { hurried, fenced, deadlineMs }: AgentReport,
-  mayEndMachine: boolean,
+  hasLastResort: boolean,
   nowMs: number,
 ): number {
   if (deadlineMs === 0) return nowMs + sharesMs + poolMs;
   // A switch that is this late has slept with its machine. Like an agent that wakes up, it counts from now.
-  const hasSlept = mayEndMachine && !fenced && !hurried && deadlineMs - nowMs < sharesMs / 2;
+  const hasSlept = hasLastResort && !fenced && !hurried && deadlineMs - nowMs < sharesMs / 2;
   return hasSlept ? nowMs + sharesMs + stopTimeMs : deadlineMs;
 }
 
@@ -107,8 +107,8 @@ class Firing implements SwitchFiring {
   #deadlineMs: number;
   readonly #hasLastResort: boolean;
   /** The state of the last resort. */
-  #power: "pending" | "begun" | "over";
-  #cancelWatch = (): void => {};
+  #lastResortState: "pending" | "begun" | "over";
+  #cancelDeadlineTimer = (): void => {};
   #cancelRetry = (): void => {};
   /** Whether the group is down, once the last run has ended. */
   #result: boolean | undefined;
@@ -122,23 +122,23 @@ class Firing implements SwitchFiring {
   ) {
     this.#deadlineMs = report.deadlineMs;
     this.#hasLastResort = port.lastResort !== undefined && !report.fenced;
-    this.#power = this.#hasLastResort ? "pending" : "over";
+    this.#lastResortState = this.#hasLastResort ? "pending" : "over";
   }
 
   begin(): void {
     const { overtimeMs, commands } = this.times;
     this.#run(this.#firstRequest(), 0, overtimeMs * (commands + 1));
-    this.#watch();
+    this.#checkDeadline();
   }
 
   postpone(deadlineMs: number): void {
     this.#deadlineMs = Math.max(this.#deadlineMs, deadlineMs);
-    this.#watch();
+    this.#checkDeadline();
   }
 
   cancel(): void {
     this.#isOver = true;
-    this.#cancelWatch();
+    this.#cancelDeadlineTimer();
     this.#cancelRetry();
   }
 
@@ -157,41 +157,41 @@ class Firing implements SwitchFiring {
   }
 
   #run(request: Omit<StopRequest, "resources">, retries: number, nextBudgetMs: number): void {
-    this.port.run(request, () => this.#fenced(), (isDown) => this.#ran(isDown, retries, nextBudgetMs));
+    this.port.run(request, () => this.#onFenced(), (isDown) => this.#onRunEnded(isDown, retries, nextBudgetMs));
   }
 
-  #fenced(): void {
-    if (this.#power !== "pending") return;
-    this.#power = "over";
-    this.#cancelWatch();
+  #onFenced(): void {
+    if (this.#lastResortState !== "pending") return;
+    this.#lastResortState = "over";
+    this.#cancelDeadlineTimer();
   }
 
-  #ran(isDown: boolean, retries: number, budgetMs: number): void {
+  #onRunEnded(isDown: boolean, retries: number, budgetMs: number): void {
     if (this.#isOver) return;
     if (isDown) return this.#end(true);
-    const hasTime = this.#power !== "over" || (this.#hasLastResort && this.port.nowMs() < this.#deadlineMs);
+    const hasTime = this.#lastResortState !== "over" || (this.#hasLastResort && this.port.nowMs() < this.#deadlineMs);
     if (retries > 0 && !hasTime) return this.port.cleanUp(budgetMs, () => this.#end(false));
-    const nextMs = Math.min(2 * budgetMs, MAX_RETRY_MS);
+    const nextMs = Math.min(2 * budgetMs, MAX_RETRY_BUDGET_MS);
     const retry = (): void => this.#run({ mode: "kill", budgetMs }, retries + 1, nextMs);
     if (retries === 0) retry();
-    else this.#cancelRetry = this.port.after(RETRY_MS, retry);
+    else this.#cancelRetry = this.port.after(RETRY_DELAY_MS, retry);
   }
 
-  #watch(): void {
-    this.#cancelWatch();
-    if (this.#power !== "pending" || this.#isOver) return;
+  #checkDeadline(): void {
+    this.#cancelDeadlineTimer();
+    if (this.#lastResortState !== "pending" || this.#isOver) return;
     const leftMs = this.#deadlineMs - this.port.nowMs();
-    if (leftMs > 0) return void (this.#cancelWatch = this.port.after(leftMs, () => this.#watch()));
-    this.#power = "begun";
+    if (leftMs > 0) return void (this.#cancelDeadlineTimer = this.port.after(leftMs, () => this.#checkDeadline()));
+    this.#lastResortState = "begun";
     this.port.lastResort!(() => {
-      this.#power = "over";
+      this.#lastResortState = "over";
       if (this.#result !== undefined) this.#end(this.#result);
     });
   }
 
   #end(isDown: boolean): void {
     this.#result = isDown;
-    if (this.#isOver || this.#power === "begun") return;
+    if (this.#isOver || this.#lastResortState === "begun") return;
     this.cancel();
     this.done(isDown);
   }

@@ -4,7 +4,7 @@
  *
  * ## Why a read is proof here
  *
- * A read from EC2 may be stale. But `terminated` is final, so a stale report of it is still true. `stopped` is not
+ * A read from EC2 may be stale. But `markTerminated` is final, so a stale report of it is still true. `stopped` is not
  * final, and is no proof (`plugins/aws-stop/stopping.ts`). It remains to be sure whose instance it was:
  *
  * 1. The server has named the instance itself, in the latest heartbeat that was accepted here. An incarnation runs on
@@ -28,7 +28,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import { isOn } from "../freeze/pin.ts";
+import { isInForce } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
 import type { AdmittedHeartbeat } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -47,26 +47,28 @@ export class Terminations {
   /** Accepts EC2's report as proof that the server is off, or ignores it. */
   receive({ server, incarnation, instance }: Extract<Event, { type: "terminated" }>): void {
     const last = this.peers.heartbeat(server);
-    if (last?.incarnation !== incarnation || this.peers.fresh(server)) return;
-    if (!this.#hasSuccessor(last)) this.fencing.terminated(server, instance);
+    if (last?.incarnation !== incarnation || this.peers.isReachable(server)) return;
+    if (!this.#hasSuccessor(last)) this.fencing.markTerminated(server, instance);
   }
 
   /**
    * Runs before the decisions of each step, and withdraws the report on a server that turns out to have a successor.
    */
-  watch(): void {
+  withdrawSuperseded(): void {
     for (const server of this.fencing.terminatedServers()) {
       const last = this.peers.heartbeat(server);
-      if (!last || this.#hasSuccessor(last)) this.fencing.heard(server);
+      if (!last || this.#hasSuccessor(last)) this.fencing.markAlive(server);
     }
   }
 
   #hasSuccessor({ from, groups }: AdmittedHeartbeat): boolean {
     const { pins, spec } = this.local;
-    if (this.peers.knocking(from, spec.timing.detectionMs) || this.presence.there(from)) return true;
+    if (this.peers.unverifiedHeartbeats(from, spec.timing.detectionMs) || this.presence.unusablePacketsFrom(from)) {
+      return true;
+    }
     return spec.groups.some(({ name }) => {
       const pin = pins.of(name, from);
-      return isOn(pin) && pin.number !== groups[name]?.pins?.[from]?.number;
+      return isInForce(pin) && pin.number !== groups[name]?.pins?.[from]?.number;
     });
   }
 }

@@ -14,9 +14,9 @@ export class Absence {
   /** Returns why `server` is absent. */
   of(server: string): Condition {
     if (this.peers.left(server)) return { kind: "left" };
-    if (this.fencing.stopped(server)) return { kind: "off" };
+    if (this.fencing.isConfirmedOff(server)) return { kind: "off" };
     if (this.peers.died(server)) return { kind: "died" };
     if (!this.peers.everHeard(server)) return { kind: "unheard" };
-    return { kind: "silent", forMs: Math.round(this.peers.quietMs(server)) };
+    return { kind: "silent", forMs: Math.round(this.peers.sinceLastHeartbeatMs(server)) };
   }
 }

@@ -10,7 +10,7 @@ import type { GroupRun } from "../groups/group.ts";
 import { mayBeActive } from "../groups/status.ts";
 import type { Local } from "../local.ts";
 import { hasNext } from "../numbers.ts";
-import { decided } from "../protocol/message.ts";
+import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Disk } from "./disk.ts";
 import type { Leases } from "./lease.ts";
@@ -34,8 +34,10 @@ export class Ballot {
   latestEpoch(group: string): number {
     let epoch = Math.max(this.voter.voteRecord(group).epoch, this.witness.epoch(group));
     for (const server of this.local.others) {
-      const news = this.peers.news(server, group);
-      if (news) epoch = Math.max(epoch, news.voteRecord.epoch, decided(news).epoch, news.claim ?? 0);
+      const report = this.peers.groupReport(server, group);
+      if (report) {
+        epoch = Math.max(epoch, report.voteRecord.epoch, effectiveVoteRecord(report).epoch, report.claim ?? 0);
+      }
     }
     return epoch;
   }
@@ -51,19 +53,19 @@ export class Ballot {
   }
 
   /** Returns whether the claim is persisted, and so is sent in heartbeats. */
-  isAsked(run: GroupRun): boolean {
+  isRequested(run: GroupRun): boolean {
     const claims = run.phase === "claiming" || (run.frozen && run.lease !== null && !isWon(run.lease));
     return claims && isPromisedTo(this.disk.voteRecord(run.name), this.local.me, run.epoch);
   }
 
   /** Returns why the claim is stuck on a slow disk, before any vote was requested; undefined if it is not. */
-  hangs(run: GroupRun): Disk["slow"] {
+  stuckOnDisk(run: GroupRun): Disk["slow"] {
     const { slow } = this.disk;
-    return slow === undefined || this.isAsked(run) ? undefined : slow;
+    return slow === undefined || this.isRequested(run) ? undefined : slow;
   }
 
   /** Returns whether this server's own vote is still for the claim. */
-  stands({ name, epoch }: GroupRun): boolean {
+  hasOwnVote({ name, epoch }: GroupRun): boolean {
     return isPromisedTo(this.voter.voteRecord(name), this.local.me, epoch);
   }
 
@@ -114,9 +116,9 @@ export class Ballot {
     const { lease } = run;
     if (lease.raised && this.leases.majority(lease).confirmedMs > lease.raised.atMs) delete lease.raised;
     const challenger = others.find((server) => {
-      const news = this.peers.fresh(server) ? this.peers.news(server, run.name) : undefined;
-      if (!news || news.voteRecord.epoch < run.epoch || news.voteRecord.holder === me) return false;
-      return news.voteRecord.released || (news.voteRecord.holder === server && !mayBeActive(news.status));
+      const report = this.peers.isReachable(server) ? this.peers.groupReport(server, run.name) : undefined;
+      if (!report || report.voteRecord.epoch < run.epoch || report.voteRecord.holder === me) return false;
+      return report.voteRecord.released || (report.voteRecord.holder === server && !mayBeActive(report.status));
     });
     if (challenger === undefined || !hasNext(this.latestEpoch(run.name))) return undefined;
     const epoch = this.#nextEpoch(run.name);
@@ -136,11 +138,11 @@ export class Ballot {
     const { name, lease } = run;
     if (!run.frozen || lease === null) return undefined;
     if (this.isAgreed(lease)) {
-      if (!isWon(lease) && this.stands(run) && this.isAsked(run)) this.win(lease);
+      if (!isWon(lease) && this.hasOwnVote(run) && this.isRequested(run)) this.win(lease);
       return undefined;
     }
     const challenger = this.local.others.find((server) => {
-      const record = this.peers.fresh(server) ? this.peers.news(server, name)?.voteRecord : undefined;
+      const record = this.peers.isReachable(server) ? this.peers.groupReport(server, name)?.voteRecord : undefined;
       return record !== undefined && record.epoch >= run.epoch && !isPromisedTo(record, this.local.me, run.epoch);
     });
     if (challenger === undefined || !hasNext(this.latestEpoch(name))) return undefined;
@@ -169,17 +171,17 @@ function isInFlight(
   group: string,
   { epoch, askedMs }: Pick<Lease, "epoch" | "askedMs">,
   { me, others, nowMs, spec: { timing } }: Pick<Local, "me" | "others" | "nowMs" | "spec">,
-  peers: Pick<Peers, "mutual" | "left" | "news" | "confirmedMs" | "extraLeaseMs">,
+  peers: Pick<Peers, "isMutuallyReachable" | "left" | "groupReport" | "confirmedMs" | "extraLeaseMs">,
 ): boolean {
   let coming = false;
   for (const server of others) {
-    if (!peers.mutual(server) || peers.left(server)) continue;
+    if (!peers.isMutuallyReachable(server) || peers.left(server)) continue;
     const late = nowMs >= askedMs + timing.leaseMs + peers.extraLeaseMs(server);
-    const news = peers.news(server, group);
-    const agrees = news !== undefined && isPromisedTo(decided(news), me, epoch);
-    if (agrees && news.promise !== undefined) coming = true;
+    const report = peers.groupReport(server, group);
+    const agrees = report !== undefined && isPromisedTo(effectiveVoteRecord(report), me, epoch);
+    if (agrees && report.promise !== undefined) coming = true;
     else if (!late) coming ||= peers.confirmedMs(server) < askedMs;
-    else if (!agrees && news?.open) return false;
+    else if (!agrees && report?.open) return false;
   }
   return coming;
 }

@@ -51,7 +51,7 @@ import type { Timing } from "../timing.ts";
  * How long a heartbeat is held back for a write, in milliseconds. A healthy disk is done by then, so one heartbeat can
  * report everything. A longer time delays heartbeats when the disk is slow; a shorter one causes more heartbeats.
  */
-const HOLD_MS = 20;
+const HEARTBEAT_HOLD_MS = 20;
 
 /** Detection times between two test writes, so that a server knows how long its disk takes before it matters. */
 const PROBE_DETECTION_TIMES = 10;
@@ -61,7 +61,7 @@ const PROBE_DETECTION_TIMES = 10;
  * A claim takes two writes, one here and one at the voter. With a lower limit, ordinary hiccups of a disk would move
  * groups. With a higher one, a failover to this server could take longer.
  */
-export function slowMs({ leaseMs }: Pick<Timing, "leaseMs">): number {
+export function slowWriteMs({ leaseMs }: Pick<Timing, "leaseMs">): number {
   return leaseMs / 4;
 }
 
@@ -135,7 +135,7 @@ export class Disk {
   }
 
   /** True if every decision is on the disk. */
-  get settled(): boolean {
+  get isFlushed(): boolean {
     return this.state.writing === null && !this.local.dirty;
   }
 
@@ -150,15 +150,15 @@ export class Disk {
   }
 
   /** True if a write has just begun. The heartbeat is then held back briefly, so that it can report the result. */
-  get brief(): boolean {
-    return this.state.writing !== null && this.local.nowMs < this.state.writing.sinceMs + HOLD_MS;
+  get holdsHeartbeat(): boolean {
+    return this.state.writing !== null && this.local.nowMs < this.state.writing.sinceMs + HEARTBEAT_HOLD_MS;
   }
 
   /** Why placement should prefer another server; undefined if this disk is not slow. */
   get slow(): Condition | undefined {
     const waitingMs = this.waitingMs ?? 0;
     const takesMs = this.#takesMs;
-    if (takesMs <= slowMs(this.local.spec.timing)) return undefined;
+    if (takesMs <= slowWriteMs(this.local.spec.timing)) return undefined;
     return waitingMs === takesMs
       ? { kind: "disk-waits", forMs: Math.round(takesMs) }
       : { kind: "disk-took", tookMs: Math.round(takesMs) };
@@ -181,21 +181,21 @@ export class Disk {
    * Returns the next write, or undefined if there is nothing to write or a write is in flight. A server that has `left`
    * (is about to exit) makes no more test writes, because they would delay its last heartbeat.
    */
-  next(left: boolean): Write | undefined {
+  nextWrite(left: boolean): Write | undefined {
     const isProbeDue = !left && this.local.nowMs >= this.#probeMs;
     if (this.state.writing !== null || !(this.local.dirty || isProbeDue)) return undefined;
-    this.local.saved();
+    this.local.clearDirty();
     this.state.writing = { number: ++this.state.number, state: copyOf(this.local.durable), sinceMs: this.local.nowMs };
     return this.state.writing;
   }
 
   /** Notes that a write has ended. */
-  ended(number: number): void {
+  finishWrite(number: number): void {
     if (this.state.writing?.number !== number) return;
     this.state.written = this.state.writing.state;
     this.state.tookMs = this.local.nowMs - this.state.writing.sinceMs;
     if (this.state.tookMs >= this.local.spec.timing.leaseMs) this.state.hung = true;
-    else if (this.state.tookMs <= slowMs(this.local.spec.timing)) this.state.hung = false;
+    else if (this.state.tookMs <= slowWriteMs(this.local.spec.timing)) this.state.hung = false;
     this.state.writing = null;
     this.state.endedMs = this.local.nowMs;
     // The next heartbeat can report what was waiting for the disk.
@@ -203,7 +203,7 @@ export class Disk {
   }
 
   /** Logs when the disk has become slow, or healthy again. */
-  watch(): void {
+  logSlowness(): void {
     const { slow } = this;
     if ((slow !== undefined) === this.state.toldSlow) return;
     this.state.toldSlow = slow !== undefined;
@@ -211,7 +211,7 @@ export class Disk {
     if (slow === undefined) {
       this.local.log(info({ kind: "disk-well", me, tookMs: Math.round(this.state.tookMs ?? 0) }));
     } else {
-      this.local.log(warning({ kind: "disk-slow", me, is: slow, limitMs: Math.round(slowMs(timing)) }));
+      this.local.log(warning({ kind: "disk-slow", me, is: slow, limitMs: Math.round(slowWriteMs(timing)) }));
     }
   }
 
@@ -219,15 +219,15 @@ export class Disk {
   get wakeMs(): number {
     if (this.state.writing === null) return this.#probeMs;
     const { sinceMs } = this.state.writing;
-    if (this.brief) return sinceMs + HOLD_MS;
+    if (this.holdsHeartbeat) return sinceMs + HEARTBEAT_HOLD_MS;
     const { timing } = this.local.spec;
-    return sinceMs + (this.slow === undefined ? slowMs(timing) + 1 : timing.leaseMs);
+    return sinceMs + (this.slow === undefined ? slowWriteMs(timing) + 1 : timing.leaseMs);
   }
 
   /** When the next test write is due. A disk that was slow is tested again soon. */
   get #probeMs(): number {
     const { timing } = this.local.spec;
-    const slow = (this.state.tookMs ?? 0) > slowMs(timing);
+    const slow = (this.state.tookMs ?? 0) > slowWriteMs(timing);
     return this.state.endedMs + (slow ? timing.leaseMs : PROBE_DETECTION_TIMES * timing.detectionMs);
   }
 }

@@ -11,7 +11,7 @@
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import type { Local } from "../local.ts";
-import { type AdmittedHeartbeat, decided, type GroupNews } from "../protocol/message.ts";
+import { type AdmittedHeartbeat, effectiveVoteRecord, type HeartbeatGroup } from "../protocol/message.ts";
 import { error } from "../reasons.ts";
 import { isPromisedTo } from "./vote_record.ts";
 import { mayBeActive } from "../groups/status.ts";
@@ -28,20 +28,20 @@ export class SplitBrain {
 
   receive(heartbeat: AdmittedHeartbeat): void {
     for (const run of this.groups) {
-      const news = heartbeat.groups[run.name];
-      if (!run.active || run.fenced || !news) continue;
-      const settled = this.#settled(run, heartbeat.from);
+      const report = heartbeat.groups[run.name];
+      if (!run.active || run.fenced || !report) continue;
+      const isDecided = this.#isDecided(run, heartbeat.from);
       // A group that is self-fencing stops anyway, but it must not restart automatically if the other server's does
       // not.
-      if (!this.#clash(run, heartbeat.from, news) || (run.phase === "emergency-stop" && settled)) continue;
-      this.#stop(run, heartbeat.from, decided(news).epoch, settled);
+      if (!this.#conflicts(run, heartbeat.from, report) || (run.phase === "emergency-stop" && isDecided)) continue;
+      this.#stop(run, heartbeat.from, effectiveVoteRecord(report).epoch, isDecided);
     }
   }
 
   /** Returns whether the sender also runs the group, or this server's own vote has gone to another server. */
-  #clash(run: GroupRun, from: string, news: GroupNews): boolean {
-    const { status } = news;
-    const voteRecord = decided(news);
+  #conflicts(run: GroupRun, from: string, report: HeartbeatGroup): boolean {
+    const { status } = report;
+    const voteRecord = effectiveVoteRecord(report);
     if (!isPromisedTo(this.voter.voteRecord(run.name), this.local.me, run.epoch)) return true;
     // A server that has just started still has its old vote record. Its status says that nothing is active there.
     if (!mayBeActive(status) || voteRecord.holder !== from || !voteRecord.won || voteRecord.released) return false;
@@ -51,27 +51,29 @@ export class SplitBrain {
   /**
    * Returns whether nothing is left to decide: the votes are strong, or an operator or `survivor` has decided already.
    */
-  #settled(run: GroupRun, from: string): boolean {
+  #isDecided(run: GroupRun, from: string): boolean {
     const { survivor, tieBreaker } = this.local.spec;
     if (!tieBreaker || !this.intents.of(run.name).run) return true;
-    return this.#survives(from) && this.intents.wanted(run.name) === survivor;
+    return this.#involvesSurvivor(from) && this.intents.pendingMoveTarget(run.name) === survivor;
   }
 
   /** Returns whether this server or `from` is the configured survivor. */
-  #survives(from: string): boolean {
+  #involvesSurvivor(from: string): boolean {
     const { survivor } = this.local.spec;
     return survivor === this.local.me || survivor === from;
   }
 
-  #stop(run: GroupRun, from: string, epoch: number, settled: boolean): void {
+  #stop(run: GroupRun, from: string, epoch: number, isDecided: boolean): void {
     const { me, spec: { survivor, tieBreaker } } = this.local;
     const activeServers = [{ server: from, epoch }, { server: me, epoch: run.epoch }];
     const stops = tieBreaker ? null : me;
     this.local.log(error({ kind: "dual-active", group: run.name, epoch: run.epoch, carriers: activeServers, stops }));
     // Record the outcome as an intent, which reaches every server, even one that is down now, and survives a restart.
-    if (!settled) {
-      const wish = this.#survives(from) && survivor !== undefined ? { run: true, to: survivor } : { run: false };
-      this.intents.want(run.name, wish, { kind: "dual-active", carriers: activeServers });
+    if (!isDecided) {
+      const intent = this.#involvesSurvivor(from) && survivor !== undefined
+        ? { run: true, to: survivor }
+        : { run: false };
+      this.intents.record(run.name, intent, { kind: "dual-active", carriers: activeServers });
     }
     run.selfFence({ kind: "dual-active", carriers: activeServers });
   }

@@ -97,7 +97,7 @@ export function versionOf({ version = FIRST_VERSION }: DurableState): number {
 }
 
 /** Returns the state of a server that has been in contact with all the others, and has never voted. */
-export function acquainted(me: string, version = NEWEST_VERSION): DurableState {
+export function joinedDurableState(me: string, version = NEWEST_VERSION): DurableState {
   const state = emptyDurableState();
   if (version > FIRST_VERSION) state.version = version;
   state.voteTransfer.closed[me] = 0;

@@ -39,13 +39,13 @@
 import type { Local } from "../local.ts";
 
 /** Returns the servers whose heartbeat a voter without stored state still needs. It has those of `received`. */
-export function unheardBy({ others, durable }: Local, listened: ReadonlySet<string>): string[] {
-  return others.filter((server) => !listened.has(server) && durable.vouched?.includes(server) !== true);
+export function awaitedServers({ others, durable }: Local, received: ReadonlySet<string>): string[] {
+  return others.filter((server) => !received.has(server) && durable.vouched?.includes(server) !== true);
 }
 
 /** Records an operator's confirmation that `server` is off. Returns false if that does not help here. */
-export function vouchFor(server: string, local: Local, listened: ReadonlySet<string>): boolean {
-  if (!local.spec.tieBreaker || !unheardBy(local, listened).includes(server)) return false;
+export function recordConfirmedOff(server: string, local: Local, received: ReadonlySet<string>): boolean {
+  if (!local.spec.tieBreaker || !awaitedServers(local, received).includes(server)) return false;
   local.durable.vouched = [...local.durable.vouched ?? [], server];
   local.remember();
   return true;

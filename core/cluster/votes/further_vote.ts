@@ -14,7 +14,7 @@ import type { VoteRecord } from "./vote_record.ts";
 import type { Witness } from "./witness.ts";
 
 /** The external vote as one server sees it. */
-export class FurtherVote {
+export class ExternalVote {
   constructor(
     private readonly local: Local,
     private readonly waits: GroupWaits,
@@ -25,15 +25,15 @@ export class FurtherVote {
   /**
    * Returns the vote's name if it is reachable for `group` (default: any group), whether or not it would be granted.
    */
-  visible(group?: string): string | undefined {
-    if (this.tieBreaker.fresh) return TIE_BREAKER_VOTE;
-    return this.witness.fresh(group) ? WITNESS_VOTE : undefined;
+  reachableVote(group?: string): string | undefined {
+    if (this.tieBreaker.isReachable) return TIE_BREAKER_VOTE;
+    return this.witness.isReachable(group) ? WITNESS_VOTE : undefined;
   }
 
   /** True if the vote would support a claim of this server if all other servers had left. */
   get supports(): boolean {
     const { groups, witness } = this.local.spec;
-    if (!witness) return groups.every(({ name }) => this.tieBreaker.isSettled(this.waits.waitMs(name)));
+    if (!witness) return groups.every(({ name }) => this.tieBreaker.isReachedFor(this.waits.waitMs(name)));
     // A witness that only answers reads confirms no lease.
     if (this.local.obstacles?.some(({ kind }) => kind === "write")) return false;
     return groups.every(({ name }) => this.witness.supports(name));

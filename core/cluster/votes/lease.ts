@@ -16,13 +16,13 @@
  *
  * @module
  */
-import { confirm, extendedUntilMs, isWon, type Lease, put } from "./lease_record.ts";
+import { confirm, extendedUntilMs, isWon, type Lease, recordLatest } from "./lease_record.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
-import { slowMs } from "./disk.ts";
+import { slowWriteMs } from "./disk.ts";
 import { TIE_BREAKER_VOTE } from "./vote_names.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { Local } from "../local.ts";
-import { type AdmittedHeartbeat, decided } from "../protocol/message.ts";
+import { type AdmittedHeartbeat, effectiveVoteRecord } from "../protocol/message.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { ResumeCheck } from "../protocol/resume_check.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -47,13 +47,13 @@ export function majorityOf(votes: ReadonlyMap<string, number>, needed: number): 
 }
 
 /** Inserts a time into `times`, which is sorted with the latest first. */
-function putInOrder(times: number[], ms: number): void {
+function insertSorted(times: number[], ms: number): void {
   let at = times.length;
   for (; at > 0 && times[at - 1]! < ms; at--) times[at] = times[at - 1]!;
   times[at] = ms;
 }
 
-const NOBODY: readonly string[] = [];
+const NO_VOTES: readonly string[] = [];
 
 /** The leases of one server. */
 export class Leases {
@@ -73,13 +73,13 @@ export class Leases {
     if (lease.next) this.receive(lease.next, heartbeat);
     const { me, incarnation } = this.local;
     const ack = heartbeat.acks[me];
-    const news = heartbeat.groups[lease.group];
-    if (!ack?.taken || !news || ack.incarnation !== incarnation) return;
+    const report = heartbeat.groups[lease.group];
+    if (!ack?.taken || !report || ack.incarnation !== incarnation) return;
     if (!this.waits.isEchoed(heartbeat.from, lease.group, lease.timing)) return;
-    if (!isPromisedTo(decided(news), me, lease.epoch)) return;
-    put(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));
-    if (!isPromisedTo(news.voteRecord, me, lease.epoch)) return;
-    put(lease.agreeingMs, heartbeat.from, ack.sentMs);
+    if (!isPromisedTo(effectiveVoteRecord(report), me, lease.epoch)) return;
+    recordLatest(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));
+    if (!isPromisedTo(report.voteRecord, me, lease.epoch)) return;
+    recordLatest(lease.agreeingMs, heartbeat.from, ack.sentMs);
     for (const vote of heartbeat.votes) confirm(lease, vote, ack.sentMs);
   }
 
@@ -87,9 +87,9 @@ export class Leases {
    * Records the votes that confirm without a message, because a vote that is later returned to its owner has confirmed
    * up to that moment. Returns when the lease expires, as `untilMs` does.
    */
-  count(lease: Lease): number {
-    for (const vote of this.#present(lease)) lease.confirmedMs.set(vote, this.local.nowMs);
-    return this.#untilMs(lease, NOBODY);
+  recordImplicitVotes(lease: Lease): number {
+    for (const vote of this.#implicitVotes(lease)) lease.confirmedMs.set(vote, this.local.nowMs);
+    return this.#untilMs(lease, NO_VOTES);
   }
 
   /** Returns the time that a majority has confirmed, optionally ignoring the vote `without`. */
@@ -111,7 +111,7 @@ export class Leases {
 
   #votes(lease: Lease, without?: string): Map<string, number> {
     const votes = new Map(lease.confirmedMs);
-    for (const vote of this.#present(lease)) votes.set(vote, this.local.nowMs);
+    for (const vote of this.#implicitVotes(lease)) votes.set(vote, this.local.nowMs);
     if (without !== undefined) votes.delete(without);
     const tieBreakerMs = this.#tieBreakerMs(lease);
     if (tieBreakerMs !== undefined) votes.set(TIE_BREAKER_VOTE, tieBreakerMs);
@@ -120,7 +120,7 @@ export class Leases {
 
   /** Returns when the lease expires, on this server's clock; -Infinity if there is none. */
   untilMs(lease: Lease | null): number {
-    return lease === null ? -Infinity : this.#untilMs(lease, this.#present(lease));
+    return lease === null ? -Infinity : this.#untilMs(lease, this.#implicitVotes(lease));
   }
 
   /**
@@ -137,10 +137,10 @@ export class Leases {
   #untilMs(lease: Lease, present: readonly string[]): number {
     // This is `majority` without the names of the votes, because each step calls it several times.
     const times: number[] = [];
-    for (const [vote, ms] of lease.confirmedMs) putInOrder(times, present.includes(vote) ? this.local.nowMs : ms);
-    for (const vote of present) if (!lease.confirmedMs.has(vote)) putInOrder(times, this.local.nowMs);
+    for (const [vote, ms] of lease.confirmedMs) insertSorted(times, present.includes(vote) ? this.local.nowMs : ms);
+    for (const vote of present) if (!lease.confirmedMs.has(vote)) insertSorted(times, this.local.nowMs);
     const tieBreakerMs = this.#tieBreakerMs(lease);
-    if (tieBreakerMs !== undefined) putInOrder(times, tieBreakerMs);
+    if (tieBreakerMs !== undefined) insertSorted(times, tieBreakerMs);
     const confirmedMs = Math.max(times[this.local.majority - 1] ?? -Infinity, lease.heldMs ?? -Infinity);
     const untilMs = confirmedMs + lease.timing.leaseMs - this.resumeCheck.sleptSinceMs(confirmedMs);
     const { extension, timing } = lease;
@@ -152,7 +152,7 @@ export class Leases {
    * Returns the votes that confirm at this moment without a message: those held here, and those of servers that are
    * off.
    */
-  #present(lease: Lease): string[] {
+  #implicitVotes(lease: Lease): string[] {
     const holds = isPromisedTo(this.voter.voteRecord(lease.group), this.local.me, lease.epoch);
     const votes = holds ? this.voteTransfer.votes : [];
     for (const server of this.fencing.standsInFor(lease)) if (!votes.includes(server)) votes.push(server);
@@ -164,7 +164,7 @@ export class Leases {
     if (!this.local.spec.tieBreaker || !this.#tieBreakerCounts(lease)) return undefined;
     return Math.min(
       this.tieBreaker.confirmedMs,
-      this.tieBreaker.speaksUntilMs(lease.promisingMs, lease.timing.leaseMs),
+      this.tieBreaker.confirmationLimitMs(lease.promisingMs, lease.timing.leaseMs),
     );
   }
 
@@ -173,15 +173,15 @@ export class Leases {
     const { group, timing } = lease;
     if (!this.local.others.every((server) => this.waits.isEchoed(server, group, timing))) return false;
     if (isWon(lease)) return this.tieBreaker.isReachedWithin(timing.leaseMs);
-    return this.tieBreaker.refusal(this.#settled(lease), this.waits.waitMs(group)) === undefined;
+    return this.tieBreaker.refusal(this.#agreeingServers(lease), this.waits.waitMs(group)) === undefined;
   }
 
   /**
    * Returns the servers that the tie-breaker need not wait for. A vote that is being persisted first gets a moment to
    * arrive.
    */
-  #settled({ askedMs, promisingMs, agreeingMs }: Lease): ReadonlyMap<string, number> {
-    return this.local.nowMs - askedMs >= slowMs(this.local.spec.timing) ? promisingMs : agreeingMs;
+  #agreeingServers({ askedMs, promisingMs, agreeingMs }: Lease): ReadonlyMap<string, number> {
+    return this.local.nowMs - askedMs >= slowWriteMs(this.local.spec.timing) ? promisingMs : agreeingMs;
   }
 
   /**

@@ -99,7 +99,7 @@ export function shorten(lease: Lease, leftMs: number): void {
 }
 
 /** Marks the lease's timing as outdated, and cancels any change of timing that was in progress. */
-export function outdate(lease: Lease): void {
+export function markTimingStale(lease: Lease): void {
   lease.isStale = true;
   delete lease.next;
   delete lease.shorter;
@@ -112,7 +112,7 @@ export function isWon({ wonMs }: Pick<Lease, "wonMs">): boolean {
 
 /** Notes that a vote has confirmed what was sent at `sentMs`. */
 export function confirm({ confirmedMs, waivedMs = -Infinity }: Lease, vote: string, sentMs: number): void {
-  if (sentMs > waivedMs) put(confirmedMs, vote, sentMs);
+  if (sentMs > waivedMs) recordLatest(confirmedMs, vote, sentMs);
 }
 
 /** Discards all confirmations of heartbeats sent up to `nowMs`, including those that have yet to arrive. */
@@ -124,6 +124,6 @@ export function waive(lease: Lease, nowMs: number): void {
 }
 
 /** Records a time, unless a later one is recorded already. */
-export function put(times: Map<string, number>, who: string, sentMs: number): void {
+export function recordLatest(times: Map<string, number>, who: string, sentMs: number): void {
   times.set(who, Math.max(sentMs, times.get(who) ?? -Infinity));
 }

@@ -4,11 +4,11 @@
  * @module
  */
 import type { Absence } from "./absence.ts";
-import type { FurtherVote } from "./further_vote.ts";
+import type { ExternalVote } from "./further_vote.ts";
 import type { Leases } from "./lease.ts";
 import type { Lease } from "./lease_record.ts";
 import type { Local } from "../local.ts";
-import { decided } from "../protocol/message.ts";
+import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition, Why } from "../reasons/why.ts";
 
@@ -17,7 +17,7 @@ export class LeaseReport {
   constructor(
     private readonly local: Local,
     private readonly peers: Peers,
-    private readonly furtherVote: FurtherVote,
+    private readonly furtherVote: ExternalVote,
     private readonly leases: Leases,
     private readonly absence: Absence,
   ) {}
@@ -29,23 +29,23 @@ export class LeaseReport {
     if (lease === null || confirmedMs === -Infinity) return { kind: "never-confirmed", needed, total };
     const absent = this.local.others
       .filter((server) => this.leases.confirmedMs(lease, server) <= confirmedMs)
-      .map((server): Why => ({ kind: "server", server, is: this.#wanting(server, lease) }));
-    const further = this.furtherVote.absence(lease, confirmedMs);
-    if (further !== undefined) absent.push(further);
+      .map((server): Why => ({ kind: "server", server, is: this.#whyNotConfirming(server, lease) }));
+    const external = this.furtherVote.absence(lease, confirmedMs);
+    if (external !== undefined) absent.push(external);
     const agoMs = Math.round(this.local.nowMs - confirmedMs);
     return { kind: "last-confirmed", needed, total, agoMs, limitMs: lease.timing.leaseMs, absent };
   }
 
   /** Returns why `server` has not confirmed a later heartbeat. */
-  #wanting(server: string, lease: Lease): Condition {
-    const deaf = this.peers.deaf(server, this.leases.confirmedMs(lease, server));
-    if (deaf && !this.peers.listens(server)) return { kind: "deaf", whom: this.local.me };
-    const news = this.peers.fresh(server) ? this.peers.news(server, lease.group) : undefined;
-    const { epoch = 0, holder = null } = news === undefined ? {} : decided(news);
+  #whyNotConfirming(server: string, lease: Lease): Condition {
+    const missesHeartbeats = this.peers.missesOurHeartbeats(server, this.leases.confirmedMs(lease, server));
+    if (missesHeartbeats && !this.peers.keepsAcknowledging(server)) return { kind: "deaf", whom: this.local.me };
+    const report = this.peers.isReachable(server) ? this.peers.groupReport(server, lease.group) : undefined;
+    const { epoch = 0, holder = null } = report === undefined ? {} : effectiveVoteRecord(report);
     if (holder !== null && (holder !== this.local.me || epoch !== lease.epoch)) {
       return { kind: "promised", epoch, holder, asked: lease.epoch };
     }
-    if (!deaf) return this.absence.of(server);
+    if (!missesHeartbeats) return this.absence.of(server);
     return { kind: "confirms-late", agoMs: Math.round(this.local.nowMs - this.peers.confirmedMs(server)) };
   }
 }

@@ -28,7 +28,7 @@
  * @module
  */
 import type { Local } from "../local.ts";
-import type { AdmittedHeartbeat, GroupNews, SwitchRelease } from "../protocol/message.ts";
+import type { AdmittedHeartbeat, HeartbeatGroup, SwitchRelease } from "../protocol/message.ts";
 import type { Peer } from "../protocol/peer.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { warning } from "../reasons.ts";
@@ -71,21 +71,21 @@ export class SwitchReleases {
 
   #counts({ from, incarnation, group, epoch }: SwitchRelease, last: AdmittedHeartbeat): boolean {
     const { spec, pins } = this.local;
-    const file = spec.groups.find(({ name }) => name === group);
-    if (!file || !isReleasedBySwitch(spec, file) || pins.servers(group).length > 0) return false;
+    const groupSpec = spec.groups.find(({ name }) => name === group);
+    if (!groupSpec || !isReleasedBySwitch(spec, groupSpec) || pins.servers(group).length > 0) return false;
     const theirs = last.groups[group]?.voteRecord;
-    if (theirs?.holder !== from || theirs.released || !this.peers.fresh(from)) return false;
+    if (theirs?.holder !== from || theirs.released || !this.peers.isReachable(from)) return false;
     return last.incarnation === incarnation && theirs.epoch === epoch;
   }
 }
 
 /** Returns the heartbeat that the agent would send now if it could. */
 function afterRelease(last: AdmittedHeartbeat, group: string): AdmittedHeartbeat {
-  const groups: Record<string, GroupNews> = {};
-  for (const [name, news] of Object.entries(last.groups)) {
-    groups[name] = { ...news, ready: false, why: { kind: "died" } };
+  const groups: Record<string, HeartbeatGroup> = {};
+  for (const [name, report] of Object.entries(last.groups)) {
+    groups[name] = { ...report, ready: false, why: { kind: "died" } };
   }
-  const { claim: _claim, promise: _promise, ...news } = groups[group]!;
-  groups[group] = { ...news, voteRecord: { ...news.voteRecord, released: true }, idle: true, status: "offline" };
+  const { claim: _claim, promise: _promise, ...report } = groups[group]!;
+  groups[group] = { ...report, voteRecord: { ...report.voteRecord, released: true }, idle: true, status: "offline" };
   return { ...last, groups };
 }

@@ -124,7 +124,7 @@ export class TieBreaker {
   }
 
   /** Notes that a heartbeat goes out now. */
-  sent(): void {
+  recordHeartbeatSent(): void {
     const { nowMs, spec: { timing } } = this.local;
     if (!this.local.spec.tieBreaker) return;
     while (this.state.sentMs.length > 0 && this.state.sentMs[0]! < nowMs - timing.leaseMs) this.state.sentMs.shift();
@@ -135,11 +135,11 @@ export class TieBreaker {
    * Handles a change to a different tie-breaker. Only its own responses support a claim, but running groups stay
    * confirmed.
    */
-  anew(): void {
+  resetForNewTarget(): void {
     this.state.sinceMs = Infinity;
   }
 
-  observe(startedMs: number, reached: boolean, message: string): void {
+  recordProbe(startedMs: number, reached: boolean, message: string): void {
     if (!reached) this.state.sinceMs = Infinity;
     else {
       if (startedMs - this.state.reachedMs > this.local.spec.timing.leaseMs) this.state.steadyMs = this.local.nowMs;
@@ -162,14 +162,14 @@ export class TieBreaker {
   }
 
   /** True if the tie-breaker confirms the groups that this server already runs. */
-  get fresh(): boolean {
+  get isReachable(): boolean {
     return this.isReachedWithin(this.local.spec.timing.leaseMs);
   }
 
   /** Returns whether the tie-breaker confirms a group whose lease lasts `leaseMs`. */
   isReachedWithin(leaseMs: number): boolean {
     return this.local.spec.tieBreaker && this.local.nowMs - this.state.reachedMs < leaseMs &&
-      this.#impatient() === undefined;
+      this.#serverWithShortWait() === undefined;
   }
 
   /**
@@ -177,12 +177,12 @@ export class TieBreaker {
    * lease time.
    */
   isReachedSince(ms: number): boolean {
-    return this.fresh && this.state.steadyMs <= ms;
+    return this.isReachable && this.state.steadyMs <= ms;
   }
 
   /** Returns whether the tie-breaker has been reached without a gap for `waitMs`, as a claim requires. */
-  isSettled(waitMs: number): boolean {
-    return this.fresh && this.local.nowMs - this.state.sinceMs >= waitMs;
+  isReachedFor(waitMs: number): boolean {
+    return this.isReachable && this.local.nowMs - this.state.sinceMs >= waitMs;
   }
 
   /**
@@ -194,9 +194,9 @@ export class TieBreaker {
     detectionMs = this.local.spec.timing.detectionMs,
   ): Why | undefined {
     if (!this.local.spec.tieBreaker) return { kind: "no-tie-breaker" };
-    const impatient = this.#impatient();
-    if (impatient !== undefined) return { kind: "tie-breaker-other-times", server: impatient };
-    if (!this.fresh) return { kind: "tie-breaker-lost" };
+    const shortWaitServer = this.#serverWithShortWait();
+    if (shortWaitServer !== undefined) return { kind: "tie-breaker-other-times", server: shortWaitServer };
+    if (!this.isReachable) return { kind: "tie-breaker-lost" };
     const waiting = this.local.others.find((server) =>
       !agreeing.has(server) && !this.peers.left(server) && this.peers.silentMs(server) < detectionMs
     );
@@ -204,12 +204,12 @@ export class TieBreaker {
       const silentMs = Math.floor(this.peers.silentMs(waiting));
       return { kind: "tie-breaker-not-silent", server: waiting, silentMs, ofMs: detectionMs };
     }
-    const knocking = this.local.others.find((server) => this.peers.knocking(server, detectionMs));
-    if (knocking !== undefined) {
-      return { kind: "tie-breaker-restarted", server: knocking, whom: this.local.me };
+    const unverified = this.local.others.find((server) => this.peers.unverifiedHeartbeats(server, detectionMs));
+    if (unverified !== undefined) {
+      return { kind: "tie-breaker-restarted", server: unverified, whom: this.local.me };
     }
-    const obscure = this.#obscure(agreeing, detectionMs);
-    if (obscure !== undefined) return obscure;
+    const unusable = this.#refusalForUnusablePackets(agreeing, detectionMs);
+    if (unusable !== undefined) return unusable;
     // This is 0 if there has been no response since the last failed probe, or since the tie-breaker was changed.
     const reachedMs = Math.max(0, this.local.nowMs - this.state.sinceMs);
     if (reachedMs >= detectionMs) return undefined;
@@ -220,10 +220,10 @@ export class TieBreaker {
    * Returns a refusal if a server's packets arrive but can't be used. If a fence is configured, the fence waits for
    * such a server instead (`fencing.ts`).
    */
-  #obscure(agreeing: { has(server: string): boolean }, waitMs: number): Why | undefined {
+  #refusalForUnusablePackets(agreeing: { has(server: string): boolean }, waitMs: number): Why | undefined {
     if (this.local.spec.fence) return undefined;
     for (const server of this.local.others) {
-      const unclear = agreeing.has(server) ? undefined : this.presence.there(server, waitMs);
+      const unclear = agreeing.has(server) ? undefined : this.presence.unusablePacketsFrom(server, waitMs);
       if (unclear !== undefined) return { kind: "tie-breaker-unclear", server, unclear };
     }
     return undefined;
@@ -234,30 +234,30 @@ export class TieBreaker {
    * reachable at the time of the probe, so it confirms no more than that server did. A server that has just come back
    * gets one lease time to confirm, counted from the first heartbeat that may have been lost.
    */
-  speaksUntilMs(confirmed: ReadonlyMap<string, number>, leaseMs: number): number {
+  confirmationLimitMs(confirmed: ReadonlyMap<string, number>, leaseMs: number): number {
     const lostMs = LOST_HEARTBEATS * this.local.spec.timing.intervalMs;
     let untilMs = Infinity;
     for (const server of this.local.others) {
       // A server that reports unusable packets from this one waits as long before a takeover as one that confirms it.
-      const confirmedMs = Math.max(confirmed.get(server) ?? -Infinity, this.peers.noticedMs(server));
+      const confirmedMs = Math.max(confirmed.get(server) ?? -Infinity, this.peers.reportedSignMs(server));
       if (this.peers.left(server) || this.peers.overdue(server, this.state.reachedMs)) continue;
-      untilMs = Math.min(untilMs, Math.max(confirmedMs, this.peers.heardSinceMs(server) - lostMs));
+      untilMs = Math.min(untilMs, Math.max(confirmedMs, this.peers.reachableSinceMs(server) - lostMs));
     }
-    return Math.min(untilMs, this.#knockedAtMs(leaseMs));
+    return Math.min(untilMs, this.#unverifiedLimitMs(leaseMs));
   }
 
   /**
    * Returns the same limit for restarted servers that are still unverified, because they receive nothing from this
    * server. Such a server counts the silence from its start, and its first heartbeats may have been lost.
    */
-  #knockedAtMs(withinMs: number): number {
+  #unverifiedLimitMs(withinMs: number): number {
     const { leaseMs, intervalMs } = this.local.spec.timing;
     const lostMs = LOST_HEARTBEATS * intervalMs;
     let untilMs = Infinity;
     for (const server of this.local.others) {
-      const knock = this.peers.knocking(server, withinMs);
-      if (!knock || knock.latestMs - knock.sinceMs < leaseMs - 2 * lostMs) continue;
-      untilMs = Math.min(untilMs, knock.sinceMs - lostMs);
+      const heartbeats = this.peers.unverifiedHeartbeats(server, withinMs);
+      if (!heartbeats || heartbeats.latestMs - heartbeats.sinceMs < leaseMs - 2 * lostMs) continue;
+      untilMs = Math.min(untilMs, heartbeats.sinceMs - lostMs);
     }
     return untilMs;
   }
@@ -266,12 +266,12 @@ export class TieBreaker {
    * Finds a server whose detection time is so short that it would take over with the same tie-breaker before this
    * server has stopped.
    */
-  #impatient(): string | undefined {
-    return this.local.others.find((server) => this.voterSet.impatient(server) && !this.peers.left(server));
+  #serverWithShortWait(): string | undefined {
+    return this.local.others.find((server) => this.voterSet.waitsTooBriefly(server) && !this.peers.left(server));
   }
 
   /** Returns when the tie-breaker will have been reached for `waitMs` if nothing changes; Infinity if that is unknown. */
   supportsAtMs(waitMs: number): number {
-    return this.fresh ? this.state.sinceMs + waitMs : Infinity;
+    return this.isReachable ? this.state.sinceMs + waitMs : Infinity;
   }
 }

@@ -52,7 +52,7 @@ export function isPromisedTo(voteRecord: VoteRecord, server: string, epoch: numb
  * claimed the same epoch and one has withdrawn, the voter adopts the record of the winner. Otherwise its vote would
  * never count for the winner.
  */
-export function learn(mine: VoteRecord, theirs: VoteRecord, sender: string): VoteRecord {
+export function updateRecord(mine: VoteRecord, theirs: VoteRecord, sender: string): VoteRecord {
   if (samePromise(mine, theirs)) {
     const won = mine.won || theirs.won;
     const released = mine.released || theirs.released;
@@ -65,7 +65,7 @@ export function learn(mine: VoteRecord, theirs: VoteRecord, sender: string): Vot
 }
 
 /** Returns whether the two records are equal. */
-export function alike(mine: VoteRecord, theirs: VoteRecord): boolean {
+export function isSameRecord(mine: VoteRecord, theirs: VoteRecord): boolean {
   return samePromise(mine, theirs) && mine.won === theirs.won && mine.released === theirs.released;
 }
 
@@ -93,25 +93,30 @@ function samePromise(mine: VoteRecord, theirs: VoteRecord): boolean {
  *
  * `bound` is false if this server had no vote, and so no promise, of its own.
  */
-export function inherit(mine: VoteRecord, theirs: VoteRecord, bound: boolean, weak: boolean): VoteRecord | null {
-  if (samePromise(mine, theirs)) return learn(mine, theirs, "");
+export function mergeTransferredRecord(
+  mine: VoteRecord,
+  theirs: VoteRecord,
+  bound: boolean,
+  weak: boolean,
+): VoteRecord | null {
+  if (samePromise(mine, theirs)) return updateRecord(mine, theirs, "");
   if (theirs.won && theirs.epoch >= mine.epoch && !(weak && bound && contradicts(mine, theirs))) return { ...theirs };
   if (mine.won && mine.epoch >= theirs.epoch && !(weak && contradicts(theirs, mine))) return mine;
   if (theirs.released || theirs.holder === null) {
     if (theirs.epoch <= mine.epoch) return mine;
     if (!bound || mine.released) return { ...theirs };
     // The later epoch may have been won just before a power loss, and must not be won a second time.
-    return weak ? mine : raised(mine, theirs.epoch);
+    return weak ? mine : advancedTo(mine, theirs.epoch);
   }
   if (bound && !mine.released) return mine.holder === theirs.holder ? laterPromise(mine, theirs) : null;
-  return theirs.epoch >= mine.epoch ? { ...theirs } : raised(theirs, mine.epoch);
+  return theirs.epoch >= mine.epoch ? { ...theirs } : advancedTo(theirs, mine.epoch);
 }
 
 /** Returns the later of two promises to one server, under an epoch that is no lower than that of either record. */
 function laterPromise(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
   const isLater = (theirs.under ?? theirs.epoch) > (mine.under ?? mine.epoch);
   const [earlier, later] = isLater ? [mine, theirs] : [theirs, mine];
-  return later.epoch >= earlier.epoch ? { ...later } : raised(later, earlier.epoch);
+  return later.epoch >= earlier.epoch ? { ...later } : advancedTo(later, earlier.epoch);
 }
 
 /**
@@ -119,11 +124,11 @@ function laterPromise(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
  * an epoch that was never won ends no earlier promise, and this voter may have made that promise before it lost its
  * state. The result then keeps protecting the earlier holder.
  */
-export function recalled(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
+export function recoverRecord(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
   const isLater = theirs.epoch > mine.epoch || (theirs.epoch === mine.epoch && theirs.won && contradicts(theirs, mine));
   const [earlier, later] = isLater ? [mine, theirs] : [theirs, mine];
   const mayServe = (earlier.won || earlier.under !== undefined) && contradicts(earlier, later);
-  if (mayServe && !later.won && later.under === undefined) return raised(earlier, later.epoch);
+  if (mayServe && !later.won && later.under === undefined) return advancedTo(earlier, later.epoch);
   return isLater ? { ...theirs } : mine;
 }
 
@@ -131,6 +136,6 @@ export function recalled(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
  * Returns the record advanced to a later `epoch`. It no longer confirms any lease, but still excludes other servers
  * until the holder is silent or reports that it has finished.
  */
-export function raised({ holder, epoch: before, under }: VoteRecord, epoch: number): VoteRecord {
+export function advancedTo({ holder, epoch: before, under }: VoteRecord, epoch: number): VoteRecord {
   return { epoch, holder, won: false, released: false, under: under ?? before };
 }

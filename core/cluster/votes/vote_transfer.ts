@@ -33,14 +33,14 @@
  */
 import type { Disk } from "./disk.ts";
 import type { Local } from "../local.ts";
-import type { AdmittedHeartbeat, VoteTransferNews } from "../protocol/message.ts";
+import type { AdmittedHeartbeat, HeartbeatVoteTransfer } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
 import type { DetectionPromise } from "../protocol/detection_promise.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import { inherit, type VoteRecord } from "./vote_record.ts";
+import { mergeTransferredRecord, type VoteRecord } from "./vote_record.ts";
 import type { Voter } from "./voter.ts";
 
 /** The volatile state. Everything that must survive a restart is in the durable state. */
@@ -79,14 +79,14 @@ export class VoteTransfer {
     return this.state.given;
   }
 
-  get #memory() {
+  get #durable() {
     return this.local.durable.voteTransfer;
   }
 
   /** Servers whose votes this server holds. */
   get votes(): string[] {
     // A vote that is held for a server that is no longer configured does not count.
-    const { given, held } = this.#memory;
+    const { given, held } = this.#durable;
     const mine = given === null && this.#mayVote ? [this.local.me] : [];
     // This uses `for in` because each step calls it several times, and usually nothing is held.
     for (const server in held) if (this.local.spec.servers.includes(server)) mine.push(server);
@@ -99,13 +99,13 @@ export class VoteTransfer {
    * is off (`forgetful.ts`).
    */
   get #mayVote(): boolean {
-    return this.knowsSerial || (this.local.spec.tieBreaker && this.voter.unheard().length === 0) ||
+    return this.knowsSerial || (this.local.spec.tieBreaker && this.voter.awaitedServers().length === 0) ||
       this.local.others.length === 0;
   }
 
   /** True if this server may be bound by promises of its own vote, or of a vote that it has returned. */
   get #bound(): boolean {
-    return this.#memory.given === null || this.votes.length > 0 || this.#returning;
+    return this.#durable.given === null || this.votes.length > 0 || this.#returning;
   }
 
   /**
@@ -113,7 +113,7 @@ export class VoteTransfer {
    * the next heartbeat, so they must be kept.
    */
   get #returning(): boolean {
-    const { closed } = this.#memory;
+    const { closed } = this.#durable;
     return this.local.others.some((server) => {
       const serial = closed[server];
       if (serial === undefined) return false;
@@ -124,7 +124,7 @@ export class VoteTransfer {
 
   /** Gives all votes to `to`, until this server asks for them. */
   give(to: string): void {
-    const state = this.#memory;
+    const state = this.#durable;
     if (state.given !== null || !hasNext(state.serial)) return;
     state.serial += 1;
     const votes: Record<string, number> = { ...state.held, [this.local.me]: state.serial };
@@ -137,17 +137,17 @@ export class VoteTransfer {
   }
 
   /** Returns the persisted vote transfers, for the heartbeat. */
-  news(): VoteTransferNews {
+  forHeartbeat(): HeartbeatVoteTransfer {
     const { held, closed, unsure, given } = this.disk.voteTransfer;
-    const news: VoteTransferNews = {
+    const transfers: HeartbeatVoteTransfer = {
       held: { ...held },
       closed: { ...closed },
-      unsure: [...new Set([...unsure, ...this.#memory.unsure])],
+      unsure: [...new Set([...unsure, ...this.#durable.unsure])],
       detectionMs: Math.max(this.local.durable.detectionMs, this.disk.written.detectionMs),
     };
-    if (given && this.state.giving) news.give = this.state.giving;
-    else if (given) news.ask = given;
-    return news;
+    if (given && this.state.giving) transfers.give = this.state.giving;
+    else if (given) transfers.ask = given;
+    return transfers;
   }
 
   /**
@@ -155,13 +155,13 @@ export class VoteTransfer {
    * disk, until every server's heartbeat has arrived. If a number were reused, two servers could hold the vote.
    */
   get knowsSerial(): boolean {
-    return this.#memory.closed[this.local.me] !== undefined;
+    return this.#durable.closed[this.local.me] !== undefined;
   }
 
   receive(heartbeat: AdmittedHeartbeat): void {
-    this.#inheritTimes(heartbeat);
-    this.#recall(heartbeat);
-    this.#makeSure(heartbeat);
+    this.#inheritDetectionTime(heartbeat);
+    this.#recoverSerial(heartbeat);
+    this.#resolveUnsure(heartbeat);
     this.#takeVotes(heartbeat);
     this.#giveBack(heartbeat);
     this.#getBack(heartbeat);
@@ -177,16 +177,16 @@ export class VoteTransfer {
    * After a loss of state, adopts another server's longer detection time. The lost state may have contained a promise
    * to a server that may keep running a group under its own timing.
    */
-  #inheritTimes({ detectionMs }: AdmittedHeartbeat): void {
+  #inheritDetectionTime({ detectionMs }: AdmittedHeartbeat): void {
     if (this.knowsSerial || detectionMs <= this.local.durable.detectionMs) return;
     this.detectionPromise.inherit(detectionMs);
-    this.peers.startAnew();
+    this.peers.resetSilence();
   }
 
   /** Recovers the serial numbers of this server's vote from another server's heartbeat. */
-  #recall({ from, voteTransfer: { closed, held, give, ask } }: AdmittedHeartbeat): void {
+  #recoverSerial({ from, voteTransfer: { closed, held, give, ask } }: AdmittedHeartbeat): void {
     const { me, others } = this.local;
-    const state = this.#memory;
+    const state = this.#durable;
     // A server that requests its own vote gets this one back with it, if neither arrived at the taker.
     const away = Math.max(held[me] ?? 0, give?.votes[me] ?? 0, ask?.votes[me] ?? 0);
     // A number is persisted here before it is announced. So a higher one means that the local state is new or outdated,
@@ -216,8 +216,8 @@ export class VoteTransfer {
    * the witness. The entry then stays until the startup cleanup has ended, and withholds this server's vote
    * (`voter.ts`).
    */
-  #makeSure({ from, voteTransfer: { give, ask } }: AdmittedHeartbeat): void {
-    const state = this.#memory;
+  #resolveUnsure({ from, voteTransfer: { give, ask } }: AdmittedHeartbeat): void {
+    const state = this.#durable;
     if (give || ask || !state.unsure.includes(from)) return;
     const mayHaveWon = state.closed[from] !== undefined || this.local.spec.witness;
     if (mayHaveWon && this.voter.mayRunForgottenGroup) return;
@@ -227,15 +227,17 @@ export class VoteTransfer {
 
   /** Returns whether no server has, or could still get, the vote that `owner` gave under `serial`. */
   #isNowhere(owner: string, serial: number): boolean {
-    const { given, held } = this.#memory;
+    const { given, held } = this.#durable;
     if (given?.votes[owner] !== undefined || held[owner] !== undefined) return false;
     const { nowMs, others, spec: { timing } } = this.local;
     return others.every((server) => {
       if (server === owner) return true;
-      if (!this.peers.fresh(server) || nowMs - this.peers.heardSinceMs(server) < timing.detectionMs) return false;
-      const news = this.peers.heartbeat(server)?.voteTransfer;
-      return news?.held[owner] === undefined && news?.give?.votes[owner] === undefined &&
-        (news?.ask?.votes[owner] ?? 0) < serial;
+      if (!this.peers.isReachable(server) || nowMs - this.peers.reachableSinceMs(server) < timing.detectionMs) {
+        return false;
+      }
+      const transfers = this.peers.heartbeat(server)?.voteTransfer;
+      return transfers?.held[owner] === undefined && transfers?.give?.votes[owner] === undefined &&
+        (transfers?.ask?.votes[owner] ?? 0) < serial;
     });
   }
 
@@ -245,7 +247,7 @@ export class VoteTransfer {
     if (give?.to !== this.local.me) return;
     const { file, editions: revisions } = heartbeat;
     if (file && file.generation > Math.max(this.generation(), revisions?.edition.generation ?? 0)) return;
-    const state = this.#memory;
+    const state = this.#durable;
     if (state.unsure.includes(heartbeat.from) && this.local.others.length > 1) return;
     if ((give.votes[heartbeat.from] ?? 0) <= (state.closed[heartbeat.from] ?? 0)) return;
     const taken = Object.entries(give.votes).filter(([server, serial]) =>
@@ -264,7 +266,7 @@ export class VoteTransfer {
   #giveBack(heartbeat: AdmittedHeartbeat): void {
     const ask = heartbeat.voteTransfer.ask;
     if (!ask) return;
-    const state = this.#memory;
+    const state = this.#durable;
     if ((state.closed[heartbeat.from] ?? 0) >= ask.serial) return;
     const holds = state.held[heartbeat.from] === ask.serial;
     const known = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);
@@ -274,7 +276,7 @@ export class VoteTransfer {
     // does not have it.
     const elsewhere = !this.local.spec.servers.includes(ask.to) && state.held[heartbeat.from] === undefined;
     if (!holds && !neverCame && !elsewhere) return;
-    if (holds && !this.waits.isKeptBy(heartbeat.from)) return;
+    if (holds && !this.waits.canKeepPromises(heartbeat.from)) return;
     delete state.held[heartbeat.from];
     state.closed[heartbeat.from] = ask.serial;
     this.local.remember();
@@ -283,7 +285,7 @@ export class VoteTransfer {
 
   /** Takes this server's own vote back after a restart, once another server has closed the transfer. */
   #getBack(heartbeat: AdmittedHeartbeat): void {
-    const state = this.#memory;
+    const state = this.#durable;
     if (state.given === null || this.state.giving) return;
     const { serial: mine, to } = state.given;
     const closed = (server: string) => (this.peers.heartbeat(server)?.voteTransfer.closed[this.local.me] ?? 0) >= mine;
@@ -319,7 +321,7 @@ export class VoteTransfer {
       const heartbeat = this.peers.heartbeat(server);
       if (!heartbeat || !this.#inherit(heartbeat, this.#bound)) return;
     }
-    this.#memory.given = null;
+    this.#durable.given = null;
     this.local.data.doubt();
     this.local.log(info({ kind: "vote-returned", to: this.local.me, peer: false }));
   }
@@ -329,7 +331,7 @@ export class VoteTransfer {
     const inherited = new Map<string, VoteRecord>();
     // Include groups that the local configuration does not have yet: the vote may have been used for them.
     for (const [name, { voteRecord: theirs }] of Object.entries(heartbeat.groups)) {
-      const voteRecord = inherit(this.voter.voteRecord(name), theirs, bound, this.local.spec.tieBreaker);
+      const voteRecord = mergeTransferredRecord(this.voter.voteRecord(name), theirs, bound, this.local.spec.tieBreaker);
       if (voteRecord === null) {
         this.local.log(info({ kind: "vote-not-taken", me: this.local.me, peer: heartbeat.from, group: name }));
         return false;
@@ -339,30 +341,30 @@ export class VoteTransfer {
     for (const [name, voteRecord] of inherited) this.voter.write(name, voteRecord);
     this.detectionPromise.inherit(heartbeat.voteTransfer.detectionMs);
     this.waits.inherit(heartbeat);
-    this.peers.startAnew();
+    this.peers.resetSilence();
     this.local.remember();
     return true;
   }
 
   /** Returns why this server does not have its own vote; undefined if it has it, or is just giving it away. */
   explain(): Why | undefined {
-    const given = this.#memory.given;
+    const given = this.#durable.given;
     if (given === null && !this.#mayVote) {
-      return { kind: "vote-forgotten", unheard: this.voter.unheard() };
+      return { kind: "vote-forgotten", unheard: this.voter.awaitedServers() };
     }
     if (given === null || this.state.giving) return undefined;
     return { kind: "vote-given", to: given.to };
   }
 
   /** Takes this server's vote back if no other server is configured any more, so that none could close the transfer. */
-  watch(): void {
-    if (this.#memory.given !== null && this.local.others.length === 0 && !this.state.giving) {
+  reclaimIfAlone(): void {
+    if (this.#durable.given !== null && this.local.others.length === 0 && !this.state.giving) {
       this.#getBackFromAll(() => true);
     }
   }
 
   /** Logs a transfer that the taker has not confirmed by the time this agent exits. */
-  giveUp(): void {
+  logIfUnconfirmed(): void {
     if (this.state.giving && !this.state.given) {
       this.local.log(warning({ kind: "vote-given-unconfirmed", me: this.local.me, to: this.state.giving.to }));
     }

@@ -44,17 +44,29 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { markOf, NO_REVISION } from "../files/edition.ts";
-import { isOn } from "../freeze/pin.ts";
+import { generationOf, NO_REVISION } from "../files/edition.ts";
+import { isInForce } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
-import { type AdmittedHeartbeat, decided, type GroupNews, type Heartbeat } from "../protocol/message.ts";
+import {
+  type AdmittedHeartbeat,
+  effectiveVoteRecord,
+  type Heartbeat,
+  type HeartbeatGroup,
+} from "../protocol/message.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { FencingState } from "../stopping/fence_target.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info } from "../reasons.ts";
 import type { Condition, Why } from "../reasons/why.ts";
-import { unheardBy, vouchFor } from "./forgetful.ts";
-import { emptyVoteRecord, isPromisedTo, learn, raised, recalled, type VoteRecord } from "./vote_record.ts";
+import { awaitedServers, recordConfirmedOff } from "./forgetful.ts";
+import {
+  advancedTo,
+  emptyVoteRecord,
+  isPromisedTo,
+  recoverRecord,
+  updateRecord,
+  type VoteRecord,
+} from "./vote_record.ts";
 import type { Phase } from "../groups/phase.ts";
 import { mayBeActive } from "../groups/status.ts";
 
@@ -123,24 +135,29 @@ export class Voter {
 
   /** Updates the vote records with the facts in a heartbeat that need no vote. */
   learn(heartbeat: AdmittedHeartbeat): void {
-    const isBlank = !this.#knows && !this.state.listened.has(heartbeat.from);
+    const isRecovering = !this.#hasCompleteState && !this.state.listened.has(heartbeat.from);
     // The lost state may also have covered groups that the local configuration does not have yet.
-    for (const group of isBlank ? Object.keys(heartbeat.groups).map((name) => ({ name })) : this.local.spec.groups) {
-      const news = heartbeat.groups[group.name];
-      if (!news) continue;
+    for (
+      const group of isRecovering ? Object.keys(heartbeat.groups).map((name) => ({ name })) : this.local.spec.groups
+    ) {
+      const report = heartbeat.groups[group.name];
+      if (!report) continue;
       const mine = this.voteRecord(group.name);
-      if (news.voteRecord.epoch > mine.epoch && this.#binds(group.name, mine, news, heartbeat.from)) continue;
-      const first = isBlank ? this.#recall(group.name, mine, decided(news)) : mine;
+      if (
+        report.voteRecord.epoch > mine.epoch && this.#isStillBinding(group.name, mine, report, heartbeat.from)
+      ) continue;
+      const first = isRecovering ? this.#recoverRecord(group.name, mine, effectiveVoteRecord(report)) : mine;
       let learnt = first !== mine
         ? first
-        : news.voteRecord.holder === this.local.me
+        : report.voteRecord.holder === this.local.me
         ? mine
-        : learn(mine, news.voteRecord, heartbeat.from);
+        : updateRecord(mine, report.voteRecord, heartbeat.from);
       // The holder itself reports that it has finished, whatever its own vote record names by now. But a heartbeat from
       // before its claim shows nothing about that claim: the vote record may have come from the witness, ahead of a
       // delayed heartbeat.
-      const knowing = news.voteRecord.epoch >= (learnt.under ?? learnt.epoch) || this.#answers(heartbeat, group.name);
-      if (learnt.holder === heartbeat.from && news.idle && knowing && !learnt.released) {
+      const coversClaim = report.voteRecord.epoch >= (learnt.under ?? learnt.epoch) ||
+        this.#isNewerThanRecord(heartbeat, group.name);
+      if (learnt.holder === heartbeat.from && report.idle && coversClaim && !learnt.released) {
         learnt = { ...learnt, released: true };
       }
       if (learnt !== mine) this.write(group.name, learnt);
@@ -149,10 +166,10 @@ export class Voter {
   }
 
   /** Adopts a record after a loss of state. This grants no pending claim while the group may still run here. */
-  #recall(group: string, mine: VoteRecord, theirs: VoteRecord): VoteRecord {
-    const record = recalled(mine, theirs), { holder, won, released, epoch } = record;
+  #recoverRecord(group: string, mine: VoteRecord, theirs: VoteRecord): VoteRecord {
+    const record = recoverRecord(mine, theirs), { holder, won, released, epoch } = record;
     const isOpen = record !== mine && holder !== this.local.me && !won && !released;
-    return isOpen && this.local.nowMs < this.#mayRunUntilMs(group) ? raised(record, epoch) : record;
+    return isOpen && this.local.nowMs < this.#mayRunUntilMs(group) ? advancedTo(record, epoch) : record;
   }
 
   /**
@@ -160,7 +177,7 @@ export class Voter {
    * claim that the sender has lost with its state is over, although the sender can't report that. That claim was never
    * persisted there, so it never won.
    */
-  #answers({ acks }: AdmittedHeartbeat, group: string): boolean {
+  #isNewerThanRecord({ acks }: AdmittedHeartbeat, group: string): boolean {
     const { me, incarnation, startedMs } = this.local;
     const ack = acks[me];
     return ack?.incarnation === incarnation && ack.sentMs > (this.state.sinceMs.get(group) ?? startedMs);
@@ -172,20 +189,20 @@ export class Voter {
    * the earlier epoch continues (`raiseEpoch` in `ballot.ts`). While the holder is reachable, other voters accept only
    * its own report that it has finished.
    */
-  #binds(
+  #isStillBinding(
     group: string,
     { holder, won, released }: VoteRecord,
-    { voteRecord, status, idle }: GroupNews,
+    { voteRecord, status, idle }: HeartbeatGroup,
     from: string,
   ): boolean {
     if (holder === null || released || holder === from) return false;
     const { spec: { tieBreaker }, me } = this.local;
     // A voter without stored state has `mine` only second-hand. So the later epoch counts as over only if that epoch's
     // own holder reports it.
-    const isThrough = this.#knows ? !mayBeActive(status) : voteRecord.holder === from && idle;
-    const over = voteRecord.released || isThrough;
+    const hasFinished = this.#hasCompleteState ? !mayBeActive(status) : voteRecord.holder === from && idle;
+    const over = voteRecord.released || hasFinished;
     if (holder === me) return won && over;
-    const silentMs = isOn(this.local.pins.of(group, holder)) ? 0 : this.peers.silentMs(holder);
+    const silentMs = isInForce(this.local.pins.of(group, holder)) ? 0 : this.peers.silentMs(holder);
     return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);
   }
 
@@ -201,14 +218,14 @@ export class Voter {
   }
 
   /** Updates the vote record from the witness. What a holder wrote there counts like its own heartbeat. */
-  read(group: string, theirs: VoteRecord): void {
+  learnFromWitness(group: string, theirs: VoteRecord): void {
     const mine = this.voteRecord(group);
-    const learnt = learn(mine, theirs, theirs.holder ?? "");
+    const learnt = updateRecord(mine, theirs, theirs.holder ?? "");
     if (learnt !== mine) this.write(group, learnt);
   }
 
   /** Grants or refuses the claims in a heartbeat. */
-  answer(heartbeat: AdmittedHeartbeat): void {
+  voteOnClaims(heartbeat: AdmittedHeartbeat): void {
     for (const { name } of this.local.spec.groups) {
       const epoch = heartbeat.groups[name]?.claim;
       if (epoch === undefined || epoch <= this.voteRecord(name).epoch) continue;
@@ -226,11 +243,11 @@ export class Voter {
 
   /** Returns why this voter would not give the group to `claimant` now, or undefined if it would. */
   refusal(group: string, claimant: string): Why | undefined {
-    const behind = this.#behind(group, claimant);
+    const behind = this.#whyOutdated(group, claimant);
     if (behind !== undefined) return { kind: "server", server: claimant, is: behind };
-    if (this.#gives(group, claimant)) return undefined;
-    const silence = this.#abstains();
-    if (silence !== undefined) return silence;
+    if (this.#wouldGrant(group, claimant)) return undefined;
+    const abstention = this.#abstains();
+    if (abstention !== undefined) return abstention;
     const [server] = this.local.pins.servers(group, claimant);
     if (server !== undefined) return { kind: "frozen", group, server };
     const { holder, epoch } = this.voteRecord(group);
@@ -243,19 +260,19 @@ export class Voter {
    * Returns why another server lacks the current configuration revision (`files/editions.ts`) or some of the group's
    * data (`copies/copies.ts`); undefined if it has both. This server itself does not claim a group without them.
    */
-  #behind(group: string, claimant: string): Condition | undefined {
+  #whyOutdated(group: string, claimant: string): Condition | undefined {
     if (claimant === this.local.me) return undefined;
-    const generation = markOf((this.local.durable.editions ?? NO_REVISION).edition.changed, group);
-    const knows = this.peers.heartbeat(claimant)?.editions?.edition.generation ?? 0;
-    if (knows < generation) return { kind: "old-file", generation };
-    return this.local.data.behind(group, claimant, this.peers.news(claimant, group)?.copy);
+    const generation = generationOf((this.local.durable.editions ?? NO_REVISION).edition.changed, group);
+    const claimantGeneration = this.peers.heartbeat(claimant)?.editions?.edition.generation ?? 0;
+    if (claimantGeneration < generation) return { kind: "old-file", generation };
+    return this.local.data.whyBehind(group, claimant, this.peers.groupReport(claimant, group)?.copy);
   }
 
   /**
    * Returns whether this voter would grant the group to `claimant`, provided that the claimant is up to date. Every
    * step calls this.
    */
-  #gives(group: string, claimant: string): boolean {
+  #wouldGrant(group: string, claimant: string): boolean {
     if (this.#abstains() !== undefined) return false;
     if (this.local.pins.servers(group, claimant).length > 0) return false;
     if (claimant !== this.local.me && this.local.nowMs < this.#mayRunUntilMs(group)) return false;
@@ -286,21 +303,21 @@ export class Voter {
 
   /** Returns when the holder's waiver of its lease ends the promise to it (`waivers.ts`); Infinity if there is none. */
   #waivedAtMs(group: string, holder: string): number {
-    const news = this.peers.news(holder, group);
+    const report = this.peers.groupReport(holder, group);
     // A delayed heartbeat shows nothing about an epoch that this voter has learned from another source.
-    if (!news?.waives || !isPromisedTo(this.voteRecord(group), holder, news.voteRecord.epoch)) return Infinity;
-    return news.voteRecord.holder === holder ? this.peers.waivedAtMs(holder) : Infinity;
+    if (!report?.waives || !isPromisedTo(this.voteRecord(group), holder, report.voteRecord.epoch)) return Infinity;
+    return report.voteRecord.holder === holder ? this.peers.waivedAtMs(holder) : Infinity;
   }
 
   /** Returns whether the group is *open*: this voter would grant it to any server now. */
   open(group: string): boolean {
-    return this.#gives(group, "");
+    return this.#wouldGrant(group, "");
   }
 
   /**
    * Runs in every step. Requests an immediate heartbeat when a group opens or closes, because a claimant waits for it.
    */
-  watch(groups: readonly { name: string; phase: Phase }[]): void {
+  announceOpenGroups(groups: readonly { name: string; phase: Phase }[]): void {
     for (const { name, phase } of groups) {
       if (phase !== "sweeping") this.state.unswept.delete(name);
       const open = this.open(name);
@@ -327,24 +344,24 @@ export class Voter {
    * True if this server has received a heartbeat from every server since its disk was new. `vote_transfer.ts` records
    * this.
    */
-  get #knows(): boolean {
+  get #hasCompleteState(): boolean {
     return this.local.durable.voteTransfer.closed[this.local.me] !== undefined || this.local.others.length === 0;
   }
 
   /** Returns the servers whose heartbeats this one needs before it votes, because it has no stored state. */
-  unheard(): string[] {
-    return this.#knows ? [] : unheardBy(this.local, this.state.listened);
+  awaitedServers(): string[] {
+    return this.#hasCompleteState ? [] : awaitedServers(this.local, this.state.listened);
   }
 
   /** Returns why this voter abstains, or undefined if it votes. */
   #abstains(): Why | undefined {
-    const unheard = this.unheard();
+    const unheard = this.awaitedServers();
     return unheard.length === 0 ? undefined : { kind: "no-memory", server: this.local.me, unheard };
   }
 
   /** Records an operator's confirmation that `server` is off. Returns false if this voter was not waiting for it. */
-  vouch(server: string): boolean {
-    return !this.#knows && vouchFor(server, this.local, this.state.listened);
+  confirmOff(server: string): boolean {
+    return !this.#hasCompleteState && recordConfirmedOff(server, this.local, this.state.listened);
   }
 }
 

@@ -75,14 +75,14 @@ export class VoterSet {
     const { missing, surplus } = difference(this.votes, heartbeat.voterSet);
     this.state.same.set(heartbeat.from, missing.length + surplus.length === 0);
     const compatible = missing.length + surplus.length <= 1;
-    const patient = heartbeat.detectionMs >= this.#neededMs;
+    const waitsLongEnough = heartbeat.detectionMs >= this.#neededMs;
     if (this.local.durable.theirDetectionMs[heartbeat.from] !== heartbeat.detectionMs) {
       this.local.durable.theirDetectionMs[heartbeat.from] = heartbeat.detectionMs;
       this.local.remember();
     }
-    this.#trackWaitMismatch(heartbeat, patient);
+    this.#trackWaitMismatch(heartbeat, waitsLongEnough);
     this.#logDifference(heartbeat.from, compatible, missing, surplus);
-    const votes = compatible && patient ? heartbeat.votes.filter((vote) => this.votes.includes(vote)) : [];
+    const votes = compatible && waitsLongEnough ? heartbeat.votes.filter((vote) => this.votes.includes(vote)) : [];
     return votes.length === heartbeat.votes.length ? heartbeat : { ...heartbeat, votes };
   }
 
@@ -95,13 +95,13 @@ export class VoterSet {
   }
 
   /** Returns whether `server` is known to wait for less time than this server may keep running a group. */
-  impatient(server: string): boolean {
+  waitsTooBriefly(server: string): boolean {
     return this.state.impatient.has(server);
   }
 
-  #trackWaitMismatch({ from, detectionMs }: Heartbeat, patient: boolean): void {
-    if (patient !== this.state.impatient.has(from)) return;
-    if (patient) {
+  #trackWaitMismatch({ from, detectionMs }: Heartbeat, waitsLongEnough: boolean): void {
+    if (waitsLongEnough !== this.state.impatient.has(from)) return;
+    if (waitsLongEnough) {
       this.state.impatient.delete(from);
       this.local.log(info({ kind: "times-fit", peer: from, detectionMs }));
       return;

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import type { FurtherVote } from "./further_vote.ts";
+import type { ExternalVote } from "./further_vote.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
 import type { Local } from "../local.ts";
-import { decided } from "../protocol/message.ts";
+import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition, Why } from "../reasons/why.ts";
 import type { Voter } from "./voter.ts";
@@ -31,7 +31,7 @@ export class Votes {
   constructor(
     private readonly local: Local,
     private readonly peers: Peers,
-    private readonly furtherVote: FurtherVote,
+    private readonly furtherVote: ExternalVote,
     private readonly fencing: Fencing,
     private readonly voter: Voter,
     private readonly voteTransfer: VoteTransfer,
@@ -41,17 +41,17 @@ export class Votes {
    * Returns the votes that are reachable for `group` (default: any group), whether or not they would be granted.
    * Counting may stop at `enough`.
    */
-  visible(group?: string, enough = Infinity): string[] {
+  reachable(group?: string, enough = Infinity): string[] {
     const votes = [...this.voteTransfer.votes];
     for (const server of this.local.others) {
       if (votes.length >= enough) return votes;
-      if (this.peers.mutual(server) && !this.peers.left(server)) {
+      if (this.peers.isMutuallyReachable(server) && !this.peers.left(server)) {
         merge(votes, this.peers.heartbeat(server)?.votes ?? []);
       }
     }
     merge(votes, this.fencing.dispensable());
-    const further = this.furtherVote.visible(group);
-    if (further !== undefined) votes.push(further);
+    const external = this.furtherVote.reachableVote(group);
+    if (external !== undefined) votes.push(external);
     return votes;
   }
 
@@ -59,9 +59,9 @@ export class Votes {
   showsReleased(group: string, votes: readonly string[]): boolean {
     const records = [this.voter.voteRecord(group), ...this.furtherVote.records(group, votes)];
     for (const server of this.local.others) {
-      const news = this.peers.heartbeat(server)?.votes.some((vote) => votes.includes(vote)) &&
-        this.peers.news(server, group);
-      if (news) records.push(decided(news));
+      const report = this.peers.heartbeat(server)?.votes.some((vote) => votes.includes(vote)) &&
+        this.peers.groupReport(server, group);
+      if (report) records.push(effectiveVoteRecord(report));
     }
     // A withdrawn claim shows nothing about the holder before it.
     const won = Math.max(...records.map(({ epoch, won }) => won ? epoch : 0));
@@ -69,13 +69,13 @@ export class Votes {
   }
 
   /** Returns why this server has no quorum for `group`; undefined if it has. */
-  minority(group: string): Condition | undefined {
+  whyNoQuorum(group: string): Condition | undefined {
     if (this.voteTransfer.votes.length === 0) {
       return { kind: "has-no-vote", why: this.voteTransfer.explain() ?? null };
     }
-    const votes = this.visible(group, this.local.majority);
+    const votes = this.reachable(group, this.local.majority);
     if (votes.length >= this.local.majority) return undefined;
-    const fenceable = this.fencing.removable().filter((server) => !votes.includes(server));
+    const fenceable = this.fencing.fenceableVoters().filter((server) => !votes.includes(server));
     if (votes.length + fenceable.length >= this.local.majority) return undefined;
     return { kind: "sees-minority", votes, total: this.local.totalVotes, needed: this.local.majority };
   }
@@ -90,19 +90,19 @@ export class Votes {
     const mine = this.voter.refusal(group, this.local.me);
     if (mine === undefined) merge(votes, this.voteTransfer.votes);
     for (const server of this.local.others) {
-      const news = this.peers.news(server, group);
-      if (!this.peers.mutual(server) || this.peers.left(server) || !news) continue;
+      const report = this.peers.groupReport(server, group);
+      if (!this.peers.isMutuallyReachable(server) || this.peers.left(server) || !report) continue;
       // If the peer's record shows that this server has released the group, only `open` counts. It is then true, unless
       // the peer has lost its state and abstains.
-      const { holder, released } = decided(news);
-      if (!news.open && (holder !== this.local.me || released)) continue;
+      const { holder, released } = effectiveVoteRecord(report);
+      if (!report.open && (holder !== this.local.me || released)) continue;
       agreeing.add(server);
       merge(votes, this.peers.heartbeat(server)?.votes ?? []);
     }
-    merge(votes, presumed ? this.fencing.removable() : this.fencing.removed());
-    const further = this.furtherVote.agreement(group, agreeing);
-    if (further && "vote" in further) votes.push(further.vote);
-    const third = further && "refusal" in further ? [further.refusal] : [];
+    merge(votes, presumed ? this.fencing.fenceableVoters() : this.fencing.fencedVoters());
+    const external = this.furtherVote.agreement(group, agreeing);
+    if (external && "vote" in external) votes.push(external.vote);
+    const third = external && "refusal" in external ? [external.refusal] : [];
     const { totalVotes: total, majority: needed } = this.local;
     const missing = mine ?? { kind: "too-few-agree", votes, total, needed, third };
     return { votes, enough: mine === undefined && votes.length >= needed, missing };

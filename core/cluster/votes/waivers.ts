@@ -42,11 +42,12 @@ export class Waivers {
   ) {}
 
   /** Sets whether the group's lease is waived. Runs in every step, before anything is sent. */
-  watch(run: GroupRun): void {
+  updateWaiver(run: GroupRun): void {
     // A waiver lets another server start before the deadline at which an ineffective pause becomes a kill. So the
     // fencing must be confirmed first.
     if (!run.isFenceConfirmed && !run.waives) return;
-    const hasQuorum = this.votes.minority(run.name) === undefined || (this.#isIgnored() && this.#hearsMajority());
+    const hasQuorum = this.votes.whyNoQuorum(run.name) === undefined ||
+      (this.#hasPeerWithoutWaivers() && this.#isMajorityReachable());
     run.waive(!hasQuorum);
   }
 
@@ -54,16 +55,16 @@ export class Waivers {
   get keepsSilent(): boolean {
     const { nowMs, sentMs } = this.local;
     return this.groups.some((run) => run.waives && nowMs - sentMs < GAP_DETECTION_TIMES * run.timing.detectionMs) &&
-      this.#isIgnored() && this.groups.every((run) => run.waives || !run.leased);
+      this.#hasPeerWithoutWaivers() && this.groups.every((run) => run.waives || !run.leased);
   }
 
-  #isIgnored(): boolean {
+  #hasPeerWithoutWaivers(): boolean {
     return this.local.others.some((server) => this.peers.everHeard(server) && !this.peers.heartbeat(server)?.waivers);
   }
 
-  #hearsMajority(): boolean {
-    const heard = this.local.others.filter((server) => this.peers.fresh(server));
-    const votes = heard.flatMap((server) => this.peers.heartbeat(server)?.votes ?? []);
+  #isMajorityReachable(): boolean {
+    const reachable = this.local.others.filter((server) => this.peers.isReachable(server));
+    const votes = reachable.flatMap((server) => this.peers.heartbeat(server)?.votes ?? []);
     return new Set([...this.voteTransfer.votes, ...votes]).size >= this.local.majority;
   }
 }

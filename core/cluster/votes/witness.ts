@@ -44,13 +44,13 @@
  *
  * @module
  */
-import { keyOf, type Stamp } from "../files/edition.ts";
+import { type Stamp, stampKey } from "../files/edition.ts";
 import type { ConfigRevisions } from "../files/editions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../copies/data_record.ts";
 import type { Disk } from "./disk.ts";
 import type { Command, Event, WitnessOutcome, WitnessRecord } from "../events.ts";
-import { together } from "../freeze/pin.ts";
+import { mergePins } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
@@ -87,7 +87,7 @@ export interface WitnessWrite {
 }
 
 /** This server's cached view of one group's record, and its requests for that record. */
-export interface Page {
+export interface RecordView {
   /** Undefined before the first read; null if there is no record. */
   version: string | null | undefined;
   /** A write may have changed the record. Nothing is decided before the next read. */
@@ -120,7 +120,7 @@ export interface WitnessState {
   reached: boolean | null;
   message: string;
   /** Group -> the view of its record. Empty without a witness. */
-  pages: Map<string, Page>;
+  pages: Map<string, RecordView>;
   /** The number of requests, and of writes, so far. */
   requests: number;
   writes: number;
@@ -128,12 +128,12 @@ export interface WitnessState {
 
 /** Returns the state before the first request. */
 export function newWitness({ groups, witness }: ClusterSpec): WitnessState {
-  const pages = witness ? groups.map(({ name }) => [name, newPage()] as const) : [];
+  const pages = witness ? groups.map(({ name }) => [name, newRecordView()] as const) : [];
   return { reached: null, message: "not checked yet", pages: new Map(pages), requests: 0, writes: 0 };
 }
 
 /** Returns the view of a record that has not been read yet. */
-export function newPage(): Page {
+export function newRecordView(): RecordView {
   return {
     version: undefined,
     stale: false,
@@ -150,7 +150,7 @@ export function newPage(): Page {
   };
 }
 
-function isEmpty({ version, record }: Page): boolean {
+function isEmpty({ version, record }: RecordView): boolean {
   return version !== undefined && record === null;
 }
 
@@ -173,7 +173,7 @@ export class Witness {
   }
 
   /** Returns whether the witness has responded for `group` (default: any group) within the last lease time. */
-  fresh(group?: string): boolean {
+  isReachable(group?: string): boolean {
     const { nowMs, spec: { timing: { leaseMs } } } = this.local;
     if (group !== undefined) return nowMs - (this.state.pages.get(group)?.answeredMs ?? -Infinity) < leaseMs;
     for (const { answeredMs } of this.state.pages.values()) if (nowMs - answeredMs < leaseMs) return true;
@@ -182,57 +182,59 @@ export class Witness {
 
   /** Returns the latest epoch that the witness has granted. */
   epoch(group: string): number {
-    const page = this.state.pages.get(group);
-    return (page?.record ?? page?.vouched)?.epoch ?? 0;
+    const cached = this.state.pages.get(group);
+    return (cached?.record ?? cached?.vouched)?.epoch ?? 0;
   }
 
   /** True if a record is missing, and its creation may be waiting for unreachable servers. */
   get lacksRecord(): boolean {
-    return this.voter.unheard().length === 0 && [...this.state.pages.values()].some(isEmpty);
+    return this.voter.awaitedServers().length === 0 && [...this.state.pages.values()].some(isEmpty);
   }
 
   /** True if the witness has nothing for a group that has run. */
   get hasLostRecord(): boolean {
-    return [...this.state.pages].some(([group, page]) =>
-      isEmpty(page) && page.stamp === null && this.voter.voteRecord(group).epoch > 0
+    return [...this.state.pages].some(([group, cached]) =>
+      isEmpty(cached) && cached.stamp === null && this.voter.voteRecord(group).epoch > 0
     );
   }
 
   /** Records an operator's confirmation that `server` is off. */
-  vouch(server: string): void {
-    for (const [group, page] of this.state.pages) {
-      if (!isEmpty(page)) continue;
-      const { servers = [], epoch = this.voter.voteRecord(group).epoch + SKIPPED_EPOCHS } = page.vouched ?? {};
+  confirmOff(server: string): void {
+    for (const [group, cached] of this.state.pages) {
+      if (!isEmpty(cached)) continue;
+      const { servers = [], epoch = this.voter.voteRecord(group).epoch + SKIPPED_EPOCHS } = cached.vouched ?? {};
       // The record may have said that only that server has the latest data.
       this.local.data.doubt(group);
-      page.vouched = { servers: [...new Set([...servers, server])], epoch };
+      cached.vouched = { servers: [...new Set([...servers, server])], epoch };
     }
   }
 
   /** A later configuration may have given the resources of a group without a record to another group. */
-  #mayHaveOldFile(): boolean {
+  #mayHaveOldConfig(): boolean {
     return [...this.state.pages.values()].some(({ version, stamp }) =>
       version === undefined || this.revisions.forbids(stamp)
     );
   }
 
   /** Cancels such a confirmation, because a heartbeat from `server` has arrived. */
-  heard(server: string): void {
-    for (const page of this.state.pages.values()) if (page.vouched?.servers.includes(server)) delete page.vouched;
+  cancelConfirmedOff(server: string): void {
+    for (const cached of this.state.pages.values()) if (cached.vouched?.servers.includes(server)) delete cached.vouched;
   }
 
   /** Returns why the witness would not give the group to this server now, or undefined if it would. */
   refusal(group: string): Why | undefined {
-    const page = this.state.pages.get(group);
-    if (!page) return { kind: "no-witness" };
-    if (!this.fresh(group) || page.version === undefined || page.stale) return this.#lost();
-    if (this.revisions.forbids(page.stamp)) return { kind: "witness-later-file", generation: page.stamp.changed };
+    const cached = this.state.pages.get(group);
+    if (!cached) return { kind: "no-witness" };
+    if (!this.isReachable(group) || cached.version === undefined || cached.stale) return this.#unreachableReason();
+    if (this.revisions.forbids(cached.stamp)) return { kind: "witness-later-file", generation: cached.stamp.changed };
     const [server] = this.local.pins.servers(group, this.local.me);
     if (server !== undefined) return { kind: "frozen", group, server };
-    const silentMs = Math.floor(this.local.nowMs - page.sinceMs);
-    if (page.record === null) {
-      const off = page.vouched && !this.#mayHaveOldFile() ? page.vouched.servers : [];
-      const unseen = this.local.others.filter((server) => !this.peers.mutual(server) && !off.includes(server));
+    const silentMs = Math.floor(this.local.nowMs - cached.sinceMs);
+    if (cached.record === null) {
+      const off = cached.vouched && !this.#mayHaveOldConfig() ? cached.vouched.servers : [];
+      const unseen = this.local.others.filter((server) =>
+        !this.peers.isMutuallyReachable(server) && !off.includes(server)
+      );
       if (unseen.length > 0) return { kind: "witness-empty", group, unseen };
       const lacking = this.local.others.filter((server) =>
         !off.includes(server) && this.#hasOtherGroups(server, group)
@@ -241,8 +243,8 @@ export class Witness {
       if (silentMs < this.waits.waitMs(group)) return { kind: "witness-forgot", group, agoMs: silentMs };
       return undefined;
     }
-    const { holder, released, epoch } = page.record;
-    const limitMs = this.#detectionMs(page);
+    const { holder, released, epoch } = cached.record;
+    const limitMs = this.#detectionMs(cached);
     if (holder === null || released || holder === this.local.me || silentMs >= limitMs) return undefined;
     const isAway = this.peers.died(holder) || this.peers.left(holder);
     if (isAway && this.#ownRecord(holder, group, epoch)?.released) return undefined;
@@ -255,7 +257,7 @@ export class Witness {
     if (refusal?.kind === "witness-waits" || refusal?.kind === "witness-forgot") {
       // The holder's release ends either wait. A holder creates a missing record, and the next read finds it.
       const { holder, epoch } = refusal.kind === "witness-waits" ? refusal : this.voter.voteRecord(group);
-      return holder !== null && this.peers.fresh(holder) && this.#ownRecord(holder, group, epoch)?.won === true;
+      return holder !== null && this.peers.isReachable(holder) && this.#ownRecord(holder, group, epoch)?.won === true;
     }
     // A frozen group needs no vote from the witness, but its holder needs its own vote to thaw it.
     return refusal === undefined || refusal.kind === "frozen";
@@ -263,7 +265,7 @@ export class Witness {
 
   /** Returns what `holder` last reported about its own `epoch` of the group. */
   #ownRecord(holder: string, group: string, epoch: number): VoteRecord | undefined {
-    const record = this.peers.news(holder, group)?.voteRecord;
+    const record = this.peers.groupReport(holder, group)?.voteRecord;
     return record?.holder === holder && record.epoch === epoch ? record : undefined;
   }
 
@@ -273,7 +275,7 @@ export class Witness {
    */
   #hasOtherGroups(server: string, group: string): boolean {
     const generation = this.peers.heartbeat(server)?.file?.generation ?? 0;
-    return this.peers.news(server, group) === undefined && generation >= this.revisions.has;
+    return this.peers.groupReport(server, group) === undefined && generation >= this.revisions.has;
   }
 
   /**
@@ -281,8 +283,10 @@ export class Witness {
    * everything in it.
    */
   recordFor(group: string, epoch: number): WitnessRecord | undefined {
-    const page = this.state.pages.get(group);
-    return page?.record && !page.stale && isPromisedTo(page.record, this.local.me, epoch) ? page.record : undefined;
+    const cached = this.state.pages.get(group);
+    return cached?.record && !cached.stale && isPromisedTo(cached.record, this.local.me, epoch)
+      ? cached.record
+      : undefined;
   }
 
   /** Returns the generation that the witness demands for a claim of the group; 0 if it is not known to demand one. */
@@ -291,38 +295,40 @@ export class Witness {
   }
 
   /** Returns whether a record has the stamp with this key. */
-  shows(key: string): boolean {
-    return [...this.state.pages.values()].some(({ stamp }) => stamp !== null && keyOf(stamp) === key);
+  hasStamp(key: string): boolean {
+    return [...this.state.pages.values()].some(({ stamp }) => stamp !== null && stampKey(stamp) === key);
   }
 
   /** Returns the progress of stamping the records with the configuration that this server is about to commit. */
-  stamping(): "done" | "waits" | "overtaken" {
+  stampProgress(): "done" | "waits" | "overtaken" {
     const pages = [...this.state.pages.values()];
     if (pages.some(({ stamp }) => this.revisions.isOvertakenBy(stamp))) return "overtaken";
-    return pages.every((page) => this.revisions.isProposed(page.stamp) || this.#needsNoStamp(page)) ? "done" : "waits";
+    return pages.every((cached) => this.revisions.isProposed(cached.stamp) || this.#needsNoStamp(cached))
+      ? "done"
+      : "waits";
   }
 
   /** Only a server that reaches all the others creates a missing record, and it receives the revision from them. */
-  #needsNoStamp({ version }: Page): boolean {
+  #needsNoStamp({ version }: RecordView): boolean {
     return version === null && !this.revisions.proposal?.strict;
   }
 
   /** Returns the witness's vote record; undefined if this server does not know the current one. */
   voteRecord(group: string): VoteRecord | undefined {
-    return this.remembers(group) ? this.state.pages.get(group)!.record! : undefined;
+    return this.knowsRecord(group) ? this.state.pages.get(group)!.record! : undefined;
   }
 
   /** Returns whether this server knows the current record of the group. */
-  remembers(group: string): boolean {
-    const page = this.state.pages.get(group);
-    return page !== undefined && this.fresh(group) && !page.stale && page.record !== null;
+  knowsRecord(group: string): boolean {
+    const cached = this.state.pages.get(group);
+    return cached !== undefined && this.isReachable(group) && !cached.stale && cached.record !== null;
   }
 
   /** Returns the state of the witness for `group`, to explain why a lease expired. */
   explain(group: string): Why {
-    const page = this.state.pages.get(group);
-    if (!page || !this.fresh(group)) return this.#lost();
-    const { record } = page;
+    const cached = this.state.pages.get(group);
+    if (!cached || !this.isReachable(group)) return this.#unreachableReason();
+    const { record } = cached;
     if (record && record.holder !== this.local.me) {
       return { kind: "witness-knows", holder: record.holder, epoch: record.epoch };
     }
@@ -330,94 +336,98 @@ export class Witness {
   }
 
   /** Sends the read or write that is due for a group. */
-  proceed(run: GroupRun): void {
-    const page = this.state.pages.get(run.name);
-    if (!page) return;
+  sendDueRequest(run: GroupRun): void {
+    const cached = this.state.pages.get(run.name);
+    if (!cached) return;
     const { nowMs, spec: { timing } } = this.local;
     // No response has arrived, so the request counts as lost.
-    if (page.askedMs !== null && nowMs - page.askedMs >= timing.leaseMs) {
+    if (cached.askedMs !== null && nowMs - cached.askedMs >= timing.leaseMs) {
       const failure = { symptom: "store-silent", message: "no response in time" };
-      this.#unreached(page, { message: failure.message, failure });
+      this.#handleNoResponse(cached, { message: failure.message, failure });
     }
-    if (page.askedMs !== null) return;
-    const next = page.version === undefined || page.stale ? undefined : this.#due(run, page);
-    if (next) return this.#write(run, page, next);
-    const isKnown = page.version !== undefined && !page.stale && !this.#needsNoStamp(page);
-    if (isKnown && this.revisions.stampFor(run.name, page.stamp) !== page.stamp) {
-      return this.#send(run.name, page, page.record ?? { ...emptyVoteRecord(), detectionMs: 0 });
+    if (cached.askedMs !== null) return;
+    const next = cached.version === undefined || cached.stale ? undefined : this.#recordToWrite(run, cached);
+    if (next) return this.#write(run, cached, next);
+    const isKnown = cached.version !== undefined && !cached.stale && !this.#needsNoStamp(cached);
+    if (isKnown && this.revisions.stampFor(run.name, cached.stamp) !== cached.stamp) {
+      return this.#send(run.name, cached, cached.record ?? { ...emptyVoteRecord(), detectionMs: 0 });
     }
-    if (nowMs >= page.dueMs) this.#ask(page, { do: "witness-read", group: run.name, request: ++this.state.requests });
+    if (nowMs >= cached.dueMs) {
+      this.#sendRequest(cached, { do: "witness-read", group: run.name, request: ++this.state.requests });
+    }
   }
 
   /** Returns the latest time at which `sendDueRequest` must run again. */
   wakeMs(): number {
     const { leaseMs } = this.local.spec.timing;
     let wakeMs = Infinity;
-    for (const page of this.state.pages.values()) {
-      wakeMs = Math.min(wakeMs, page.askedMs === null ? page.dueMs : page.askedMs + leaseMs);
+    for (const cached of this.state.pages.values()) {
+      wakeMs = Math.min(wakeMs, cached.askedMs === null ? cached.dueMs : cached.askedMs + leaseMs);
       // The vote becomes available once the record has been unchanged for long enough.
-      const opensMs = page.sinceMs + this.#detectionMs(page);
+      const opensMs = cached.sinceMs + this.#detectionMs(cached);
       if (opensMs > this.local.nowMs) wakeMs = Math.min(wakeMs, opensMs);
     }
     return wakeMs;
   }
 
   /** Handles a response. Returns the vote record that another holder wrote, if there is one. */
-  answered(event: Extract<Event, { type: "witness" }>, lease: Lease | null): VoteRecord | undefined {
-    const page = this.state.pages.get(event.group);
-    if (!page) return undefined;
-    if (page.askedMs === null || event.request !== page.request) return this.#answeredLate(event, page, lease);
+  handleResponse(event: Extract<Event, { type: "witness" }>, lease: Lease | null): VoteRecord | undefined {
+    const cached = this.state.pages.get(event.group);
+    if (!cached) return undefined;
+    if (cached.askedMs === null || event.request !== cached.request) {
+      return this.#handleLateResponse(event, cached, lease);
+    }
     const { outcome } = event;
     if (outcome.kind === "unreached") {
-      this.#unreached(page, outcome);
+      this.#handleNoResponse(cached, outcome);
       return undefined;
     }
-    const sentMs = page.askedMs;
-    const written = page.writing;
-    page.askedMs = null;
-    page.writing = null;
-    page.answeredMs = sentMs;
-    page.dueMs = sentMs + this.local.spec.timing.leaseMs / READS_PER_LEASE;
+    const sentMs = cached.askedMs;
+    const written = cached.writing;
+    cached.askedMs = null;
+    cached.writing = null;
+    cached.answeredMs = sentMs;
+    cached.dueMs = sentMs + this.local.spec.timing.leaseMs / READS_PER_LEASE;
     this.#setReachable(true, "it responded");
     switch (outcome.kind) {
       case "written":
         if (written) {
-          this.#know(page, outcome.version, written.record);
+          this.#updateView(cached, outcome.version, written.record);
           this.#confirm(written, lease);
         }
         return undefined;
       case "conflict":
-        page.stale = true;
-        page.dueMs = this.local.nowMs;
+        cached.stale = true;
+        cached.dueMs = this.local.nowMs;
         return undefined;
       case "none":
-        this.#know(page, null, null);
+        this.#updateView(cached, null, null);
         return undefined;
       case "record":
-        return this.#read(event.group, page, outcome, lease);
+        return this.#handleRecord(event.group, cached, outcome, lease);
     }
   }
 
   /** Handles the response to a request that had timed out. It never overwrites the result of a later request. */
-  #answeredLate(
+  #handleLateResponse(
     { group, request, outcome }: Extract<Event, { type: "witness" }>,
-    page: Page,
+    cached: RecordView,
     lease: Lease | null,
   ): VoteRecord | undefined {
-    const write = page.lost.find((lost) => lost.request === request);
+    const write = cached.lost.find((lost) => lost.request === request);
     if (write && outcome.kind === "written") {
       this.#confirm(write, lease);
-      page.answeredMs = Math.max(page.answeredMs, write.sentMs);
-      if (page.version !== write.expected) return undefined;
-      page.lost = [];
-      this.#know(page, outcome.version, write.record);
+      cached.answeredMs = Math.max(cached.answeredMs, write.sentMs);
+      if (cached.version !== write.expected) return undefined;
+      cached.lost = [];
+      this.#updateView(cached, outcome.version, write.record);
     }
-    const read = page.overdue;
-    if (read?.request !== request || read.sentMs <= page.answeredMs || page.writing) return undefined;
+    const read = cached.overdue;
+    if (read?.request !== request || read.sentMs <= cached.answeredMs || cached.writing) return undefined;
     if (outcome.kind !== "record" && outcome.kind !== "none") return undefined;
-    page.answeredMs = read.sentMs;
-    if (outcome.kind === "record") return this.#read(group, page, outcome, lease);
-    this.#know(page, null, null);
+    cached.answeredMs = read.sentMs;
+    if (outcome.kind === "record") return this.#handleRecord(group, cached, outcome, lease);
+    this.#updateView(cached, null, null);
     return undefined;
   }
 
@@ -425,13 +435,13 @@ export class Witness {
    * Returns how long the holder must be silent. The witness has no configuration, so the record contains the time from
    * the holder's configuration.
    */
-  #detectionMs({ record }: Page): number {
+  #detectionMs({ record }: RecordView): number {
     return Math.max(this.local.spec.timing.detectionMs, record?.detectionMs ?? 0);
   }
 
   /** Returns what should be written into the record now, or undefined if the record is right or may not be replaced. */
-  #due(run: GroupRun, page: Page): VoteRecord | undefined {
-    const { record } = page;
+  #recordToWrite(run: GroupRun, cached: RecordView): VoteRecord | undefined {
+    const { record } = cached;
     const { lease } = run;
     const { me } = this.local;
     const mine = record?.holder === me && !record.released;
@@ -442,7 +452,7 @@ export class Witness {
     if (!serves) {
       // Without stored state, this may be a new machine, and the holder an old one with the same name that is still
       // active.
-      const isOver = mine && run.phase === "offline" && this.voter.unheard().length === 0;
+      const isOver = mine && run.phase === "offline" && this.voter.awaitedServers().length === 0;
       return isOver ? { ...record, released: true } : undefined;
     }
     if (run.waives) return undefined;
@@ -454,9 +464,9 @@ export class Witness {
     const wanted = { epoch: lease.epoch, holder: me, won, released: false };
     if (mine && record.epoch === lease.epoch) {
       const known = record.pins ?? {};
-      const pinned = together(known, this.disk.pins(run.name)) !== known;
+      const pinned = mergePins(known, this.disk.pins(run.name)) !== known;
       const recorded = latest(record.data, this.disk.data(run.name)) !== record.data;
-      return record.won !== won || pinned || recorded || this.#needed(lease, run.paused) ? wanted : undefined;
+      return record.won !== won || pinned || recorded || this.#needsWitness(lease, run.paused) ? wanted : undefined;
     }
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
     // earlier one is inactive.
@@ -465,7 +475,7 @@ export class Witness {
   }
 
   /** Returns whether the lease needs the witness: the servers' own last confirmation is older than is healthy. */
-  #needed(lease: Lease, isPaused: boolean): boolean {
+  #needsWitness(lease: Lease, isPaused: boolean): boolean {
     if (!isWon(lease)) return false;
     const { intervalMs } = this.local.spec.timing;
     if (this.local.nowMs - this.leases.confirmedMs(lease, WITNESS_VOTE) < intervalMs) return false;
@@ -475,12 +485,12 @@ export class Witness {
     return this.local.nowMs - servers.confirmedMs > 2 * intervalMs + ROUND_TRIP_MS;
   }
 
-  #write({ name: group, lease }: GroupRun, page: Page, voteRecord: VoteRecord): void {
+  #write({ name: group, lease }: GroupRun, cached: RecordView, voteRecord: VoteRecord): void {
     const { epoch, holder, won, released } = voteRecord;
     const detectionMs = neededWaitMs((lease?.next ?? lease)?.timing ?? this.local.spec.timing);
-    const pins = together(page.record?.pins ?? {}, this.disk.pins(group));
-    const data = latest(page.record?.data, this.disk.data(group));
-    this.#send(group, page, {
+    const pins = mergePins(cached.record?.pins ?? {}, this.disk.pins(group));
+    const data = latest(cached.record?.data, this.disk.data(group));
+    this.#send(group, cached, {
       epoch,
       holder,
       won,
@@ -491,46 +501,46 @@ export class Witness {
     });
   }
 
-  #send(group: string, page: Page, content: Omit<WitnessRecord, "writer" | "write">): void {
-    const stamp = this.revisions.stampFor(group, page.stamp);
+  #send(group: string, cached: RecordView, content: Omit<WitnessRecord, "writer" | "write">): void {
+    const stamp = this.revisions.stampFor(group, cached.stamp);
     const record = { ...content, writer: this.local.incarnation, write: ++this.state.writes, ...(stamp && { stamp }) };
-    const write = { record, request: ++this.state.requests, expected: page.version ?? null };
-    page.writing = { ...write, sentMs: this.local.nowMs };
-    page.overdue = null;
-    this.#ask(page, { do: "witness-write", group, ...write });
+    const write = { record, request: ++this.state.requests, expected: cached.version ?? null };
+    cached.writing = { ...write, sentMs: this.local.nowMs };
+    cached.overdue = null;
+    this.#sendRequest(cached, { do: "witness-write", group, ...write });
   }
 
-  #ask(page: Page, command: Extract<Command, { do: "witness-read" | "witness-write" }>): void {
-    page.request = command.request;
-    page.askedMs = this.local.nowMs;
+  #sendRequest(cached: RecordView, command: Extract<Command, { do: "witness-read" | "witness-write" }>): void {
+    cached.request = command.request;
+    cached.askedMs = this.local.nowMs;
     this.local.order(command);
   }
 
-  #read(
+  #handleRecord(
     group: string,
-    page: Page,
+    cached: RecordView,
     { version, record }: Extract<WitnessOutcome, { kind: "record" }>,
     lease: Lease | null,
   ): VoteRecord | undefined {
-    this.local.pins.learn(group, record.pins);
+    this.local.pins.merge(group, record.pins);
     this.local.data.learn(group, record.data);
-    const mine = page.lost.find(({ record: lost }) => lost.writer === record.writer && lost.write === record.write);
+    const mine = cached.lost.find(({ record: lost }) => lost.writer === record.writer && lost.write === record.write);
     if (mine) this.#confirm(mine, lease);
     // Lost writes that arrive from now on name outdated versions, and will fail.
-    if (version !== page.version) page.lost = [];
-    this.#know(page, version, record);
+    if (version !== cached.version) cached.lost = [];
+    this.#updateView(cached, version, record);
     const { epoch, holder, won, released } = record;
     return holder === null || holder === this.local.me ? undefined : { epoch, holder, won, released };
   }
 
-  #know(page: Page, version: string | null, record: WitnessRecord | null): void {
-    if (version !== page.version) page.sinceMs = this.local.nowMs;
-    page.version = version;
-    page.record = record?.holder === null ? null : record;
-    if (page.record !== null) delete page.vouched;
-    page.stamp = record?.stamp ?? null;
-    this.revisions.seen(page.stamp);
-    page.stale = false;
+  #updateView(cached: RecordView, version: string | null, record: WitnessRecord | null): void {
+    if (version !== cached.version) cached.sinceMs = this.local.nowMs;
+    cached.version = version;
+    cached.record = record?.holder === null ? null : record;
+    if (cached.record !== null) delete cached.vouched;
+    cached.stamp = record?.stamp ?? null;
+    this.revisions.observeStamp(cached.stamp);
+    cached.stale = false;
   }
 
   #confirm({ record, sentMs }: Pick<WitnessWrite, "record" | "sentMs">, lease: Lease | null): void {
@@ -539,19 +549,19 @@ export class Witness {
     if (lease?.next) this.#confirm({ record, sentMs }, lease.next);
   }
 
-  #unreached(page: Page, { message, failure }: Pick<Unreached, "message" | "failure">): void {
-    if (page.writing) {
-      page.lost.push(page.writing);
-      if (page.lost.length > MAX_LOST_WRITES) page.lost.shift();
-      page.stale = true;
-    } else if (page.askedMs !== null) page.overdue = { request: page.request, sentMs: page.askedMs };
-    page.dueMs = (page.askedMs ?? this.local.nowMs) + this.local.spec.timing.intervalMs;
-    page.askedMs = null;
-    page.writing = null;
+  #handleNoResponse(cached: RecordView, { message, failure }: Pick<Unreached, "message" | "failure">): void {
+    if (cached.writing) {
+      cached.lost.push(cached.writing);
+      if (cached.lost.length > MAX_LOST_WRITES) cached.lost.shift();
+      cached.stale = true;
+    } else if (cached.askedMs !== null) cached.overdue = { request: cached.request, sentMs: cached.askedMs };
+    cached.dueMs = (cached.askedMs ?? this.local.nowMs) + this.local.spec.timing.intervalMs;
+    cached.askedMs = null;
+    cached.writing = null;
     this.#setReachable(false, message, failure);
   }
 
-  #lost(): Why {
+  #unreachableReason(): Why {
     return { kind: "witness-lost", message: this.state.reached ? "it has not responded recently" : this.state.message };
   }
 

@@ -10,7 +10,7 @@ import type { DataRecord } from "../copies/data_record.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
-import { decided } from "../protocol/message.ts";
+import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Disk } from "./disk.ts";
 import { WITNESS_VOTE } from "./vote_names.ts";
@@ -44,25 +44,27 @@ export class WrittenVotes {
   ) {}
 
   /** Returns the votes whose persisted records satisfy `matches`. */
-  of({ name, epoch }: Pick<GroupRun, "name" | "epoch">, is: (written: Written) => boolean): WrittenBy {
+  of({ name, epoch }: Pick<GroupRun, "name" | "epoch">, matches: (written: Written) => boolean): WrittenBy {
     const { me, others } = this.local;
     const votes = new Set<string>();
     const servers = new Set<string>();
     const data = this.disk.data(name);
     const mine = { pins: this.disk.pins(name), ...(data === undefined ? {} : { data }) };
-    if (is(mine) && isPromisedTo(this.disk.voteRecord(name), me, epoch)) {
+    if (matches(mine) && isPromisedTo(this.disk.voteRecord(name), me, epoch)) {
       for (const vote of this.disk.votes(this.voteTransfer.votes)) votes.add(vote);
     }
     for (const server of others) {
       const heartbeat = this.peers.heartbeat(server);
-      const news = heartbeat?.groups[name];
-      if (!heartbeat || !news || !is(news)) continue;
-      if (!isPromisedTo(news.voteRecord, me, epoch) || !isPromisedTo(decided(news), me, epoch)) continue;
+      const report = heartbeat?.groups[name];
+      if (!heartbeat || !report || !matches(report)) continue;
+      if (!isPromisedTo(report.voteRecord, me, epoch) || !isPromisedTo(effectiveVoteRecord(report), me, epoch)) {
+        continue;
+      }
       servers.add(server);
       for (const vote of heartbeat.votes) votes.add(vote);
     }
     const record = this.witness.recordFor(name, epoch);
-    if (record !== undefined && is(record)) votes.add(WITNESS_VOTE);
+    if (record !== undefined && matches(record)) votes.add(WITNESS_VOTE);
     const alone = others.length > 0 && servers.size === 0 && !votes.has(WITNESS_VOTE);
     return { votes: [...votes], servers, alone };
   }

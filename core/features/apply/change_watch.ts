@@ -11,8 +11,8 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { count } from "../../agent/schemas.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import { afterNews, afterStep, newsOf, type Watch } from "../../cluster/files/undo.ts";
-import type { FileNews, WatchNews } from "../../cluster/protocol/message.ts";
+import { afterHeartbeat, afterStep, forHeartbeat, type Watch } from "../../cluster/files/undo.ts";
+import type { HeartbeatConfig, HeartbeatConfigWatch } from "../../cluster/protocol/message.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import { type Applied, watchSchema } from "./config_store.ts";
 
@@ -53,9 +53,9 @@ export class ChangeWatch {
     return watched === generation && watch?.groups.length ? watch : undefined;
   }
 
-  news(generation: number): WatchNews | undefined {
+  news(generation: number): HeartbeatConfigWatch | undefined {
     const watch = this.of(generation);
-    return watch && newsOf(watch);
+    return watch && forHeartbeat(watch);
   }
 
   /** Updates the watch after a step of the engine, which runs the configuration of this generation. */
@@ -64,8 +64,8 @@ export class ChangeWatch {
     if (watch) this.#watched = { generation, watch: afterStep(watch, this.server, state) };
   }
 
-  receive({ generation, watch: news }: FileNews): void {
+  receive({ generation, watch: news }: HeartbeatConfig): void {
     const watch = this.of(generation);
-    if (watch) this.#watched = { generation, watch: afterNews(watch, news) };
+    if (watch) this.#watched = { generation, watch: afterHeartbeat(watch, news) };
   }
 }

@@ -15,8 +15,8 @@ import { digestOf } from "../../base/synced_files.ts";
 import type { Proposal } from "../../cluster/files/edition.ts";
 import type { Proposals, Stamping } from "../../cluster/files/proposals.ts";
 import { hasNext } from "../../cluster/numbers.ts";
-import type { FileObstacle, FileRefusal, Mistake } from "../../cluster/reasons/file.ts";
-import type { FileNews } from "../../cluster/protocol/message.ts";
+import type { ApplyObstacle, ApplyRefusal, ConfigMistake } from "../../cluster/reasons/file.ts";
+import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import type { View } from "../../cluster/view.ts";
 import { WITNESS_VOTE } from "../../cluster/votes/vote_names.ts";
 import type { Change, Reach } from "../../config/change.ts";
@@ -63,7 +63,7 @@ export interface ApplyOutcome {
 export class ApplyRefused extends Error {
   override name = "ApplyRefused";
 
-  constructor(readonly why: FileRefusal) {
+  constructor(readonly why: ApplyRefusal) {
     super(fileRefusalText(why));
   }
 }
@@ -86,7 +86,7 @@ const SETTLE_MS = 3_000;
 const POLL_INTERVAL_MS = 25;
 
 /** Reasons to refuse an apply that clear up without an operator. */
-const PASSING: readonly FileObstacle["kind"][] = ["not-seen-down", "still-retimes", "still-applies", "file-behind"];
+const PASSING: readonly ApplyObstacle["kind"][] = ["not-seen-down", "still-retimes", "still-applies", "file-behind"];
 
 /** Applies configurations, one at a time. */
 export class Coordinator {
@@ -256,7 +256,8 @@ export class Coordinator {
   async #unchanged({ text, dropIns = {} }: ApplyRequest): Promise<ApplyOutcome | undefined> {
     const { host, board, news } = this.applying;
     const [digest, digests] = [await digestOf(text), JSON.stringify(await dropInDigests(dropIns))];
-    const hasIt = (one: FileNews) => one.digest === digest && (!one.dropIns || JSON.stringify(one.dropIns) === digests);
+    const hasIt = (one: HeartbeatConfig) =>
+      one.digest === digest && (!one.dropIns || JSON.stringify(one.dropIns) === digests);
     const order = host.view().servers.filter(({ status }) => status === "online").map(({ name }) => name);
     const others = board.all().filter(({ server, generation }) =>
       order.includes(server) && generation >= news.generation
@@ -344,10 +345,10 @@ export class Coordinator {
     servers: readonly string[],
     file: FileVersion,
     signal: AbortSignal,
-  ): Promise<Map<string, FileRefusal>> {
+  ): Promise<Map<string, ApplyRefusal>> {
     const { host } = this.applying;
     const untilMs = performance.now() + PREPARE_MS;
-    const failed = new Map<string, FileRefusal>();
+    const failed = new Map<string, ApplyRefusal>();
     for (let asked = servers; asked.length > 0;) {
       const again: string[] = [];
       const answers = await this.#ask(asked, prepareFile, file, Math.max(1, untilMs - performance.now()), signal);
@@ -370,8 +371,8 @@ export class Coordinator {
     asked: Asked,
     ms: number,
     signal: AbortSignal,
-  ): Promise<Map<string, { why?: FileRefusal; answer?: Answered }>> {
-    const answers = new Map<string, { why?: FileRefusal; answer?: Answered }>();
+  ): Promise<Map<string, { why?: ApplyRefusal; answer?: Answered }>> {
+    const answers = new Map<string, { why?: ApplyRefusal; answer?: Answered }>();
     await Promise.all(servers.map(async (server) => {
       try {
         const within = AbortSignal.any([signal, AbortSignal.timeout(ms)]);
@@ -387,7 +388,7 @@ export class Coordinator {
 /** The result of the test before a commit. */
 interface Tested {
   /** The mistakes for which the change is refused. */
-  mistakes: Mistake[];
+  mistakes: ConfigMistake[];
   warnings: string[];
   /** Healthy, online group -> its active server. */
   serving: Map<string, string>;
@@ -432,14 +433,14 @@ function inTurn(view: View, servers: readonly string[]): string[] {
   return [...servers.filter((name) => !activeServers.has(name)), ...servers.filter((name) => activeServers.has(name))];
 }
 
-function unheard(view: View, servers: readonly string[]): FileObstacle[] {
+function unheard(view: View, servers: readonly string[]): ApplyObstacle[] {
   return view.servers.filter(({ name, status }) => servers.includes(name) && status !== "online").map(({ name }) => ({
     kind: "unheard",
     server: name,
   }));
 }
 
-function refusalOf(error: unknown): FileRefusal {
+function refusalOf(error: unknown): ApplyRefusal {
   return error instanceof Occupied ? error.why : { kind: "failed", message: errorText(error) };
 }
 
@@ -453,9 +454,9 @@ function errorText(error: unknown): string {
 // in a partition where it reaches no other server.
 
 /** Returns why the change has to wait for the servers that are left out; empty if it need not wait. */
-function waitsForAbsent(view: View, change: Change, without: readonly string[]): FileObstacle[] {
+function waitsForAbsent(view: View, change: Change, without: readonly string[]): ApplyObstacle[] {
   const absent = without.filter((server) => !change.gone.includes(server));
-  const found: FileObstacle[] = [];
+  const found: ApplyObstacle[] = [];
   // If it returns isolated, it can't learn of the new timing settings or the new witness.
   const lasting = [
     ...change.timing ? ["timing" as const] : [],
@@ -466,7 +467,7 @@ function waitsForAbsent(view: View, change: Change, without: readonly string[]):
   return absent.length === 0 ? found : [...found, ...votesThatAreMissing(view, change, absent)];
 }
 
-function outOfReach({ replaced }: Change, without: readonly string[]): FileObstacle[] {
+function outOfReach({ replaced }: Change, without: readonly string[]): ApplyObstacle[] {
   return replaced.filter((server) => !without.includes(server)).map((server) => ({ kind: "out-of-reach", server }));
 }
 
@@ -475,7 +476,7 @@ function outOfReach({ replaced }: Change, without: readonly string[]): FileObsta
  * (`core/cluster/votes/forgetful.ts`). Until then its vote only raises the majority, and groups that are online now
  * would go down.
  */
-function votesThatAreMissing(view: View, { added }: Change, absent: readonly string[]): FileObstacle[] {
+function votesThatAreMissing(view: View, { added }: Change, absent: readonly string[]): ApplyObstacle[] {
   if (added.length === 0) return [];
   const total = view.votes.total + added.length;
   const needed = Math.floor(total / 2) + 1;

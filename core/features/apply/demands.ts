@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { FileObstacle } from "../../cluster/reasons/file.ts";
+import type { ApplyObstacle } from "../../cluster/reasons/file.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Condition } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
@@ -32,9 +32,9 @@ export function demands(
   { mayMove, presented }: Consent,
   of?: string,
   old?: readonly string[],
-): FileObstacle[] {
+): ApplyObstacle[] {
   // The agent of a frozen group may be away, and must find the group as it was.
-  const found: FileObstacle[] = view.groups.filter(({ frozen }) => frozen !== undefined).map(({ name }) => ({
+  const found: ApplyObstacle[] = view.groups.filter(({ frozen }) => frozen !== undefined).map(({ name }) => ({
     kind: "frozen",
     group: name,
   }));

@@ -9,7 +9,7 @@ import type { Engine } from "../../cluster/engine.ts";
 import { REVISIONS_VERSION } from "../../cluster/votes/durable.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { ApplyRequest } from "./apply_request.ts";
-import type { FileNews, Heartbeat } from "../../cluster/protocol/message.ts";
+import type { Heartbeat, HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
@@ -66,8 +66,8 @@ export class FileChanges {
       revision: () => parts.engine.state().durable.editions?.edition,
       handle: parts.handle,
       renewDropIns: parts.renewDropIns,
-      preparedFate: () => parts.engine.proposals.preparedFate,
-      keepsPrepared: (gone) => parts.engine.proposals.keepsPrepared(gone),
+      preparedFate: () => parts.engine.proposals.preparedOutcome,
+      keepsPrepared: (gone) => parts.engine.proposals.whyKeepPrepared(gone),
       vacate: keepDown("vacated"),
       holdBack: keepDown("held"),
       inherits: parts.inherits,
@@ -106,7 +106,7 @@ export class FileChanges {
   }
 
   /** Returns the configuration state that this server sends in its heartbeats. */
-  get news(): FileNews {
+  get news(): HeartbeatConfig {
     return this.applying.news;
   }
 

@@ -1,16 +1,16 @@
 /**
- * Keeps the configuration state (`FileNews`: generation, digests) that each peer has sent in its latest heartbeat.
+ * Keeps the configuration state (`HeartbeatConfig`: generation, digests) that each peer has sent in its latest heartbeat.
  *
  * @module
  */
 import type { PeerFile } from "../../agent/reports.ts";
-import type { FileNews } from "../../cluster/protocol/message.ts";
+import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 
 /** The latest configuration state of each peer. */
 export class FileNewsBoard {
-  readonly #latest = new Map<string, FileNews>();
+  readonly #latest = new Map<string, HeartbeatConfig>();
 
-  receive(server: string, news: FileNews | undefined): void {
+  receive(server: string, news: HeartbeatConfig | undefined): void {
     if (news) this.#latest.set(server, news);
   }
 
@@ -19,7 +19,7 @@ export class FileNewsBoard {
     for (const server of this.#latest.keys()) if (!servers.includes(server)) this.#latest.delete(server);
   }
 
-  of(server: string): FileNews | undefined {
+  of(server: string): HeartbeatConfig | undefined {
     return this.#latest.get(server);
   }
 

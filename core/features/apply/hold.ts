@@ -5,14 +5,14 @@
  *
  * @module
  */
-import type { FileObstacle, FileRefusal } from "../../cluster/reasons/file.ts";
+import type { ApplyObstacle, ApplyRefusal } from "../../cluster/reasons/file.ts";
 import { fileRefusalText } from "../../sentences/file.ts";
 
 /** A server refuses to prepare a configuration because of a conflict with another one. */
 export class Occupied extends Error {
   override name = "Occupied";
 
-  constructor(readonly why: FileRefusal) {
+  constructor(readonly why: ApplyRefusal) {
     super(fileRefusalText(why));
   }
 }
@@ -39,7 +39,7 @@ export class Outdated extends Occupied {
 export class InDoubt extends Occupied {
   override name = "InDoubt";
 
-  constructor(obstacle: FileObstacle) {
+  constructor(obstacle: ApplyObstacle) {
     super({ kind: "obstacles", obstacles: [obstacle] });
   }
 }

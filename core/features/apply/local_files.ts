@@ -9,7 +9,7 @@ import type { LoadConfig } from "../../agent/extension.ts";
 import { adviceFor, exposed } from "../../base/ownership.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
-import type { FileWait } from "../../cluster/reasons/file.ts";
+import type { ReloadWait } from "../../cluster/reasons/file.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText } from "../../config/load.ts";
 import type { Content } from "./config_store.ts";
@@ -30,7 +30,7 @@ export interface LocalFilesHost {
 export interface LocalFindings {
   /** The digest of `cluster.yaml`; empty if it can't be read. */
   digest: string;
-  trouble: FileWait | null;
+  trouble: ReloadWait | null;
   /** New versions of the drop-ins that work. */
   dropIns?: DropInFiles;
 }
@@ -42,8 +42,8 @@ export class LocalFiles {
    * The latest edit that was validated, and the latest drop-ins that failed. Cached, because validation spawns
    * processes.
    */
-  #edit: { seen: string; trouble: FileWait } | undefined;
-  #broken: { seen: string; trouble: FileWait } | undefined;
+  #edit: { seen: string; trouble: ReloadWait } | undefined;
+  #broken: { seen: string; trouble: ReloadWait } | undefined;
   /** True until the drop-ins in `plugins` have been loaded once. */
   #doubtsDropIns: boolean;
 
@@ -70,7 +70,7 @@ export class LocalFiles {
     return { digest, trouble: edit ?? trouble ?? null, ...dropIns && { dropIns } };
   }
 
-  async #checkEdit(path: string, digest: string, file: { text: string } | { message: string }): Promise<FileWait> {
+  async #checkEdit(path: string, digest: string, file: { text: string } | { message: string }): Promise<ReloadWait> {
     const seen = "text" in file ? digest : file.message;
     if (this.#edit?.seen === seen) return this.#edit.trouble;
     const { unusable } = this.startup;
@@ -84,7 +84,7 @@ export class LocalFiles {
     return (this.#edit = { seen, trouble: { kind: "changed-by-hand", ...facts } }).trouble;
   }
 
-  async #checkDropIns({ text, dropIns }: Content): Promise<{ trouble?: FileWait; dropIns?: DropInFiles }> {
+  async #checkDropIns({ text, dropIns }: Content): Promise<{ trouble?: ReloadWait; dropIns?: DropInFiles }> {
     const { files } = await dropInsOf(this.host.running());
     const seen = canonical(files);
     if (seen === canonical(dropIns) && !this.#doubtsDropIns) return {};
@@ -97,7 +97,7 @@ export class LocalFiles {
       this.#doubtsDropIns = false;
       return { dropIns: files };
     } catch (thrown) {
-      const trouble: FileWait = { kind: "drop-ins-unusable", message: firstLineOf(thrown) };
+      const trouble: ReloadWait = { kind: "drop-ins-unusable", message: firstLineOf(thrown) };
       if (seen !== this.#broken?.seen) this.host.record([warning({ kind: "file-not-taken-up", why: trouble })]);
       this.#broken = { seen, trouble };
       return { trouble };

@@ -21,9 +21,9 @@ import type { ConfigRevision } from "../../cluster/files/edition.ts";
 import type { Proposals } from "../../cluster/files/proposals.ts";
 import { allowsUndo, rollbackOf, undoOf } from "../../cluster/files/undo.ts";
 import type { EngineState } from "../../cluster/state.ts";
-import type { FileNews } from "../../cluster/protocol/message.ts";
+import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import { error, info, warning } from "../../cluster/reasons.ts";
-import type { FileRefusal, FileWait, Rollback } from "../../cluster/reasons/file.ts";
+import type { ApplyRefusal, ReloadWait, Rollback } from "../../cluster/reasons/file.ts";
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
@@ -57,8 +57,8 @@ export interface ApplyingHost extends RolloutHost, VersionsHost, PresenterHost {
   revision(): ConfigRevision | undefined;
   /** Cheaper than building a view. */
   hasQuorum(): boolean;
-  preparedFate(): Proposals["preparedFate"];
-  keepsPrepared: Proposals["keepsPrepared"];
+  preparedFate(): Proposals["preparedOutcome"];
+  keepsPrepared: Proposals["whyKeepPrepared"];
   handle(event: Event): void;
   /** Reloads the drop-in plugins whose files have changed. */
   renewDropIns(): Promise<void>;
@@ -98,9 +98,9 @@ export class Applying {
   readonly #hold = new Hold();
   /** What the prepared configuration changes for this server. */
   #change: Change | null = null;
-  #waits: FileWait | null = null;
+  #waits: ReloadWait | null = null;
   /** The problem with `cluster.yaml` or a drop-in. */
-  #trouble: FileWait | null = null;
+  #trouble: ReloadWait | null = null;
   /** The latest failure message, so that a repeated failure is logged once. */
   #complaint: string | null = null;
   #notBeforeMs = 0;
@@ -112,7 +112,7 @@ export class Applying {
   readonly #taking: Rollout;
   readonly #watch: ChangeWatch;
   /** What the rollback of a failed change is waiting for, and the earliest time of the next attempt. */
-  #undoing: { waits: FileWait; notBeforeMs: number } | undefined;
+  #undoing: { waits: ReloadWait; notBeforeMs: number } | undefined;
   #renewing: Promise<void> = Promise.resolve();
   #committing: Promise<unknown> = Promise.resolve();
   #polling: Promise<void> = Promise.resolve();
@@ -165,7 +165,7 @@ export class Applying {
     if (digest === this.versions.digest) this.#watch.stepped(this.versions.applied.generation, state);
   }
 
-  receive(server: string, news: FileNews | undefined): void {
+  receive(server: string, news: HeartbeatConfig | undefined): void {
     this.board.receive(server, news);
     if (news) this.#watch.receive(news);
   }
@@ -204,7 +204,7 @@ export class Applying {
   }
 
   /** Returns the configuration state that this server sends in its heartbeats. */
-  get news(): FileNews {
+  get news(): HeartbeatConfig {
     const { applied: { generation }, digest, dropInDigests: dropIns } = this.versions;
     const { file } = this.#presenter;
     const watch = this.#watch.news(generation);
@@ -313,7 +313,7 @@ export class Applying {
    * Prepares a configuration for a remote coordinator. Resolves with the reason for a refusal, or null. This server may
    * run a different configuration from the coordinator's, so the same change may have more preconditions here.
    */
-  async #agree(from: string, file: FileVersion): Promise<FileRefusal | null> {
+  async #agree(from: string, file: FileVersion): Promise<ApplyRefusal | null> {
     const { applied } = file;
     const { change } = await this.prepare(from, file, applied.plan?.gone);
     const consent = { mayMove: applied.mayMove || applied.back === true, presented: applied.presented !== undefined };
@@ -614,7 +614,7 @@ export class Applying {
   }
 }
 
-function rejectedWait({ why }: Rejected, state: Rollback): FileWait {
+function rejectedWait({ why }: Rejected, state: Rollback): ReloadWait {
   return { kind: "rejected", failure: why, rollback: state };
 }
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { FileWait } from "../../cluster/reasons/file.ts";
+import type { ReloadWait } from "../../cluster/reasons/file.ts";
 import type { View } from "../../cluster/view.ts";
 import { changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -71,7 +71,7 @@ export class Presenter {
   }
 
   /** Applies the presented configuration if all servers agree. Resolves with what it waits for, or null. */
-  async next(): Promise<FileWait | null> {
+  async next(): Promise<ReloadWait | null> {
     const { file, host } = this;
     if (file === undefined) return null;
     const { missing, isDeclined, without, leads } = agreementOn(file, host.view(), this.board);

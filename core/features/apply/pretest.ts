@@ -14,7 +14,7 @@ import { bounded, elapsed } from "../../base/deadline.ts";
 import { openConfig, SILENT } from "../../cli/config_file.ts";
 import { trustDropIn } from "../../cli/trust.ts";
 import { serves } from "../../cluster/files/undo.ts";
-import type { Mistake } from "../../cluster/reasons/file.ts";
+import type { ConfigMistake } from "../../cluster/reasons/file.ts";
 import { isRefusal } from "../../cluster/recovery/evidence.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
 import type { EngineState } from "../../cluster/state.ts";
@@ -169,7 +169,7 @@ class Pretest {
     const harmed = targets.find((group) => serving.includes(group.name) && this.#isUnchangedFor(group, monitor));
     const isSuspended = this.host.view().monitors.some((one) => one.name === name && one.suspended);
     const isCertain = failure.counts && harmed !== undefined && !isSuspended && !this.misplaced.includes(type);
-    const mistake: Mistake = { kind: "check", server, name, message: failure.message };
+    const mistake: ConfigMistake = { kind: "check", server, name, message: failure.message };
     return { mistake, isCertain, ...harmed && { group: harmed.name } };
   }
 

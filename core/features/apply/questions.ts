@@ -5,7 +5,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { FileRefusal, Mistake } from "../../cluster/reasons/file.ts";
+import type { ApplyRefusal, ConfigMistake } from "../../cluster/reasons/file.ts";
 import { type AnyRpc, done } from "../../agent/channel/question.ts";
 import { reasonSchema } from "../../agent/schemas.ts";
 import { appliedSchema } from "./config_store.ts";
@@ -32,7 +32,7 @@ export const versionSchema = z.object({
 export const prepareFile = {
   name: "prepare file",
   asked: versionSchema,
-  answered: z.object({ refused: z.nullable(reasonSchema<FileRefusal>()) }),
+  answered: z.object({ refused: z.nullable(reasonSchema<ApplyRefusal>()) }),
 } satisfies AnyRpc;
 
 /** Commits the prepared configuration on a server. */
@@ -63,7 +63,7 @@ export const pretestFile = {
      * no group.
      */
     found: z.array(
-      z.object({ mistake: reasonSchema<Mistake>(), isCertain: z.boolean(), group: z.optional(z.string()) }),
+      z.object({ mistake: reasonSchema<ConfigMistake>(), isCertain: z.boolean(), group: z.optional(z.string()) }),
     ),
     /** The groups that are online and healthy there with the committed configuration. */
     serving: z.array(z.string()),

@@ -10,7 +10,7 @@ import { configPath } from "../../cli/config_file.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
 import { printStep, printWhole } from "../../cli/result.ts";
 import { Waiting } from "../../cli/waiting.ts";
-import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import type { ApplyRefusal } from "../../cluster/reasons/file.ts";
 import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { ConfigStore } from "./config_store.ts";
 import {
@@ -140,7 +140,7 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
   }
 }
 
-function isContention(why: FileRefusal | undefined): boolean {
+function isContention(why: ApplyRefusal | undefined): boolean {
   if (why?.kind === "not-accepted") return why.servers.every((one) => isContention(one.why));
   if (why?.kind === "not-stamped") return why.overtaken;
   return ["applying", "busy", "outdated", "agent-stopping"].includes(why?.kind ?? "");

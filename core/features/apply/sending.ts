@@ -11,7 +11,7 @@ import { printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig, warningLines } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, URL_HELP, VERBOSE_PROGRESS } from "../../cli/options.ts";
 import { printStep, type Result } from "../../cli/result.ts";
-import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import type { ApplyRefusal } from "../../cluster/reasons/file.ts";
 import { testsChanges } from "../../compat/committed_configuration.ts";
 import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -264,6 +264,6 @@ export async function readText(path: string): Promise<string> {
 }
 
 /** Returns why the agent has refused a configuration; undefined for other errors. */
-export function refusalIn({ details }: WorkError): FileRefusal | undefined {
-  return (details as { why?: FileRefusal }).why;
+export function refusalIn({ details }: WorkError): ApplyRefusal | undefined {
+  return (details as { why?: ApplyRefusal }).why;
 }

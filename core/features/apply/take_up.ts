@@ -8,11 +8,11 @@
 import { downGroups } from "../../agent/view.ts";
 import { waitsForGivers, waitsForServers } from "../../cluster/files/take_up.ts";
 import { mayBeActive } from "../../cluster/groups/status.ts";
-import type { FileNews } from "../../cluster/protocol/message.ts";
+import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Watch } from "../../cluster/files/undo.ts";
-import type { FailedChange, FileWait, ReloadedChanges } from "../../cluster/reasons/file.ts";
+import type { FailedChange, ReloadedChanges, ReloadWait } from "../../cluster/reasons/file.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
 import { type Change, changeOf } from "../../config/change.ts";
@@ -79,7 +79,7 @@ export class Rollout {
    * Takes the next possible step towards the committed configuration. Resolves with what it waits for, or null once the
    * agent runs it.
    */
-  async next(config: ClusterConfig, text: string, applied: Applied, watch?: Watch): Promise<FileWait | null> {
+  async next(config: ClusterConfig, text: string, applied: Applied, watch?: Watch): Promise<ReloadWait | null> {
     const { server: me } = this.host;
     const change = changeOf(this.host.running(), config);
     const view = this.host.view();
@@ -160,7 +160,7 @@ export class Rollout {
     return undefined;
   }
 
-  #vacate(groups: readonly string[]): FileWait {
+  #vacate(groups: readonly string[]): ReloadWait {
     const more = groups.filter((name) => !this.#vacated.includes(name));
     if (more.length > 0) this.host.vacate(this.#vacated = [...this.#vacated, ...more]);
     return { kind: "stops", groups };
@@ -170,14 +170,14 @@ export class Rollout {
    * Shuts down the agent of a server that the configuration removes. The others renew its leases until its groups are
    * stopped.
    */
-  #retire(up: readonly string[], { by }: Applied): FileWait {
+  #retire(up: readonly string[], { by }: Applied): ReloadWait {
     this.restarting = true;
     this.host.retire(by);
     return { kind: "stops", groups: up };
   }
 
   /** Loads the configuration in the running agent. Resolves with what it waits for, or null when it is done. */
-  async #reconfigure(config: ClusterConfig, text: string, change: Change, view: View): Promise<FileWait | null> {
+  async #reconfigure(config: ClusterConfig, text: string, change: Change, view: View): Promise<ReloadWait | null> {
     const before = this.host.running();
     this.host.expect(config);
     const waits = waitsForServers(view, toSpec(config), this.board.all().map(({ server }) => server));
@@ -274,7 +274,7 @@ export const READY_MS = 30_000;
  * Returns what this server waits for before it restarts, or null if it is its turn. `canTimeOut`: the wait ends after a
  * timeout.
  */
-export function waitsFor(facts: RestartOrderFacts): { why: FileWait; patient?: true } | null {
+export function waitsFor(facts: RestartOrderFacts): { why: ReloadWait; patient?: true } | null {
   const { me, applied, view, board, still = false } = facts;
   const before = applied.order.slice(0, Math.max(0, applied.order.indexOf(me)));
   for (const server of before) {
@@ -304,7 +304,7 @@ export function waitsFor(facts: RestartOrderFacts): { why: FileWait; patient?: t
 }
 
 /** Returns whether a server runs the version, perhaps with its own local settings. */
-function runs(news: FileNews | undefined, { digest, generation }: Applied): boolean {
+function runs(news: HeartbeatConfig | undefined, { digest, generation }: Applied): boolean {
   return news !== undefined &&
     (news.running === digest || (news.generation === generation && news.running === news.digest));
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Took } from "../../agent/operations.ts";
-import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import type { DrillMethod } from "../../cluster/reasons/drill.ts";
 import { duration, noLess } from "../../base/durations.ts";
 import { longestOutage } from "../../config/longest_outage.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
@@ -19,7 +19,7 @@ import { onSignals } from "../../cli/signals.ts";
 import { folded, styleFor } from "../../base/style.ts";
 
 /** The effect of each kind of drill, for the dry run. */
-const DEEDS: Readonly<Record<DrillHow, (activeServer: string) => string>> = {
+const DEEDS: Readonly<Record<DrillMethod, (activeServer: string) => string>> = {
   move: (activeServer) => `stop gracefully on ${activeServer}`,
   agent: (activeServer) => `lose its active server ${activeServer}, whose agent would be killed`,
   isolation: (activeServer) => `lose its active server ${activeServer}, whose cluster traffic would be blocked`,
@@ -137,7 +137,7 @@ async function keepResult(
   );
 }
 
-function howOf(options: Options): DrillHow {
+function howOf(options: Options): DrillMethod {
   const how = options.string("how") ?? "move";
   if (!Object.hasOwn(DEEDS, how)) {
     throw new UsageError(`--how ${how}: specify one of ${Object.keys(DEEDS).join(", ")}`);
@@ -147,7 +147,7 @@ function howOf(options: Options): DrillHow {
       "--how power powers off a server, which you must then start again; add --consent-power to confirm",
     );
   }
-  return how as DrillHow;
+  return how as DrillMethod;
 }
 
 function maxOutageOf(options: Options): number | null {

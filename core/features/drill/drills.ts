@@ -6,7 +6,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { DrillHow, DrillResult } from "../../cluster/reasons/drill.ts";
+import type { DrillMethod, DrillResult } from "../../cluster/reasons/drill.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -22,7 +22,7 @@ import type { Isolation } from "../../agent/interconnect/isolation.ts";
 /** An operator's request for a drill. */
 export interface DrillRequest {
   group: string;
-  how: DrillHow;
+  how: DrillMethod;
   by: string;
   /** True if the operator accepts that the active server may be powered off or reset. */
   consentPower: boolean;
@@ -271,7 +271,7 @@ export class Drills {
  * Returns the server that injects the fault: this one for a move, the standby for fencing, otherwise the active server.
  */
 function actorOf(
-  how: DrillHow,
+  how: DrillMethod,
   { server, carrier: activeServer, to }: Record<"server" | "carrier" | "to", string>,
 ): string {
   return how === "move" ? server : how === "power" ? to : activeServer;

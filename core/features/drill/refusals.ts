@@ -5,7 +5,7 @@
  * @module
  */
 import { measured } from "../../base/durations.ts";
-import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import type { DrillMethod } from "../../cluster/reasons/drill.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
@@ -63,7 +63,7 @@ const OF_LOSSES: readonly ProblemKind[] = [
 ];
 
 /** Returns the servers of a drill, or why it may not begin. */
-export function planDrill(all: Seen, name: string, how: DrillHow): DrillPlan | DrillHindrance {
+export function planDrill(all: Seen, name: string, how: DrillMethod): DrillPlan | DrillHindrance {
   const seen = how === "move" ? withoutVoteObstacles(all) : all;
   const { groups } = seen.view;
   const group = groups.find((each) => each.name === name);

@@ -9,7 +9,7 @@ import { defined } from "../../base/defined.ts";
 import { duration, measured, noLess } from "../../base/durations.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
-import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import type { DrillMethod } from "../../cluster/reasons/drill.ts";
 import { askHistory } from "../history/client.ts";
 import type { JoinedHistory, JoinedQuery } from "../history/joined_history.ts";
 import { recordsIn } from "../history/record_schema.ts";
@@ -23,7 +23,7 @@ import type { Probe } from "./probe.ts";
 /** The parameters of a drill. */
 export interface DrillWish {
   group: string;
-  how: DrillHow;
+  how: DrillMethod;
   consentPower: boolean;
   /** The drill ends early once the outage has lasted this long; null for no limit. */
   maxOutageMs: number | null;
@@ -133,7 +133,7 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
   const unlimited = maxOutageMs === null
     ? ""
     : `; the automatic move back after ${duration(maxOutageMs)} of outage (--max-outage) is cancelled`;
-  const goesOn: Record<DrillHow, string> = {
+  const goesOn: Record<DrillMethod, string> = {
     move: movedBack ? `${group} is moving back to ${activeServer}` : `${group} is still moving to ${to}${unlimited}`,
     agent: `the failover of ${group} to ${to} continues`,
     isolation:

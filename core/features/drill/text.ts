@@ -6,7 +6,7 @@
  */
 import { duration, exactly, noLess } from "../../base/durations.ts";
 import type { Took } from "../../agent/operations.ts";
-import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import type { DrillMethod } from "../../cluster/reasons/drill.ts";
 import type { LongestOutage } from "../../config/longest_outage.ts";
 import { renderWhyReport } from "../history/why_text.ts";
 import { type Style, wrapped } from "../../base/style.ts";
@@ -30,7 +30,11 @@ export function isProbed({ probe, whyReport, fencing }: Rehearsed): boolean {
 const [UNMEASURED_MS, MARGIN_MS] = [15_000, 10_000];
 
 /** Returns the longest outage that is normal for a group. The sum of its timeouts would let nearly every drill pass. */
-export function expectedOutageMs({ votesMs, silenceMs, fenceMs }: LongestOutage, how: DrillHow, took?: Took): number {
+export function expectedOutageMs(
+  { votesMs, silenceMs, fenceMs }: LongestOutage,
+  how: DrillMethod,
+  took?: Took,
+): number {
   const [startMs, stopMs] = [took?.startMs ?? UNMEASURED_MS, took?.stopMs ?? took?.startMs ?? UNMEASURED_MS];
   const ownMs = votesMs + (how === "move" ? 0 : silenceMs + fenceMs);
   return Math.round(ownMs + 2 * (startMs + stopMs) + MARGIN_MS);

@@ -8,7 +8,7 @@
 import { truncateReason } from "../../agent/schemas.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import type { Command, Event, Failure, WitnessOutcome } from "../../cluster/events.ts";
-import { decided, type Heartbeat } from "../../cluster/protocol/message.ts";
+import { effectiveVoteRecord, type Heartbeat } from "../../cluster/protocol/message.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import { CheckEvidence, type CheckSubject } from "./check_evidence.ts";
 import { Causes } from "./story/causes.ts";
@@ -262,7 +262,15 @@ export class Recorder {
       // reported it.
       if (why?.kind === "died") continue;
       if (status === (before[group]?.status ?? "offline") && (!anew || status === "offline")) continue;
-      this.#add({ type: "peer-group", peer, incarnation, sentMs, group, epoch: decided(news).epoch, status });
+      this.#add({
+        type: "peer-group",
+        peer,
+        incarnation,
+        sentMs,
+        group,
+        epoch: effectiveVoteRecord(news).epoch,
+        status,
+      });
     }
   }
 

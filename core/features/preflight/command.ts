@@ -11,7 +11,7 @@ import { ClusterMark } from "../../agent/votes/cluster_mark.ts";
 import { printResult } from "../../cli/result.ts";
 import { renderReadiness } from "../../cli/status/details.ts";
 import { folded, styleFor } from "../../base/style.ts";
-import { slowMs } from "../../cluster/votes/disk.ts";
+import { slowWriteMs } from "../../cluster/votes/disk.ts";
 import { Contexts } from "../../agent/contexts.ts";
 import { bounded } from "../../base/deadline.ts";
 import { identify } from "../../agent/identity.ts";
@@ -217,7 +217,7 @@ async function withLocalParts<Result>(
       thorough: true,
       run: 1,
       bootMs: null,
-      slowDiskMs: slowMs(config.timing),
+      slowDiskMs: slowWriteMs(config.timing),
       peers: undefined,
       context: (subject, within) => contexts.preflight(subject, true, within),
       fenceContext: (subject, target, within) => contexts.fence(subject, target, within),

@@ -10,7 +10,7 @@
 import type { PreflightReport, PreflightState, Readiness } from "../../agent/reports.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
-import { slowMs } from "../../cluster/votes/disk.ts";
+import { slowWriteMs } from "../../cluster/votes/disk.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -249,7 +249,7 @@ export class PreflightRunner {
       thorough,
       run: ++this.#runs,
       bootMs: this.#bootMs,
-      slowDiskMs: slowMs(this.parts.config.timing),
+      slowDiskMs: slowWriteMs(this.parts.config.timing),
       peers,
       context: (subject, within) => contexts.preflight(subject, thorough, within),
       fenceContext: (subject, target, within) => contexts.fence(subject, target, within),

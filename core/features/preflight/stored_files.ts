@@ -10,7 +10,7 @@ import { strangeVersionIn } from "../history/store.ts";
 import { FrozenDefinitions } from "../../agent/groups/frozen_definitions.ts";
 import { StateError } from "../../agent/state/state_folder.ts";
 import { storedState } from "../../agent/state/state_file.ts";
-import { isOn, NO_PIN } from "../../cluster/freeze/pin.ts";
+import { isInForce, NO_PIN } from "../../cluster/freeze/pin.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { broken, doubtful, type Finding, unclear } from "../../plugin/finding.ts";
@@ -49,7 +49,7 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
   try {
     const { state, damage } = await storedState(stateDir, { cluster, server });
     // An agent that starts while a group is frozen must find the same resource definitions as at the freeze.
-    const isFrozen = (group: string) => isOn(state?.pins[group]?.[server] ?? NO_PIN);
+    const isFrozen = (group: string) => isInForce(state?.pins[group]?.[server] ?? NO_PIN);
     await new FrozenDefinitions(stateDir, server).check(config, isFrozen);
     const remedy =
       "at its next start, the agent would set the damaged file aside and recover the lost state from the " +

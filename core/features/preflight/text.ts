@@ -6,7 +6,7 @@
 import type { PreflightReport, ReportedFinding } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import { localTime } from "../../base/local_time.ts";
-import { numbered, shownCode } from "../../cluster/numbers.ts";
+import { formatWithCode, shownCode } from "../../cluster/numbers.ts";
 import type { FindingStatus } from "../../plugin/finding.ts";
 import { worstOf } from "./report.ts";
 import { folded, type Style } from "../../base/style.ts";
@@ -38,7 +38,7 @@ function renderFinding({ status, code, subject, message, remedy }: ReportedFindi
   const shown = shownCode(status, code);
   const text = `${message}${remedy === "" ? "" : `; ${remedy}`}`;
   return `  ${colour(status, style)(status.padEnd(8))} ${subject}: ${
-    shown === undefined ? text : numbered(shown, text)
+    shown === undefined ? text : formatWithCode(shown, text)
   }`;
 }
 

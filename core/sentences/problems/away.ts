@@ -3,7 +3,7 @@
  */
 import { measured } from "../../base/durations.ts";
 import type { Condition, Why } from "../../cluster/reasons/why.ts";
-import { within } from "../../cluster/reasons/within.ts";
+import { findReason } from "../../cluster/reasons/within.ts";
 import type { Away, MissingVotes, Unready } from "../../problems/problem.ts";
 import { obstacleRemedy } from "../obstacle.ts";
 import { clause, predicate } from "../why.ts";
@@ -153,7 +153,7 @@ export function resetAfter(group: string, why: Why | null): string | undefined {
   for (const { server, is } of why?.kind === "no-other-able" ? why.before : []) {
     if (is.kind === "unfit") return obstacleRemedy(is.obstacle, server);
   }
-  if (!within(why, "has-errors") && !within(why, "cools-down")) return undefined;
+  if (!findReason(why, "has-errors") && !findReason(why, "cools-down")) return undefined;
   return `fix what prevents ${group} from starting elsewhere, then run: baton reset ${group}`;
 }
 

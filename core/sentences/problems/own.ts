@@ -2,7 +2,7 @@
  * The description and next steps for problems of the local server, and for differences in what all servers should
  * share: the configuration, the drop-in plugins and the cluster key. `core/problems/problem.ts` describes the facts.
  */
-import type { FileWait } from "../../cluster/reasons/file.ts";
+import type { ReloadWait } from "../../cluster/reasons/file.ts";
 import { fileWaitText } from "../file.ts";
 import { historyProblem } from "../reason.ts";
 import { capital, list, withFullStop } from "../words.ts";
@@ -85,7 +85,7 @@ export const OWN_WORDS: Words<Kinds> = {
 };
 
 /** Returns more specific texts for waits that an operator's edit has caused; undefined for other waits. */
-function editWords(wait: FileWait, server: string): { what: string; todo: string[] } | undefined {
+function editWords(wait: ReloadWait, server: string): { what: string; todo: string[] } | undefined {
   switch (wait.kind) {
     case "changed-by-hand":
       return wait.message === undefined
@@ -110,7 +110,7 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
 }
 
 /** Returns the wait's text, capitalized unless it begins with a server name or is an external error message. */
-function waitMessage(wait: FileWait, server: string): string {
+function waitMessage(wait: ReloadWait, server: string): string {
   const text = fileWaitText(wait, server);
   return text.startsWith(`${server} `) || wait.kind === "failed" ? text : capital(text);
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { JournalEvent, Refusal } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent, TrafficRefusal } from "../../../core/cluster/reasons/happening.ts";
 import { createSocket } from "node:dgram";
 import * as z from "zod/mini";
 import { handler, type Rpc } from "../../../core/agent/channel/question.ts";
@@ -140,7 +140,7 @@ Deno.test("an address of another machine can't be bound", async () => {
 });
 
 /** Returns the journal event for the first packet that was refused because of `why`. */
-function refused(why: Refusal): JournalEvent {
+function refused(why: TrafficRefusal): JournalEvent {
   return { kind: "traffic-refused", what: "packet", why, from: "127.0.0.1", times: 1 };
 }
 

@@ -5,7 +5,7 @@ import { describeView } from "../../../core/sentences/view.ts";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import { encodeState, StateReader } from "../../../core/agent/interconnect/news.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
-import { acquainted } from "../../../core/cluster/votes/durable.ts";
+import { joinedDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
@@ -72,7 +72,7 @@ function run(up: readonly string[], forMs: number): Run {
       spec: SPEC,
       me,
       incarnation: crypto.randomUUID(),
-      durable: acquainted(me),
+      durable: joinedDurableState(me),
       remembers: true,
       nowMs: startMs,
       seed: index,

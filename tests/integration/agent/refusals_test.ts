@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { TokenBucket } from "../../../core/base/token_bucket.ts";
 import { RefusalLog } from "../../../core/agent/interconnect/refusals.ts";
-import type { JournalEvent, Trouble } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent, TrafficError } from "../../../core/cluster/reasons/happening.ts";
 
 function listening(): { reported: JournalEvent[]; at: { ms: number }; refusals: RefusalLog } {
   const reported: JournalEvent[] = [];
@@ -9,7 +9,7 @@ function listening(): { reported: JournalEvent[]; at: { ms: number }; refusals: 
   return { reported, at, refusals: new RefusalLog((journalEvent) => reported.push(journalEvent), () => at.ms) };
 }
 
-const unreadable = (message: string): Trouble => ({
+const unreadable = (message: string): TrafficError => ({
   kind: "traffic-refused",
   what: "packet",
   why: { kind: "unreadable", message },

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { CrashWatch } from "../../../core/agent/monitors/crash_watch.ts";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
-import { isFailedExtra } from "../../../core/cluster/recovery/evidence.ts";
+import { isFailedExtraCheck } from "../../../core/cluster/recovery/evidence.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../fake_clock.ts";
 import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
@@ -33,7 +33,7 @@ async function reported(forMs: number, { runs, members, checkMs = 0, resources =
   const monitors = new Monitors(
     configs,
     contexts,
-    ({ verdict }) => void (isFailedExtra(verdict) || said.push(`${nowMs()} ${verdict.status}`)),
+    ({ verdict }) => void (isFailedExtraCheck(verdict) || said.push(`${nowMs()} ${verdict.status}`)),
     { processesOf: () => members?.(nowMs()) ?? [] },
   );
   for (const { name } of configs) monitors.run(name, true);

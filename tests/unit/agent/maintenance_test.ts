@@ -48,13 +48,13 @@ async function online(config = DEFAULT, fresh?: "inherited" | "started", onlineF
     onlineSinceMs: () => onlineMs,
     queries: () => ({ trackedServices: () => rule.tracked(), inquiry: (...args) => rule.inquiry(...args) }),
     handle(event) {
-      if (event.type === "service-report") return rule.reported(event.resource, event.report);
+      if (event.type === "service-report") return rule.handleReport(event.resource, event.report);
       const verdict = rule.admit(monitors.find(({ name }) => name === event.monitor)!, event.verdict);
       if (verdict) counted.push(verdict);
     },
   });
   const watch = {
-    stepped: () => (rule.follow(), watcher.stepped()),
+    stepped: () => (rule.updateTracking(), watcher.stepped()),
     troubles: () => rule.troubles(),
     submit: (verdict: EngineVerdict) => watcher.submit("db-check", verdict),
   };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type AgentStatus, operateRpc, Operations } from "../../../core/agent/operations.ts";
 import type { Ask } from "../../../core/agent/channel/question.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
-import type { GroupNews } from "../../../core/cluster/protocol/message.ts";
+import type { HeartbeatGroup } from "../../../core/cluster/protocol/message.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";
 import type { PassedRequest } from "../../../core/operations/operation.ts";
 import { World } from "../../../core/simulation/world.ts";
@@ -122,7 +122,7 @@ Deno.test("operations: an operator's long text is truncated, so that no server r
     const voteRecord = { epoch: 1, holder: null, won: false, released: true };
     const news = { voteRecord, idle: true, open: true, status: "offline", ready: true, errors: 0, intent, served: 0 };
     return heartbeatOf("server1", 1, {
-      groups: { g: news as GroupNews },
+      groups: { g: news as HeartbeatGroup },
       standing: { drain: { server1: request }, suspend: { m: request } },
     });
   };

@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { encodeState, MAX_STATE_BYTES, StateReader } from "../../../core/agent/interconnect/news.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import { MAX_REASON_LENGTH } from "../../../core/agent/schemas.ts";
-import type { GroupNews, Heartbeat } from "../../../core/cluster/protocol/message.ts";
+import type { Heartbeat, HeartbeatGroup } from "../../../core/cluster/protocol/message.ts";
 import { heartbeatOf, manyGroups } from "./helpers.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
@@ -154,7 +154,7 @@ Deno.test("a sender with the key can't make the receiver inflate more than the s
 });
 
 Deno.test("an overlong reason is truncated, and the heartbeat still counts", () => {
-  const news = (message: string): GroupNews => ({
+  const news = (message: string): HeartbeatGroup => ({
     voteRecord: { epoch: 1, holder: "server1", won: true, released: false },
     open: false,
     idle: false,

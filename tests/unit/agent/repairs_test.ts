@@ -27,7 +27,7 @@ function bench(tolerated = 0) {
   const group = { name: "g", phase: "online", epoch: 7 };
   const rule = new Repairs(new Map(), local, [group], { of: () => world.isFrozen ? { frozen: {} } : {} });
   const handle = (event) => {
-    if (event.type === "repaired") return rule.repaired(config, event.tookMs);
+    if (event.type === "repaired") return rule.recordRepair(config, event.tookMs);
     const verdict = rule.admit(config, event.verdict);
     if (!verdict) return;
     const { took: _took, timedOut: _timedOut, repair: _repair, ...found } = verdict;

@@ -1,6 +1,6 @@
 /** Tests how a running engine applies a new configuration. */
 import assert from "node:assert/strict";
-import { adoptable } from "../../../core/cluster/files/adopt.ts";
+import { isReloadable } from "../../../core/cluster/files/adopt.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Event } from "../../../core/cluster/events.ts";
@@ -45,9 +45,9 @@ function spec(more: Partial<ClusterSpec> = {}): ClusterSpec {
 
 Deno.test("a running engine accepts new rules, groups, servers and times, but no other kind of vote or last resort", () => {
   const yes = (after: Partial<ClusterSpec>) =>
-    assert.equal(adoptable(spec(), spec(after)), true, JSON.stringify(after));
+    assert.equal(isReloadable(spec(), spec(after)), true, JSON.stringify(after));
   const no = (after: Partial<ClusterSpec>) =>
-    assert.equal(adoptable(spec(), spec(after)), false, JSON.stringify(after));
+    assert.equal(isReloadable(spec(), spec(after)), false, JSON.stringify(after));
   yes({});
   yes({ monitors: [] });
   yes({ monitors: [monitor("m", { maxReactivations: 1 }), monitor("n")] });

@@ -30,27 +30,27 @@ function cutOff(world: World, server: string): void {
 
 Deno.test("on its first start, a server promises the configured detection time and persists it", () => {
   const { local, detectionPromise } = bench(0);
-  assert.equal(detectionPromise.moreMs, 0);
+  assert.equal(detectionPromise.excessMs, 0);
   assert.equal(local.durable.detectionMs, fast.detectionMs);
   assert.ok(local.dirty);
 });
 
 Deno.test("a longer promise from an earlier configuration is honoured once more for its full length, and then dropped", () => {
   const { desk, local, detectionPromise } = bench(relaxed.detectionMs);
-  assert.equal(detectionPromise.moreMs, relaxed.detectionMs - fast.detectionMs);
+  assert.equal(detectionPromise.excessMs, relaxed.detectionMs - fast.detectionMs);
   desk.nowMs += relaxed.detectionMs - 1;
-  detectionPromise.watch();
+  detectionPromise.expirePromises();
   assert.equal(local.durable.detectionMs, relaxed.detectionMs);
   desk.nowMs += 1;
-  detectionPromise.watch();
-  assert.equal(detectionPromise.moreMs, 0);
+  detectionPromise.expirePromises();
+  assert.equal(detectionPromise.excessMs, 0);
   assert.equal(local.durable.detectionMs, fast.detectionMs);
 });
 
 Deno.test("a server that receives a transferred vote waits as long as the previous owner promised", () => {
   const { local, detectionPromise } = bench(fast.detectionMs);
   detectionPromise.inherit(relaxed.detectionMs);
-  assert.equal(detectionPromise.moreMs, relaxed.detectionMs - fast.detectionMs);
+  assert.equal(detectionPromise.excessMs, relaxed.detectionMs - fast.detectionMs);
   assert.equal(local.durable.detectionMs, relaxed.detectionMs);
 });
 

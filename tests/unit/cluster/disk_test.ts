@@ -1,6 +1,6 @@
 /** Tests which parts of a heartbeat may be sent while a write of the stored state is in flight. */
 import assert from "node:assert/strict";
-import { slowMs } from "../../../core/cluster/votes/disk.ts";
+import { slowWriteMs } from "../../../core/cluster/votes/disk.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
@@ -102,7 +102,7 @@ Deno.test("all changes during a write go into the next write together", () => {
 
 Deno.test("a slow disk is reported and retested, and counts as healthy after a quick write", () => {
   const engine = engineOf("server1");
-  const limitMs = slowMs(SPEC.timing);
+  const limitMs = slowWriteMs(SPEC.timing);
   const { number } = engine.step({ type: "operator", request: { op: "stop", group: GROUP, by: "a" } }, 1).persist!;
   assert.equal(engine.view().disk.slow, null);
   assert.ok(engine.step({ type: "tick" }, 2).wakeMs <= 2 + limitMs);

@@ -18,8 +18,8 @@ function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
   const revisions = new ConfigRevisions(newRevisions(), local, {}, { confirmedMs: () => 0 });
   const servers = ["server1", "server2"];
   revisions.updateGenerations({ has: 0, runs: 0, prepared: { generation: 1, servers, asked: ALL, strict: false } });
-  for (const stamp of stamps) revisions.seen({ generation: 1, changed: 1, servers, ...stamp });
-  return revisions.preparedFate;
+  for (const stamp of stamps) revisions.observeStamp({ generation: 1, changed: 1, servers, ...stamp });
+  return revisions.preparedOutcome;
 }
 
 Deno.test("revisions: the coordinator's stamp commits a prepared configuration, and the stamp of another one supersedes it", () => {
@@ -39,7 +39,7 @@ Deno.test("revisions: a stamp that a server has added after its commit decides n
 Deno.test("revisions: a restarted coordinator withdraws its stamps only if it had left a server out", () => {
   for (const strict of [true, false]) {
     const local = { me: "server1", spec: { servers: ALL, witness: true }, remembers: true, durable: {}, remember() {} };
-    const revisions = new ConfigRevisions(newRevisions(), local, {}, {}, { rise: () => true });
+    const revisions = new ConfigRevisions(newRevisions(), local, {}, {}, { adopt: () => true });
     const stamp = { generation: 1, changed: 1, servers: ALL, asked: strict ? ["server1", "server2"] : ALL };
     revisions.updateGenerations({ has: 0, runs: 0, prepared: { ...stamp, strict } });
     assert.equal(revisions.forbids(stamp), !strict);

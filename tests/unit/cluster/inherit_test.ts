@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { inherit, isPromisedTo, type VoteRecord } from "../../../core/cluster/votes/vote_record.ts";
+import { isPromisedTo, mergeTransferredRecord, type VoteRecord } from "../../../core/cluster/votes/vote_record.ts";
 
 const server = fc.constantFrom("server1", "server2", "server3");
 const voteRecord: fc.Arbitrary<VoteRecord> = fc.record({
@@ -35,7 +35,7 @@ function inherited(
   fc.assert(
     fc.property(voteRecord, voteRecord, fc.boolean(), (mine, theirs, bound) => {
       fc.pre(possible(mine, theirs));
-      property(mine, theirs, bound, inherit(mine, theirs, bound, weak));
+      property(mine, theirs, bound, mergeTransferredRecord(mine, theirs, bound, weak));
     }),
     { numRuns: 2_000 },
   );
@@ -83,11 +83,24 @@ Deno.test("with weak votes, a later epoch ends no promise: the voter waits for b
 
 Deno.test("two promises to different servers can't be kept by one voter", () => {
   const mine: VoteRecord = { epoch: 3, holder: "server1", won: false, released: false };
-  assert.equal(inherit(mine, { epoch: 3, holder: "server2", won: false, released: false }, true, false), null);
-  assert.equal(inherit(mine, { epoch: 4, holder: "server2", won: false, released: false }, true, false), null);
+  assert.equal(
+    mergeTransferredRecord(mine, { epoch: 3, holder: "server2", won: false, released: false }, true, false),
+    null,
+  );
+  assert.equal(
+    mergeTransferredRecord(mine, { epoch: 4, holder: "server2", won: false, released: false }, true, false),
+    null,
+  );
   const winner: VoteRecord = { epoch: 4, holder: "server2", won: true, released: false };
-  assert.deepEqual(inherit(mine, winner, true, false), winner, "a later epoch that was won ends the promise before it");
-  assert.deepEqual(inherit({ ...winner, epoch: 3, released: true }, mine, true, false)?.holder, "server2");
+  assert.deepEqual(
+    mergeTransferredRecord(mine, winner, true, false),
+    winner,
+    "a later epoch that was won ends the promise before it",
+  );
+  assert.deepEqual(
+    mergeTransferredRecord({ ...winner, epoch: 3, released: true }, mine, true, false)?.holder,
+    "server2",
+  );
 });
 
 Deno.test("two promises to the same server merge into the later one", () => {
@@ -102,8 +115,14 @@ Deno.test("two promises to the same server merge into the later one", () => {
     ]
   ) {
     for (const weak of [false, true]) {
-      assert.deepEqual(inherit({ ...open, ...one }, { ...open, ...other }, true, weak), { ...open, ...kept });
-      assert.deepEqual(inherit({ ...open, ...other }, { ...open, ...one }, true, weak), { ...open, ...kept });
+      assert.deepEqual(mergeTransferredRecord({ ...open, ...one }, { ...open, ...other }, true, weak), {
+        ...open,
+        ...kept,
+      });
+      assert.deepEqual(mergeTransferredRecord({ ...open, ...other }, { ...open, ...one }, true, weak), {
+        ...open,
+        ...kept,
+      });
     }
   }
 });

@@ -1,6 +1,6 @@
 /** Tests when a server that fails to stop a group takes the last resort, a reboot or shutdown. */
 import assert from "node:assert/strict";
-import { isCurable, patienceMs, selfFencingAgain } from "../../../core/cluster/stopping/last_resort.ts";
+import { isRelaxable, maxStopDelayMs, selfFencingAgain } from "../../../core/cluster/stopping/last_resort.ts";
 
 const stays = (nowMs: number, confirmedUntilMs: number, { tries = 1, othersReady = false } = {}) =>
   selfFencingAgain(nowMs, tries, { confirmedUntilMs, othersReady }) !== undefined;
@@ -18,7 +18,7 @@ Deno.test("the machine stays on for one more attempt if another server waits for
 });
 
 Deno.test("a stop under a confirmed lease gets its stop time and at least 30 s; a stop while another server is active gets none", () => {
-  assert.deepEqual([0, 20_000, 45_000].map((stopTimeMs) => patienceMs({ stopTimeMs })), [30_000, 30_000, 45_000]);
-  assert.equal(isCurable({ kind: "stood-still", forMs: 6_000 }), true);
-  assert.equal(isCurable({ kind: "dual-active", carriers: [] }), false);
+  assert.deepEqual([0, 20_000, 45_000].map((stopTimeMs) => maxStopDelayMs({ stopTimeMs })), [30_000, 30_000, 45_000]);
+  assert.equal(isRelaxable({ kind: "stood-still", forMs: 6_000 }), true);
+  assert.equal(isRelaxable({ kind: "dual-active", carriers: [] }), false);
 });

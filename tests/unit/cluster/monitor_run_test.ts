@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "../../../core/sentences/reason.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Local, newLocal } from "../../../core/cluster/local.ts";
-import type { RecoveryHands } from "../../../core/cluster/recovery/escalation.ts";
+import type { RecoveryActions } from "../../../core/cluster/recovery/escalation.ts";
 import type { EngineVerdict } from "../../../core/cluster/events.ts";
 import { MonitorRun, newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";
 import type { MonitorSpec, RecoverySpec } from "../../../core/cluster/spec.ts";
@@ -24,12 +24,12 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
     others: true,
     leaving: false,
   };
-  const hands: RecoveryHands = {
+  const hands: RecoveryActions = {
     frozen: () => undefined,
     targetActive: () => state.active,
     targetPaused: () => false,
-    targetMoving: () => state.moving,
-    sharedWith: () => state.shared,
+    targetInTransition: () => state.moving,
+    otherRecoveringMonitor: () => state.shared,
     suspended: () => false,
     leaving: () => state.leaving,
     hasStarted: () => state.active,
@@ -70,7 +70,7 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
   const desk = newLocal({ me: "server1", incarnation: "1", remembers: true, nowMs: 0, seed: 1 });
   const local = new Local(cluster, desk, emptyDurableState());
   const run = new MonitorRun(spec, newMonitor(spec.name), local, hands);
-  run.follow();
+  run.startOrStop();
   const judge = (status: "normal" | "warning" | "error" | "unknown") => run.judge({ status, code: 6, message: "said" });
   /** Returns the scripts that were requested since the last call. */
   const scripts = () => {
@@ -186,13 +186,13 @@ Deno.test("the recovery script runs first, and nothing else runs meanwhile", () 
   judge("error");
   judge("error");
   assert.deepEqual(scripts(), [{ request: 1, step: "script", count: 1 }]);
-  run.escalation.ran(1);
+  run.escalation.scriptEnded(1);
   judge("error");
   assert.deepEqual(scripts(), [{ request: 2, step: "script", count: 2 }]);
-  run.escalation.ran(1);
+  run.escalation.scriptEnded(1);
   judge("error");
   assert.deepEqual(scripts(), [], "the answer to an earlier script is not the answer to this one");
-  run.escalation.ran(2, { code: 1, message: "it ended with status 3" });
+  run.escalation.scriptEnded(2, { code: 1, message: "it ended with status 3" });
   judge("error");
   judge("error");
   assert.deepEqual(done, ["reactivate", "final action shutdown"]);
@@ -208,7 +208,7 @@ Deno.test("a step waits for its own script, whose failure does not stop it", () 
     judge("error");
     assert.deepEqual(scripts(), [{ request: index + 1, step, count: 1 }]);
     assert.equal(done.length, index);
-    run.escalation.ran(index + 1, { code: 6, message: "too slow", timedOut: true });
+    run.escalation.scriptEnded(index + 1, { code: 6, message: "too slow", timedOut: true });
     assert.equal(done.length, index + 1);
   }
   assert.deepEqual(done, ["reactivate", "fail over", "final action shutdown"]);
@@ -226,7 +226,7 @@ Deno.test("a step is skipped if the error, the target or the server is gone when
     const at = bench({ before: ["reactivation"] });
     at.judge("error");
     change(at);
-    at.run.escalation.ran(1);
+    at.run.escalation.scriptEnded(1);
     assert.deepEqual(at.done, []);
     assert.match(at.logged(kind).map(messageOf).join("\n"), /tcpw1.*reactivation|reactivation.*tcpw1/, kind);
     assert.equal(at.run.escalation.inFlight, false);
@@ -255,7 +255,7 @@ Deno.test("for the local server as target, the script and the final action apply
   const { done, judge, run, scripts } = bench({ target: { kind: "local-server" }, maxScripts: 1 });
   judge("error");
   assert.deepEqual(scripts(), [{ request: 1, step: "script", count: 1 }]);
-  run.escalation.ran(1);
+  run.escalation.scriptEnded(1);
   judge("error");
   judge("error");
   assert.deepEqual(done, ["final action shutdown"]);
@@ -359,7 +359,7 @@ Deno.test("a persistent refusal runs the script once, and no explicit step", () 
   const { done, run, scripts } = bench({ maxScripts: 1 });
   for (let round = 1; round < 6; round++) {
     run.judge(REFUSAL);
-    run.escalation.ran(round);
+    run.escalation.scriptEnded(round);
   }
   assert.deepEqual([done, scripts().length], [[], 1]);
 });
@@ -379,8 +379,8 @@ for (const status of ["error", "warning", "unknown"] as const) {
     const verdict = { status, symptom: "role-unknown", message: "" };
     run.judge(verdict);
     assert.deepEqual(done, []);
-    run.started({ group: "failover1", beganMs: 0, isRestart: false });
+    run.restartAfterStart({ group: "failover1", beganMs: 0, isRestart: false });
     run.judge(verdict);
-    assert.equal(run.watchGrace(false)?.symptom, "role-unknown");
+    assert.equal(run.expireGrace(false)?.symptom, "role-unknown");
   });
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { numbered, shownCode } from "../../../core/cluster/numbers.ts";
+import { formatWithCode, shownCode } from "../../../core/cluster/numbers.ts";
 
 Deno.test("a code precedes its message, and without a code the parentheses stay", () => {
-  assert.equal(numbered(5, "no such VPC"), "(5 : no such VPC)");
-  assert.equal(numbered(null, "no such VPC"), "(no such VPC)");
-  assert.equal(numbered(undefined, "no such VPC"), "(no such VPC)");
+  assert.equal(formatWithCode(5, "no such VPC"), "(5 : no such VPC)");
+  assert.equal(formatWithCode(null, "no such VPC"), "(no such VPC)");
+  assert.equal(formatWithCode(undefined, "no such VPC"), "(no such VPC)");
 });
 
 Deno.test("100 is added to a warning's code only once, however often it is formatted; an error keeps its code", () => {

@@ -1,7 +1,7 @@
 /** Tests that pins, the voters' records of frozen groups, do not depend on the order in which servers receive them. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type GroupPins, isOn, together } from "../../../core/cluster/freeze/pin.ts";
+import { type GroupPins, isInForce, mergePins } from "../../../core/cluster/freeze/pin.ts";
 
 const pin = fc.record({ number: fc.integer({ min: 1, max: 6 }), boot: fc.constantFrom("boot") }, {
   requiredKeys: ["number"],
@@ -15,10 +15,10 @@ const sorted = (of: GroupPins) => Object.entries(of).toSorted(([a], [b]) => a.lo
 Deno.test("pins: neither the order nor the number of times in which they are received matters", () => {
   fc.assert(
     fc.property(pins, pins, pins, (a, b, c) => {
-      assert.deepEqual(sorted(together(a, b)), sorted(together(b, a)));
-      assert.deepEqual(sorted(together(together(a, b), c)), sorted(together(a, together(b, c))));
-      const all = together(a, b);
-      assert.equal(together(all, b), all);
+      assert.deepEqual(sorted(mergePins(a, b)), sorted(mergePins(b, a)));
+      assert.deepEqual(sorted(mergePins(mergePins(a, b), c)), sorted(mergePins(a, mergePins(b, c))));
+      const all = mergePins(a, b);
+      assert.equal(mergePins(all, b), all);
     }),
     { numRuns: 300 },
   );
@@ -26,7 +26,7 @@ Deno.test("pins: neither the order nor the number of times in which they are rec
 
 Deno.test("pins: the end of one server's pin leaves those of other servers as they are", () => {
   const both: GroupPins = { server1: { number: 1 }, server2: { number: 1, boot: "boot" } };
-  const heard = together(both, { server1: { number: 2 } });
-  assert.deepEqual(Object.values(heard).map(isOn), [false, true]);
-  assert.equal(together(heard, both), heard, "an end is not taken back by an older word");
+  const heard = mergePins(both, { server1: { number: 2 } });
+  assert.deepEqual(Object.values(heard).map(isInForce), [false, true]);
+  assert.equal(mergePins(heard, both), heard, "an end is not taken back by an older word");
 });

@@ -1,7 +1,7 @@
 /** Tests the detection of recovery loops, in which each recovery fixes a monitor only for a while. */
 import { strict as assert } from "node:assert";
 import { type Reason, warning } from "../../../core/cluster/reasons.ts";
-import { Escalation, newEscalation, type RecoveryHands } from "../../../core/cluster/recovery/escalation.ts";
+import { Escalation, newEscalation, type RecoveryActions } from "../../../core/cluster/recovery/escalation.ts";
 import type { Local } from "../../../core/cluster/local.ts";
 import type { MonitorSpec } from "../../../core/cluster/spec.ts";
 
@@ -11,11 +11,11 @@ const failed = { kind: "monitor-error", monitor: "httpw1", failure: { message: "
 function bench() {
   const reasons: Reason[] = [];
   const local = { nowMs: 0, me: "server1", say: (reason: Reason) => reasons.push(reason), order: () => {} };
-  const hands: RecoveryHands = {
+  const hands: RecoveryActions = {
     frozen: () => undefined,
     targetActive: () => true,
-    targetMoving: () => false,
-    sharedWith: () => undefined,
+    targetInTransition: () => false,
+    otherRecoveringMonitor: () => undefined,
     suspended: () => false,
     leaving: () => false,
     reactivate: () => {},
@@ -40,7 +40,7 @@ function bench() {
 Deno.test("recovery: repeated recoveries within an hour are reported, once an hour", () => {
   const { episode, loops, escalation } = bench();
   for (let count = 0; count < 4; count++) episode(60_000);
-  assert.deepEqual([loops().length, escalation.begun], [0, 4]);
+  assert.deepEqual([loops().length, escalation.recoveriesLastHour], [0, 4]);
   episode(60_000);
   assert.deepEqual(loops(), [warning({ kind: "recovery-loops", monitor: "httpw1", times: 5 })]);
   for (let count = 0; count < 20; count++) episode(60_000);
@@ -52,9 +52,9 @@ Deno.test("recovery: repeated recoveries within an hour are reported, once an ho
 Deno.test("recovery: steps of one recovery, and recoveries that are far apart, are no loop", () => {
   const { episode, loops, escalation } = bench();
   episode(60_000, 5);
-  assert.equal(escalation.begun, 1);
+  assert.equal(escalation.recoveriesLastHour, 1);
   for (let count = 0; count < 20; count++) episode(HOUR_MS / 3);
-  assert.deepEqual([loops(), escalation.begun], [[], 3]);
+  assert.deepEqual([loops(), escalation.recoveriesLastHour], [[], 3]);
   escalation.reset();
-  assert.deepEqual([escalation.begun, escalation.state.recoveries], [0, 21], "a counter never goes back");
+  assert.deepEqual([escalation.recoveriesLastHour, escalation.state.recoveries], [0, 21], "a counter never goes back");
 });

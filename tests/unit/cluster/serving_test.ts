@@ -55,7 +55,7 @@ function watched(types: Record<string, string> = { check: "script" }, more: obje
         monitors.find((one) => one.name === name)!.status = verdict.status;
       });
       then();
-      watch.follow();
+      watch.logChanges();
     }
   };
   const troubles = () => watch.troubles().map(({ kind, unserved }) => `${kind}${unserved ? " unserved" : ""}`);

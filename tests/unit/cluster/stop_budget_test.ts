@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
 import {
+  agentExitMs,
   agentSelfFenceMs,
   deadlineMs,
-  endMs,
   powerMs,
   selfFencingBudget,
   switchBudget,
@@ -29,7 +29,8 @@ Deno.test("self-fencing and the action that follows its failure fit into the sto
       assert.ok(agentSelfFenceMs(budgetMs, action) + powerMs(stopMs) <= stopMs);
       assert.ok(switchMs(stopMs, action) < stopMs);
     }
-    const handedOver = agentSelfFenceMs(budgetMs, "stop-service") + endMs(stopMs) + switchMs(stopMs, "stop-service");
+    const handedOver = agentSelfFenceMs(budgetMs, "stop-service") + agentExitMs(stopMs) +
+      switchMs(stopMs, "stop-service");
     assert.ok(handedOver <= stopMs, `${handedOver} of ${stopMs}`);
   }));
 });
@@ -45,7 +46,7 @@ Deno.test("the steps at the fast timing match the documentation", () => {
   assert.deepEqual([
     powerMs(1_490),
     agentSelfFenceMs(1_117, "stop-service"),
-    endMs(1_490),
+    agentExitMs(1_490),
     switchMs(1_490, "stop-service"),
   ], [
     373,

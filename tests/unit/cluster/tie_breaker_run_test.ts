@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { acquainted } from "../../../core/cluster/votes/durable.ts";
+import { joinedDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import { clusterOf } from "../../sim/kinds.ts";
@@ -12,7 +12,7 @@ function claimsAtMs(tookMs: number): number {
     spec,
     me: "server1",
     incarnation: "1",
-    durable: acquainted("server1"),
+    durable: joinedDurableState("server1"),
     remembers: true,
     nowMs: 0,
     seed: 1,

@@ -3,7 +3,7 @@
  * watches the affected groups until they serve.
  */
 import assert from "node:assert/strict";
-import { afterNews, afterStep, undoOf } from "../../../core/cluster/files/undo.ts";
+import { afterHeartbeat, afterStep, undoOf } from "../../../core/cluster/files/undo.ts";
 
 const WATCH = {
   groups: [{ group: "g", server: "a", size: 3, affected: ["app", "new"], added: ["new"] }],
@@ -21,7 +21,9 @@ Deno.test("undo: a failure counts where the group served, or anywhere if the res
 
 Deno.test("undo: the watch and its failure end when the group serves, or a server is not watching", () => {
   const failed = afterStep(WATCH, "a", failing("app"));
-  for (const ended of [afterStep(failed, "a", state({ phase: "online", raised: 3 })), afterNews(failed, undefined)]) {
+  for (
+    const ended of [afterStep(failed, "a", state({ phase: "online", raised: 3 })), afterHeartbeat(failed, undefined)]
+  ) {
     assert.deepEqual([ended.groups, ended.failure], [[], undefined]);
   }
   assert.ok(afterStep(failed, "a", state({ phase: "online", raised: 3, awaited: {} })).failure);
@@ -31,7 +33,7 @@ Deno.test("undo: a change of storage rules it out once its start has succeeded o
   const watch = { ...WATCH, storage: [{ group: "g", index: 0 }] };
   assert.equal(afterStep(watch, "a", state({ phase: "activating", raised: 1 })).bar, undefined);
   assert.equal(afterStep(watch, "a", state({ phase: "activating", raised: 2 })).bar, "storage");
-  const barred = afterNews(watch, { groups: ["g"], bar: "storage" });
+  const barred = afterHeartbeat(watch, { groups: ["g"], bar: "storage" });
   assert.deepEqual(undoOf(barred, { generation: 2, order: [] }, {}, []), { waits: { kind: "barred", bar: "storage" } });
 });
 

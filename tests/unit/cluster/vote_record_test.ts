@@ -1,9 +1,14 @@
 /**
- * Tests `learn`, which updates a voter's record of a group (holder, epoch, won, released) from another server's record.
+ * Tests `updateRecord`, which updates a voter's record of a group (holder, epoch, won, released) from another server's record.
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { emptyVoteRecord, isPromisedTo, learn, type VoteRecord } from "../../../core/cluster/votes/vote_record.ts";
+import {
+  emptyVoteRecord,
+  isPromisedTo,
+  updateRecord,
+  type VoteRecord,
+} from "../../../core/cluster/votes/vote_record.ts";
 
 const server = fc.constantFrom("server1", "server2", "server3");
 const voteRecord: fc.Arbitrary<VoteRecord> = fc.record({
@@ -15,7 +20,7 @@ const voteRecord: fc.Arbitrary<VoteRecord> = fc.record({
 
 Deno.test("learn never lowers an epoch, and never takes a release back", () => {
   fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
-    const learnt = learn(mine, theirs, sender);
+    const learnt = updateRecord(mine, theirs, sender);
     assert.ok(learnt.epoch >= mine.epoch);
     if (learnt.epoch === mine.epoch && learnt.holder !== mine.holder) {
       assert.ok(mine.released && !mine.won && theirs.won && theirs.holder === sender, "the other has given it up");
@@ -28,7 +33,7 @@ Deno.test("learn never lowers an epoch, and never takes a release back", () => {
 
 Deno.test("learn accepts a later epoch only from its winner", () => {
   fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
-    const learnt = learn(mine, theirs, sender);
+    const learnt = updateRecord(mine, theirs, sender);
     if (learnt.epoch > mine.epoch) {
       assert.equal(theirs.holder, sender);
       assert.ok(theirs.won);
@@ -39,20 +44,20 @@ Deno.test("learn accepts a later epoch only from its winner", () => {
 Deno.test("if two servers claimed the same epoch, only a voter that has given it up accepts the winner", () => {
   const loser: VoteRecord = { epoch: 3, holder: "server3", won: false, released: true };
   const winner: VoteRecord = { epoch: 3, holder: "server2", won: true, released: false };
-  assert.deepEqual(learn(loser, winner, "server2"), winner);
-  assert.equal(learn(loser, winner, "server1").holder, "server3", "only from its own mouth");
+  assert.deepEqual(updateRecord(loser, winner, "server2"), winner);
+  assert.equal(updateRecord(loser, winner, "server1").holder, "server3", "only from its own mouth");
   for (const bound of [{ ...loser, released: false }, { ...loser, won: true }]) {
-    assert.equal(learn(bound, winner, "server2").holder, "server3");
+    assert.equal(updateRecord(bound, winner, "server2").holder, "server3");
   }
 });
 
 Deno.test("learn accepts a release of the same epoch from any server, and is idempotent", () => {
   const mine: VoteRecord = { epoch: 3, holder: "server1", won: true, released: false };
-  const afterRelease = learn(mine, { ...mine, released: true }, "server3");
+  const afterRelease = updateRecord(mine, { ...mine, released: true }, "server3");
   assert.ok(afterRelease.released);
   fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
-    const once = learn(mine, theirs, sender);
-    assert.deepEqual(learn(once, theirs, sender), once);
+    const once = updateRecord(mine, theirs, sender);
+    assert.deepEqual(updateRecord(once, theirs, sender), once);
   }));
 });
 

@@ -47,9 +47,9 @@ class Node {
   sync(): void {
     const { local, disk } = this.parts;
     local.remember();
-    const write = disk.next(false)!;
+    const write = disk.nextWrite(false)!;
     this.durable = write.state;
-    disk.ended(write.number);
+    disk.finishWrite(write.number);
   }
 
   /** The votes that it claims to hold. */
@@ -77,7 +77,7 @@ class Node {
       groups: {},
       leaving: this.gave,
       left: this.gave,
-      voteTransfer: this.parts.voteTransfer.news(),
+      voteTransfer: this.parts.voteTransfer.forHeartbeat(),
       third: false,
       detectionMs: spec.timing.detectionMs,
     });

@@ -1,12 +1,12 @@
 /** The findings of a preflight about a disk that is slow. */
 import assert from "node:assert/strict";
-import { slowMs } from "../../../core/cluster/votes/disk.ts";
+import { slowWriteMs } from "../../../core/cluster/votes/disk.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { CODES } from "../../../core/explain/codes.ts";
 import { speedFindings } from "../../../core/features/preflight/machine.ts";
 
 Deno.test("a synced write that takes longer than a quarter of a lease is a warning, with a code that baton explain knows", () => {
-  const limitMs = slowMs(TIMING_PRESETS.standard);
+  const limitMs = slowWriteMs(TIMING_PRESETS.standard);
   assert.equal(limitMs, 1_250);
   assert.deepEqual(speedFindings("state /var/lib/baton", limitMs, limitMs), []);
   const [finding, ...more] = speedFindings("state /var/lib/baton", 1_600.4, limitMs);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { DrillHow } from "../../../core/cluster/reasons/drill.ts";
+import type { DrillMethod } from "../../../core/cluster/reasons/drill.ts";
 import { type DrillHindrance, hindranceText, planDrill } from "../../../core/features/drill/refusals.ts";
 import type { Seen } from "../../../core/problems/seen.ts";
 import { healthy, viewAfter } from "./healthy.ts";
@@ -7,13 +7,13 @@ import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-function hindrance(seen: Seen, how: DrillHow = "move", group = "failover1"): DrillHindrance {
+function hindrance(seen: Seen, how: DrillMethod = "move", group = "failover1"): DrillHindrance {
   const plan = planDrill(seen, group, how);
   assert.ok("kind" in plan, JSON.stringify(plan));
   return plan;
 }
 
-function text(seen: Seen, how?: DrillHow, group?: string): string {
+function text(seen: Seen, how?: DrillMethod, group?: string): string {
   return hindranceText(hindrance(seen, how, group));
 }
 

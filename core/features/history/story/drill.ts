@@ -1,6 +1,6 @@
 /** Finds the drill (a failover rehearsal by `baton drill`) that caused an outage, and its result. */
 import type { Reason } from "../../../cluster/reasons.ts";
-import type { DrillHow } from "../../../cluster/reasons/drill.ts";
+import type { DrillMethod } from "../../../cluster/reasons/drill.ts";
 import { reasonIn, type Served } from "./serving.ts";
 import type { Placed, Timeline } from "./timeline.ts";
 
@@ -13,7 +13,7 @@ export interface Drill {
    *
    * @open
    */
-  how: DrillHow;
+  how: DrillMethod;
   /** The drill's result; null if none was recorded. */
   result: Extract<Reason, { kind: "drill-ended" }> | null;
 }

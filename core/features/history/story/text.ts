@@ -10,7 +10,7 @@ import type { Drill } from "./drill.ts";
 import type { Phase } from "./phases.ts";
 import type { OutageReport } from "./story.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
-import { numbered } from "../../../cluster/numbers.ts";
+import { formatWithCode } from "../../../cluster/numbers.ts";
 import { messageOf } from "../../../sentences/reason.ts";
 import { measured } from "../../../base/durations.ts";
 import { list, quoted } from "../../../sentences/words.ts";
@@ -162,7 +162,7 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: OutageRepor
 
 function actionText({ kind, cause, server, resource, failure, reason }: Phase, { group, from }: OutageReport): string {
   const former = from?.server ?? "the previously active server";
-  const failed = failure && ` ${numbered(failure.code, failure.message)}`;
+  const failed = failure && ` ${formatWithCode(failure.code, failure.message)}`;
   switch (kind) {
     case "stop":
       return failed

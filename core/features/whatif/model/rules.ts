@@ -6,7 +6,7 @@
  * @module
  */
 import { duration, measured } from "../../../base/durations.ts";
-import { within } from "../../../cluster/reasons/within.ts";
+import { findReason } from "../../../cluster/reasons/within.ts";
 import { timingFor } from "../../../cluster/timing.ts";
 import { SELF_FENCING_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
 import { list } from "../../../sentences/words.ts";
@@ -356,8 +356,8 @@ function line(
 }
 
 /** Returns the first reason of this kind why a server does not run the group at the end. */
-function waitsFor<Kind extends Parameters<typeof within>[1]>({ waits }: GroupOutcome, kind: Kind) {
-  return within(waits, kind);
+function waitsFor<Kind extends Parameters<typeof findReason>[1]>({ waits }: GroupOutcome, kind: Kind) {
+  return findReason(waits, kind);
 }
 
 function keyOf({ group }: GroupOutcome, key: string) {

@@ -118,7 +118,7 @@ function stopsWhileStamping(server: FileServer, stamping: "done" | "waits"): voi
 async function readsItsStamp(server: FileServer): Promise<void> {
   server.leaving = false;
   await server.restart();
-  server.revisions.seen({ generation: 1, changed: 1, servers, asked: servers });
+  server.revisions.observeStamp({ generation: 1, changed: 1, servers, asked: servers });
   server.applying.poll();
   await eventually("the commit", () => server.journal.length > 0).finally(() => server.applying.close());
   assert.equal(await Deno.readTextFile(server.path), fileWith(2));

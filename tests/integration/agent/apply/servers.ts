@@ -99,9 +99,9 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           remember() {},
           log() {},
         };
-        const peers = { mutual: (peer: string) => !servers.get(peer)!.away, confirmedMs: () => 0 };
+        const peers = { isMutuallyReachable: (peer: string) => !servers.get(peer)!.away, confirmedMs: () => 0 };
         const revisions = server.revisions = new ConfigRevisions(newRevisions(), local, {}, peers, {
-          rise: () => true,
+          adopt: () => true,
         });
         const proposals = new Proposals(local, {}, revisions);
         server.applying = await Applying.open({
@@ -124,8 +124,8 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           restart: () => {},
           handle: (event) => void (event.type === "generation" && revisions.updateGenerations(event)),
           revision: () => undefined,
-          preparedFate: () => proposals.preparedFate,
-          keepsPrepared: (gone) => proposals.keepsPrepared(gone),
+          preparedFate: () => proposals.preparedOutcome,
+          keepsPrepared: (gone) => proposals.whyKeepPrepared(gone),
           expect: () => {},
           renewDropIns: () => Promise.resolve(),
         });

@@ -1,7 +1,7 @@
 /**
  * Helpers for testing the channel (the encrypted RPC connection between agents) in one process, and a tampering relay.
  */
-import type { Trouble } from "../../../../core/cluster/reasons/happening.ts";
+import type { TrafficError } from "../../../../core/cluster/reasons/happening.ts";
 import * as z from "zod/mini";
 import { Channel, type ChannelSettings } from "../../../../core/agent/channel/channel.ts";
 import { type Handler, handler, type Rpc } from "../../../../core/agent/channel/question.ts";
@@ -44,11 +44,11 @@ export function open(
  */
 export async function pair(
   handlers: readonly Handler[],
-  work: (asking: Channel, asked: Channel, at: Endpoint, refused: Trouble[]) => Promise<void>,
+  work: (asking: Channel, asked: Channel, at: Endpoint, refused: TrafficError[]) => Promise<void>,
   more: { one?: Partial<ChannelSettings>; two?: Partial<ChannelSettings>; way?: (to: Endpoint) => Endpoint } = {},
 ): Promise<void> {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
-  const refused: Trouble[] = [];
+  const refused: TrafficError[] = [];
   const two = await open("server2", [b], { server1: [a] }, {
     handlers,
     refused: (trouble) => refused.push(trouble),

@@ -1,7 +1,7 @@
 /** Tests the preconditions that the cluster must meet before `baton apply` accepts a change. */
 import assert from "node:assert/strict";
 import { demands } from "../../../../core/features/apply/demands.ts";
-import type { FileObstacle } from "../../../../core/cluster/reasons/file.ts";
+import type { ApplyObstacle } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import { changeOf } from "../../../../core/config/change.ts";
 import { pluginLoader } from "../../../../core/config/context.ts";
@@ -14,7 +14,7 @@ import { fromText } from "../../config/from_text.ts";
 const view = { servers: [], groups: [{ name: "g", carrier: "server1", intent: { run: true } }] } as unknown as View;
 
 /** Returns the unmet preconditions of a change that replaces `from` with `to` in the minimal configuration. */
-async function demanded(from: string, to: string, mayMove = false, of?: string): Promise<FileObstacle[]> {
+async function demanded(from: string, to: string, mayMove = false, of?: string): Promise<ApplyObstacle[]> {
   const before = yaml({ monitors: "monitors: { m: { type: aws-az, zone: a } }" });
   assert.ok(before.includes(from));
   return demands(view, changeOf(await read(before), await read(before.replace(from, to))), { mayMove }, of);
@@ -39,7 +39,7 @@ Deno.test("a change that agents apply without a restart has no preconditions", a
 async function replaced(
   servers: string,
   known: { ready?: boolean; why?: Condition; activeServer?: string; status?: string },
-): Promise<FileObstacle[]> {
+): Promise<ApplyObstacle[]> {
   const config = (servers: string) =>
     fromText(
       yaml({
@@ -65,7 +65,7 @@ async function replaced(
 }
 
 Deno.test("a server leaves its mirror only if a remaining server has all data", async () => {
-  const lost: FileObstacle = { kind: "takes-data", group: "failover1", leave: ["server2"], stay: ["server1"] };
+  const lost: ApplyObstacle = { kind: "takes-data", group: "failover1", leave: ["server2"], stay: ["server1"] };
   assert.deepEqual(await replaced("[server1, server3]", { why: { kind: "copy", state: "outdated" } }), [lost]);
   assert.deepEqual(await replaced("[server1, server3]", { ready: true, status: "offline" }), [lost]);
   // The state of its replica is not known yet.

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
 import { READY_MS, takerOf, waitsFor } from "../../../../core/features/apply/take_up.ts";
-import type { FileWait } from "../../../../core/cluster/reasons/file.ts";
+import type { ReloadWait } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
 interface Facts {
@@ -19,7 +19,7 @@ interface Facts {
 }
 
 /** Returns what server1 waits for before it restarts. The restart order is server2, server3, server1. */
-function asked(facts: Facts): FileWait | null {
+function asked(facts: Facts): ReloadWait | null {
   const { running = ["new", "new"], activeServer = "server1", ready = true, mayMove = true, waitedMs = 0 } = facts;
   const board = new FileNewsBoard();
   for (const [index, server] of ["server2", "server3"].entries()) {

@@ -4,7 +4,7 @@ import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
 import { Rollout, type RolloutHost } from "../../../../core/features/apply/take_up.ts";
 import { info, type Reason, warning } from "../../../../core/cluster/reasons.ts";
-import type { FileWait } from "../../../../core/cluster/reasons/file.ts";
+import type { ReloadWait } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { ClusterConfig } from "../../../../core/config/config.ts";
 import { read, yaml } from "../../config/fakes.ts";
@@ -21,7 +21,7 @@ function withCheck(warnings: string[]): ClusterConfig {
 }
 
 interface Taken {
-  waits: FileWait | null;
+  waits: ReloadWait | null;
   noted: Reason[];
   did: string[];
 }
