@@ -17,7 +17,7 @@ import { voterSetOf } from "../cluster/votes/voter_set.ts";
 import { allowed, DEFAULT_SETTINGS } from "../plugin/settings.ts";
 import { type ClusterConfig, type GroupConfig, type MonitorConfig, type ResourceConfig, volumesOn } from "./config.ts";
 import { type Cursor, parseYaml } from "./document.ts";
-import { commonServers, differenceBetween, meaningOn } from "./outline.ts";
+import { canonicalJson, commonServers, differenceBetween } from "./outline.ts";
 import { Problems } from "./problem.ts";
 import { toSpec } from "./spec.ts";
 
@@ -25,11 +25,11 @@ import { toSpec } from "./spec.ts";
  * How disruptive a change is: it has no effect, is adopted live, requires groups to move, or requires agents to
  * restart.
  */
-export type Reach = "nothing" | "live" | "groups" | "agent";
+export type ChangeImpact = "nothing" | "live" | "groups" | "agent";
 
 /** A change of the configuration. */
 export interface Change {
-  reach: Reach;
+  reach: ChangeImpact;
   /** Monitors that were added, removed or changed. */
   monitors: string[];
   /** Groups whose own definition was added, removed or changed. */
@@ -78,19 +78,20 @@ export interface Change {
  * Compares two configurations of the same cluster. `allRestarted` means that every agent was restarted with the new
  * configuration; any number of voters may then change, unless a server is removed.
  */
-export function changeOf(before: ClusterConfig, after: ClusterConfig, presented = false): Change {
+export function changeOf(before: ClusterConfig, after: ClusterConfig, allRestarted = false): Change {
   const common = commonServers(before, after);
-  const text = (value: unknown) => meaningOn(common, value);
+  const text = (value: unknown) => canonicalJson(common, value);
   const { removed, replaced, givers, heirs, times, witness, disjoint } = differenceBetween(before, after);
   const [old, next] = [names(before.servers), names(after.servers)];
-  const movesOn = Object.fromEntries(old.map((server) => [server, movesOf(before, after, server)]));
-  const restarts = common.filter((server) => restartsFor(before, after, server));
+  const movesOn = Object.fromEntries(old.map((server) => [server, groupsToStopOn(before, after, server)]));
+  const restarts = common.filter((server) => needsRestart(before, after, server));
   // A server that is being replaced is not running.
   const staying = common.filter((server) => !replaced.includes(server));
   const moves = names(before.groups).filter((name) =>
     !removed.includes(name) && staying.some((server) => movesOn[server]!.includes(name))
   );
-  const isSame = meaningOn([...old, ...next], meaning(before)) === meaningOn([...old, ...next], meaning(after));
+  const isSame = canonicalJson([...old, ...next], withoutMetadata(before)) ===
+    canonicalJson([...old, ...next], withoutMetadata(after));
   const down: Change["down"] = [
     { groups: removed, lasts: false, why: "removed" },
     { groups: witness ? names(before.groups) : [], lasts: true, why: "witness" },
@@ -121,7 +122,7 @@ export function changeOf(before: ClusterConfig, after: ClusterConfig, presented 
     dropsWitness: before.witness !== undefined && after.witness === undefined,
     refusals: [
       ...refusals(before, after),
-      ...presented && common.length === old.length ? [] : voteRefusals(before, after),
+      ...allRestarted && common.length === old.length ? [] : voteRefusals(before, after),
     ],
     bearable: !disjoint,
     warnings: warnings(before, after, common),
@@ -129,11 +130,11 @@ export function changeOf(before: ClusterConfig, after: ClusterConfig, presented 
 }
 
 /** Returns the groups that must be offline on a server before it applies the new configuration. */
-function movesOf(before: ClusterConfig, after: ClusterConfig, server: string): string[] {
+function groupsToStopOn(before: ClusterConfig, after: ClusterConfig, server: string): string[] {
   return names(before.groups.filter((group) => {
     const next = after.groups.find(({ name }) => name === group.name);
     if (next === undefined || group.servers.includes(server) !== next.servers.includes(server)) return true;
-    return started(before, group, server) !== started(after, next, server, group);
+    return groupSettings(before, group, server) !== groupSettings(after, next, server, group);
   }));
 }
 
@@ -160,23 +161,25 @@ function isMirrored({ resources }: GroupConfig): boolean {
  * Returns whether the agent on `server` must restart for the change. An agent can't replace what it opened at startup,
  * and its engine must keep its promises for as long as it runs.
  */
-function restartsFor(before: ClusterConfig, after: ClusterConfig, server: string): boolean {
-  const [old, next] = [before, after].map((config) => meaningOn([server], opened(config, server)));
+function needsRestart(before: ClusterConfig, after: ClusterConfig, server: string): boolean {
+  const [old, next] = [before, after].map((config) => canonicalJson([server], startupSettings(config, server)));
   const mirrors = ({ groups }: ClusterConfig, of: ClusterConfig) =>
     JSON.stringify(groups.filter((one) => isMirrored(one) && names(of.groups).includes(one.name)).map(types));
-  return old !== next || !isReloadable(toSpec(before), toSpec(after)) || otherRights(before, after) ||
-    otherOptions(before, after) || mirrors(before, after) !== mirrors(after, before);
+  return old !== next || !isReloadable(toSpec(before), toSpec(after)) || permissionsChanged(before, after) ||
+    dropInLostOption(before, after) || mirrors(before, after) !== mirrors(after, before);
 }
 
 /** Returns the configuration without its path, digest and warnings. */
-function meaning(config: ClusterConfig): Partial<ClusterConfig> {
+function withoutMetadata(config: ClusterConfig): Partial<ClusterConfig> {
   const { path: _path, digest: _digest, warnings: _warnings, ...rest } = config;
   return rest;
 }
 
 /** Returns the settings that are fixed at startup, that is, those that a running agent can't change. */
-function opened(config: ClusterConfig, server: string): unknown {
-  const { groups: _g, monitors: _m, exclusions: _e, lastServer: _l, maxPowerActions: _p, ...rest } = meaning(config);
+function startupSettings(config: ClusterConfig, server: string): unknown {
+  const { groups: _g, monitors: _m, exclusions: _e, lastServer: _l, maxPowerActions: _p, ...rest } = withoutMetadata(
+    config,
+  );
   const { quorum: _q, tieBreaker: _t, plugins: _r, notify: _n, timing: _i, killStopMs: _k, ...kept } = rest;
   const { servers, fence, witness } = config;
   return {
@@ -196,9 +199,9 @@ function isLocalOrAll(host: string): boolean {
 /**
  * Returns true when a drop-in that both configurations use has lost an option. Its running code still has that option.
  */
-function otherOptions(before: ClusterConfig, after: ClusterConfig): boolean {
-  const next = new Map(typed(after).map(({ plugin, type }) => [`${plugin.kind} ${type}`, plugin.options]));
-  return typed(before).some(({ plugin: { kind, options, remote }, type }) =>
+function dropInLostOption(before: ClusterConfig, after: ClusterConfig): boolean {
+  const next = new Map(pluginUsers(after).map(({ plugin, type }) => [`${plugin.kind} ${type}`, plugin.options]));
+  return pluginUsers(before).some(({ plugin: { kind, options, remote }, type }) =>
     remote !== undefined && Object.keys(options).some((name) => !(name in (next.get(`${kind} ${type}`) ?? options)))
   );
 }
@@ -207,32 +210,32 @@ function otherOptions(before: ClusterConfig, after: ClusterConfig): boolean {
  * Returns true when the permissions changed for a type that both configurations use. Its code was loaded with the old
  * permissions, so without a restart a revoked permission would stay in effect.
  */
-function otherRights(before: ClusterConfig, after: ClusterConfig): boolean {
+function permissionsChanged(before: ClusterConfig, after: ClusterConfig): boolean {
   const [old, next] = [typesOf(before), typesOf(after)];
-  return [...old].some((type) => next.has(type) && rights(before, type) !== rights(after, type));
+  return [...old].some((type) => next.has(type) && permissionsKey(before, type) !== permissionsKey(after, type));
 }
 
 /** Returns the plugin types that a configuration uses. */
 export function typesOf(config: ClusterConfig): Set<string> {
-  return new Set(typed(config).map(({ type }) => type));
+  return new Set(pluginUsers(config).map(({ type }) => type));
 }
 
 /** Returns the source file of each drop-in that a configuration uses, by type. */
 export function dropInsIn(config: ClusterConfig): Map<string, string> {
   return new Map(
-    typed(config).flatMap(({ type, plugin }) => {
+    pluginUsers(config).flatMap(({ type, plugin }) => {
       const { origin } = plugin as { origin?: { file: string } };
       return origin ? [[type, origin.file] as const] : [];
     }),
   );
 }
 
-function typed({ groups, monitors, quorum, witness, fence }: ClusterConfig) {
+function pluginUsers({ groups, monitors, quorum, witness, fence }: ClusterConfig) {
   const all = [...groups.flatMap(({ resources }) => resources), ...monitors, ...quorum];
   return [...all, ...witness ? [witness] : [], ...fence ? [fence] : []];
 }
 
-function rights({ plugins }: ClusterConfig, type: string): string {
+function permissionsKey({ plugins }: ClusterConfig, type: string): string {
   const { allow, memoryMb } = plugins.get(type) ?? DEFAULT_SETTINGS;
   return JSON.stringify([allowed(allow), memoryMb]);
 }
@@ -243,7 +246,9 @@ function tieBreakers({ quorum, tieBreaker }: ClusterConfig): unknown {
 
 /** Returns whether a server starts `resource` with the same settings as `former`. */
 export function isSameResource(former: ResourceConfig | undefined, resource: ResourceConfig, server: string): boolean {
-  const [before, after] = [former, resource].map((one) => one && meaningOn([server], startedWith(one, server, former)));
+  const [before, after] = [former, resource].map((one) =>
+    one && canonicalJson([server], resourceSettings(one, server, former))
+  );
   return before === after;
 }
 
@@ -257,7 +262,7 @@ export function unchangedCount(before: GroupConfig, after: GroupConfig, server: 
  * Returns the settings with which a server starts a resource. An option that the type of `former` did not have is
  * ignored unless it is set explicitly, because its default stands for the type's earlier behavior.
  */
-function startedWith(resource: ResourceConfig, server: string, former: ResourceConfig | undefined): unknown {
+function resourceSettings(resource: ResourceConfig, server: string, former: ResourceConfig | undefined): unknown {
   const { name, type, options, written, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, pausable } = resource;
   const known = former?.plugin.options ?? {};
   const own = Object.entries(options.get(server) ?? {}).filter(([key]) =>
@@ -275,15 +280,17 @@ export function isSameCheck(former: MonitorConfig | undefined, monitor: MonitorC
 }
 
 /** Returns the settings with which a server starts and stops the resources of a group. */
-function started(config: ClusterConfig, group: GroupConfig, server: string, former = group): string {
-  const resources = group.resources.map((resource, index) => startedWith(resource, server, former.resources[index]));
+function groupSettings(config: ClusterConfig, group: GroupConfig, server: string, former = group): string {
+  const resources = group.resources.map((resource, index) =>
+    resourceSettings(resource, server, former.resources[index])
+  );
   // A mirror also depends on its peers, and derives its timeouts from the detection time.
   const mirror = isMirrored(group) && group.servers.includes(server) && [
     config.timing,
     config.servers.filter(({ name }) => group.servers.includes(name)),
     group.resources.filter(({ plugin }) => plugin.mirrored).map(({ options }) => ({ options })),
   ];
-  return meaningOn(group.servers, [resources, mirror]);
+  return canonicalJson(group.servers, [resources, mirror]);
 }
 
 function types({ resources }: GroupConfig): unknown {
@@ -355,7 +362,7 @@ function voteRefusals(before: ClusterConfig, after: ClusterConfig): string[] {
 
 function warnings(before: ClusterConfig, after: ClusterConfig, common: readonly string[]): string[] {
   const text = (quorum: ClusterConfig["quorum"]) =>
-    meaningOn(common, quorum.map(({ type, options }) => ({ type, options })));
+    canonicalJson(common, quorum.map(({ type, options }) => ({ type, options })));
   const found: string[] = [];
   if (before.quorum.length > 0 && after.quorum.length > 0 && text(before.quorum) !== text(after.quorum)) {
     found.push(
@@ -378,7 +385,7 @@ function changedNames(
 ): string[] {
   // Adding or removing a server must not count as a change to everything that runs on all servers.
   const text = (one: { name: string; servers?: readonly string[] }) =>
-    meaningOn(common, { ...one, servers: one.servers?.filter((server) => common.includes(server)) });
+    canonicalJson(common, { ...one, servers: one.servers?.filter((server) => common.includes(server)) });
   const old = new Map(before.map((one) => [one.name, text(one)]));
   const next = new Map(after.map((one) => [one.name, text(one)]));
   return [...new Set([...old.keys(), ...next.keys()])].filter((name) => old.get(name) !== next.get(name));
@@ -459,7 +466,7 @@ export function valuesByKey(text: string, label: string): Map<string, string> {
 function collect(cursor: Cursor, path: readonly string[], values: Map<string, string>): void {
   const key = path.join(".");
   if (cursor.form !== "map") {
-    values.set(key, shown(cursor));
+    values.set(key, formatValue(cursor));
     return;
   }
   const entries = cursor.entries();
@@ -470,10 +477,10 @@ function collect(cursor: Cursor, path: readonly string[], values: Map<string, st
   for (const entry of entries) collect(entry.value, [...path, entry.key], values);
 }
 
-function shown(cursor: Cursor): string {
-  if (cursor.form === "list") return `[${cursor.items().map(shown).join(", ")}]`;
+function formatValue(cursor: Cursor): string {
+  if (cursor.form === "list") return `[${cursor.items().map(formatValue).join(", ")}]`;
   if (cursor.form === "map") {
-    return `{ ${cursor.entries().map(({ key, value }) => `${key}: ${shown(value)}`).join(", ")} }`;
+    return `{ ${cursor.entries().map(({ key, value }) => `${key}: ${formatValue(value)}`).join(", ")} }`;
   }
   return cursor.form === "nothing" ? "(nothing)" : String(cursor.typed);
 }

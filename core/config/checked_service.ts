@@ -19,8 +19,10 @@ import { recovers } from "./recovery.ts";
 export function serviceOf(monitor: MonitorConfig, groups: ClusterConfig["groups"]): string | undefined {
   const { name, timing, options, recovery: { target } } = monitor, { subject, showsOutage } = observedBy(monitor);
   if (!("group" in target) || !showsOutage) return undefined;
-  const places = groups.find((one) => one.name === target.group)?.healthy?.monitors.includes(name);
-  if (timing === "active") return places || monitor.checks || recovers(monitor.recovery) ? target.group : undefined;
+  const decidesPlacement = groups.find((one) => one.name === target.group)?.healthy?.monitors.includes(name);
+  if (timing === "active") {
+    return decidesPlacement || monitor.checks || recovers(monitor.recovery) ? target.group : undefined;
+  }
   const isLocal = subject === "port" && options.keys().every((server) => loopbackPort(monitor, server) !== undefined);
-  return places && isLocal ? target.group : undefined;
+  return decidesPlacement && isLocal ? target.group : undefined;
 }

@@ -12,19 +12,19 @@ import type { MonitorConfig, ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { COMMON_MONITOR_KEYS, monitorTimes } from "./monitors.ts";
-import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, rulesOf } from "./per_server.ts";
+import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, validatorOf } from "./per_server.ts";
 import { readRecovery, type TargetGroup } from "./recovery.ts";
 import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
 import { readTyped } from "./typed.ts";
 
 /** The default `host` of a check, because the service runs on this server. */
-const HOST = "127.0.0.1";
+const DEFAULT_HOST = "127.0.0.1";
 /**
  * Upper limits for the default interval and timeout. A monitor type's own defaults are general-purpose, and could hide
  * a hang for minutes.
  */
-const INTERVAL_MS = 5_000;
-const TIMEOUT_MS = 20_000;
+const MAX_DEFAULT_INTERVAL_MS = 5_000;
+const MAX_DEFAULT_TIMEOUT_MS = 20_000;
 
 const KEYS = {
   type: {
@@ -48,10 +48,10 @@ const KEYS = {
 export const CHECK_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
   description: "health check that must pass before the resource counts as started, and then keeps monitoring the " +
-    `resource. Set the check's type and that type's options in this section; \`host\` defaults to ${HOST}`,
+    `resource. Set the check's type and that type's options in this section; \`host\` defaults to ${DEFAULT_HOST}`,
   plugin: "monitor",
-  later: ["successes"],
-  filled: ["host"],
+  newerKeys: ["successes"],
+  defaultedOptions: ["host"],
   keys: KEYS,
 };
 
@@ -79,7 +79,7 @@ export async function readCheck(
   if (plugin === undefined) return undefined;
   const servers = [...resource.options.keys()];
   const times = monitorTimes(values, plugin);
-  const here = plugin.options.host?.required ? { host: HOST } : {};
+  const hostDefault = plugin.options.host?.required ? { host: DEFAULT_HOST } : {};
   return {
     name,
     type,
@@ -91,12 +91,12 @@ export async function readCheck(
       specs: plugin.options,
       servers,
       commonKeys: Object.keys(KEYS),
-      given: new Map(servers.map((server) => [server, here])),
-      validate: rulesOf(plugin),
+      given: new Map(servers.map((server) => [server, hostDefault])),
+      validate: validatorOf(plugin),
     }, context),
     ...times,
-    intervalMs: values.interval ?? Math.min(times.intervalMs, INTERVAL_MS),
-    timeoutMs: values.timeout ?? Math.min(times.timeoutMs, TIMEOUT_MS),
+    intervalMs: values.interval ?? Math.min(times.intervalMs, MAX_DEFAULT_INTERVAL_MS),
+    timeoutMs: values.timeout ?? Math.min(times.timeoutMs, MAX_DEFAULT_TIMEOUT_MS),
     timing: "active",
     servers,
     ...defined({ successes: values.successes }),

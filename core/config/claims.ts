@@ -21,7 +21,7 @@ const ADDRESS = "IP address";
 const PORT = "TCP port";
 
 /** Functions that normalize the values of claims that can be written in several ways. */
-const SPELLINGS: Readonly<Record<string, (values: readonly string[]) => readonly string[]>> = {
+const NORMALIZERS: Readonly<Record<string, (values: readonly string[]) => readonly string[]>> = {
   [ADDRESS]: addressOf,
   "secondary private IP": addressOf,
   "service": ([name = ""]) => [name.replace(/\.service$/, "")],
@@ -59,9 +59,9 @@ export function checkClaims(
   const owners = new Map<string, Claimed>();
   for (const { config, at } of groups.flatMap(({ resources }) => resources)) {
     const reported = new Set<string>();
-    const reportOnce = (about: string, place: Place, message: string) => {
-      if (reported.has(about)) return;
-      reported.add(about);
+    const reportOnce = (dedupKey: string, place: Place, message: string) => {
+      if (reported.has(dedupKey)) return;
+      reported.add(dedupKey);
       context.problems.add(place, message, FAULT_CODES.fileName);
     };
     const volumes = [...config.options.keys()].flatMap((server) =>
@@ -87,7 +87,9 @@ export function checkClaims(
           const id = JSON.stringify([claim.what, scope, key]);
           const owner = owners.get(id);
           if (owner === undefined) owners.set(id, mine);
-          else if (owner.resource !== config) reportOnce(`${claim.what} ${value}`, place, twice(mine, owner));
+          else if (owner.resource !== config) {
+            reportOnce(`${claim.what} ${value}`, place, duplicateClaimMessage(mine, owner));
+          }
         }
       }
     }
@@ -110,7 +112,7 @@ function namesOf({ what, options: names }: Claim, options: Readonly<Record<strin
   const more = others.map((value) => value === undefined ? undefined : String(value)) as string[];
   return (Array.isArray(first) ? first : [first]).map((each) => {
     const value = typeof each === "object" ? JSON.stringify(each) : String(each);
-    return { value, key: SPELLINGS[what]?.([value, ...more]) ?? [value, ...more] };
+    return { value, key: NORMALIZERS[what]?.([value, ...more]) ?? [value, ...more] };
   });
 }
 
@@ -126,7 +128,7 @@ function textOf(
   return value + more.join("");
 }
 
-function twice({ claim, shown, server, resource }: Claimed, owner: Claimed): string {
+function duplicateClaimMessage({ claim, shown, server, resource }: Claimed, owner: Claimed): string {
   const where = resource.group === owner.resource.group ? "the same group" : `the group ${owner.resource.group}`;
   const scope = claim.within === "cluster" ? "" : ` on ${server}`;
   return `the ${claim.what} ${shown}${scope} already belongs to the resource "${owner.resource.name}" in ` +

@@ -19,14 +19,14 @@ import type { FileContext, PluginLoader } from "./context.ts";
 import { type Cursor, parseYaml } from "./document.ts";
 import { EXCLUSIONS_SHAPE, readExclusions } from "./dependencies.ts";
 import { FENCE_SHAPE, fencedVoteWarnings, readFence } from "./fence.ts";
-import { MONITORS_SHAPE, monitorTraps, readMonitors, withGrace } from "./monitors.ts";
+import { MONITORS_SHAPE, monitorWarnings, readMonitors, withGrace } from "./monitors.ts";
 import { checkStopTimes, killStopMs } from "./group_times.ts";
 import { checkHealthy, GROUPS_SHAPE, readGroups } from "./groups.ts";
 import { checkListeners, HTTPS_SHAPE, readHttps } from "./https.ts";
 import { LAST_SERVER_SHAPE, readLastServer } from "./last_server.ts";
 import { Names, unknownName } from "./names.ts";
 import { NOTIFY_SHAPE, readNotify } from "./notify.ts";
-import { Owned } from "./owned.ts";
+import { DistinctValues } from "./owned.ts";
 import { PLUGINS_SHAPE, PluginTypes } from "./plugins.ts";
 import { Problems } from "./problem.ts";
 import { QUORUM_SHAPE, readQuorum, voteWarnings } from "./quorum.ts";
@@ -196,7 +196,7 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
     settings: (type) => types.settings(type),
     servers: names,
     names: new Names(problems),
-    owned: new Owned(problems),
+    distinctValues: new DistinctValues(problems),
     warnings: [],
   };
   if (file.server !== undefined && names.length > 0 && !names.includes(file.server)) {
@@ -271,12 +271,12 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
     warnings: [
       ...(fence === undefined ? voteWarnings(names.length, quorum) : fencedVoteWarnings(names.length, quorum)),
       ...context.warnings,
-      ...top.doubts(),
+      ...top.suspiciousValues(),
       ...types.warnings(),
       ...oldKeyWarnings((path) => path.reduce<Cursor | undefined>((at, key) => at?.get(key), top)?.keyPlace.keyPath),
     ],
   };
-  config.warnings.push(...monitorTraps(written.get("monitors"), config), ...stopLoadWarnings(config));
+  config.warnings.push(...monitorWarnings(written.get("monitors"), config), ...stopLoadWarnings(config));
   return config;
 }
 
@@ -316,14 +316,14 @@ function checkLimits(
   groups: readonly GroupConfig[],
   { problems, warnings }: FileContext,
 ): void {
-  const many = servers.length > 1 ? groups.length : 0;
+  const groupCount = servers.length > 1 ? groups.length : 0;
   const advice = "combine resources that move together into one group, or split the cluster";
-  if (many > GROUPS.most) {
+  if (groupCount > GROUPS.most) {
     problems.add(
       written.get("groups")!.keyPlace,
-      `the state of ${many} groups does not fit in one heartbeat packet (the limit is ${GROUPS.most}); ${advice}`,
+      `the state of ${groupCount} groups does not fit in one heartbeat packet (the limit is ${GROUPS.most}); ${advice}`,
     );
-  } else if (many > GROUPS.safe) {
+  } else if (groupCount > GROUPS.safe) {
     warnings.push(
       `groups: the state of more than ${GROUPS.safe} groups might not fit in one heartbeat packet, which would ` +
         `make every server appear unreachable; ${advice}`,
@@ -342,16 +342,16 @@ function checkLimits(
 
 // `preflight`: how often a running agent checks whether it could take over its groups.
 
-const DEFAULT_MS = 600_000;
+const DEFAULT_PREFLIGHT_INTERVAL_MS = 600_000;
 /** Short enough for any purpose, and far below EC2's rate limits. */
-const LEAST_MS = 60_000;
+const MIN_PREFLIGHT_INTERVAL_MS = 60_000;
 
 /** Reads `preflight`. */
 function readPreflight(at: Cursor | undefined, context: FileContext): PreflightConfig {
-  if (at === undefined) return { intervalMs: DEFAULT_MS };
+  if (at === undefined) return { intervalMs: DEFAULT_PREFLIGHT_INTERVAL_MS };
   const { values, written } = readSection(at, PREFLIGHT_SHAPE, context);
   const intervalMs = values.interval;
-  if (intervalMs > 0 && intervalMs < LEAST_MS) {
+  if (intervalMs > 0 && intervalMs < MIN_PREFLIGHT_INTERVAL_MS) {
     const place = (written.get("interval") ?? at).place;
     context.problems.add(
       place,

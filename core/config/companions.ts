@@ -11,11 +11,11 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { defined } from "../base/defined.ts";
 import type { FileContext } from "./context.ts";
 import { monitorTimes } from "./monitors.ts";
-import { readPerServer, rulesOf } from "./per_server.ts";
+import { readPerServer, validatorOf } from "./per_server.ts";
 import { readRecovery, serversOfTarget, type TargetGroup } from "./recovery.ts";
 import { COMPANION, COMPANION_SHAPE, type ReadResource } from "./resources.ts";
 import { readValue } from "./shape/read.ts";
-import { loadReported, readBeside } from "./typed.ts";
+import { loadOrReport, readWithPluginOptions } from "./typed.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
 
 /**
@@ -26,7 +26,7 @@ export function companionName(resource: string): string {
 }
 
 /** A companion as the resource's type requests it, with its options for each server. */
-type Asked = Omit<CompanionMonitor, "options"> & { options: PerServer };
+type CompanionRequest = Omit<CompanionMonitor, "options"> & { options: PerServer };
 
 /**
  * Builds the companions of all resources. `written` holds the monitors that the user defined. All other names must
@@ -38,22 +38,23 @@ export async function readCompanions(
   groups: readonly TargetGroup[],
   context: FileContext,
 ): Promise<MonitorConfig[]> {
-  const wanted: { resource: ReadResource; asked: Asked | undefined; name: string }[] = [];
+  const wanted: { resource: ReadResource; request: CompanionRequest | undefined; name: string }[] = [];
   for (const resource of resources) {
     if (!hasCompanion(resource, context)) continue;
-    const asked = resource.sound ? await askEach(resource.config, resource, context) : undefined;
-    if (asked && resource.monitorAt === undefined && written.some((monitor) => replaces(monitor, asked))) continue;
-    wanted.push({ resource, asked, name: companionName(resource.config.name) });
+    const request = resource.isValid ? await requestCompanion(resource.config, resource, context) : undefined;
+    if (request && resource.monitorAt === undefined && written.some((monitor) => replaces(monitor, request))) continue;
+    wanted.push({ resource, request, name: companionName(resource.config.name) });
   }
-  const yields = ({ asked }: { asked: Asked | undefined }) => asked === undefined || asked.yieldsBy !== undefined;
+  const yields = ({ request }: { request: CompanionRequest | undefined }) =>
+    request === undefined || request.yieldsBy !== undefined;
   for (const one of [...wanted.filter((one) => !yields(one)), ...wanted.filter(yields)]) {
     while (yields(one) && context.names.get(one.name)) one.name += "w";
     const { place } = one.resource;
     context.names.claim(one.name, "automatic monitor", { ...place, keyPath: `${place.keyPath}.monitor` });
   }
   const companions: MonitorConfig[] = [];
-  for (const { name, resource, asked } of wanted) {
-    const companion = await readCompanion(name, resource, asked, written, groups, context);
+  for (const { name, resource, request } of wanted) {
+    const companion = await readCompanion(name, resource, request, written, groups, context);
     if (companion !== undefined) companions.push(companion);
   }
   return companions;
@@ -63,7 +64,7 @@ export async function readCompanions(
  * Returns whether a user-defined monitor makes a companion redundant: it has the same type, and the same values for the
  * `yieldsBy` options on all of the companion's servers.
  */
-function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: Asked): boolean {
+function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: CompanionRequest): boolean {
   return yieldsBy !== undefined && monitor.type === type && [...options].every(([server, values]) => {
     const theirs = monitor.options.get(server);
     return theirs && yieldsBy.every((option) => JSON.stringify(theirs[option]) === JSON.stringify(values[option]));
@@ -71,12 +72,12 @@ function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: Asked): b
 }
 
 /** Returns whether the companion of a resource runs the `monitor` action of the resource's own program. */
-function asksProgram(resource: ResourceConfig): boolean {
+function runsMonitorAction(resource: ResourceConfig): boolean {
   return [...resource.options.keys()].some((server) => traitsOf(resource, server).monitorsItself);
 }
 
 /** Returns whether a monitor runs the program of a resource with the same options, on all its servers. */
-function asksTheSame(monitor: MonitorConfig, { type, options }: ResourceConfig): boolean {
+function runsSameProgram(monitor: MonitorConfig, { type, options }: ResourceConfig): boolean {
   return replaces(monitor, { type, options, yieldsBy: [...options.values()].flatMap(Object.keys) });
 }
 
@@ -104,18 +105,18 @@ function hasCompanion({ config, monitorAt }: ReadResource, context: FileContext)
 async function readCompanion(
   name: string,
   resource: ReadResource,
-  asked: Asked | undefined,
+  request: CompanionRequest | undefined,
   written: readonly MonitorConfig[],
   groups: readonly TargetGroup[],
   context: FileContext,
 ): Promise<MonitorConfig | undefined> {
   const { config, monitorAt } = resource;
-  const plugin = asked && await loadReported(asked.type, "monitor", resource.typeAt, context);
+  const plugin = request && await loadOrReport(request.type, "monitor", resource.typeAt, context);
   const at = monitorAt?.form === "scalar" ? undefined : monitorAt;
-  const section = at && readBeside(at, COMPANION, plugin, context);
-  const home = { kind: "resource", group: config.group, resource: config.name } as const;
+  const section = at && readWithPluginOptions(at, COMPANION, plugin, context);
+  const defaultTarget = { kind: "resource", group: config.group, resource: config.name } as const;
   const recoveryAt = section?.written.get("recovery");
-  const { recovery, ...scripts } = readRecovery(recoveryAt, home, groups, context, asked?.reactivations);
+  const { recovery, ...scripts } = readRecovery(recoveryAt, defaultTarget, groups, context, request?.reactivations);
   if (serversOfTarget(recovery.target, groups) === undefined) {
     context.problems.add(
       (section?.written.get("recovery") ?? resource.typeAt).place,
@@ -124,20 +125,23 @@ async function readCompanion(
       FAULT_CODES.fileSense,
     );
   }
-  if (asked === undefined || plugin === undefined) return undefined;
+  if (request === undefined || plugin === undefined) return undefined;
   const { timing: _, ...times } = monitorTimes(section?.values ?? {}, plugin as MonitorPlugin);
   // An address or a mirror is in place as soon as its activation ends. If it is not, a grace period would only prolong
   // the outage.
-  const graceless = asked.grace === false || config.address || config.plugin.mirrored !== undefined;
-  const hasOwnPace = section?.values.interval !== undefined || section?.values.retries !== undefined;
-  const isWatched = !hasOwnPace && asksProgram(config) && !written.some((monitor) => asksTheSame(monitor, config));
+  const graceless = request.grace === false || config.address || config.plugin.mirrored !== undefined;
+  const hasExplicitTiming = section?.values.interval !== undefined || section?.values.retries !== undefined;
+  const isWatched = !hasExplicitTiming && runsMonitorAction(config) &&
+    !written.some((monitor) => runsSameProgram(monitor, config));
   // If the configuration specifies the first recovery steps, add no in-place repair to them.
-  const hasOwnSteps = ["target", "script", "reactivations", "before"].some((key) => recoveryAt?.get(key) !== undefined);
-  const symptoms = hasOwnSteps ? undefined : config.plugin.repair?.symptoms;
+  const hasExplicitSteps = ["target", "script", "reactivations", "before"].some((key) =>
+    recoveryAt?.get(key) !== undefined
+  );
+  const symptoms = hasExplicitSteps ? undefined : config.plugin.repair?.symptoms;
   const tolerated = section?.values.retries ?? 0;
   return {
     name,
-    type: asked.type,
+    type: request.type,
     plugin,
     companion: true,
     companionOf: config.name,
@@ -147,16 +151,16 @@ async function readCompanion(
       specs: plugin.options,
       servers: [...config.options.keys()],
       commonKeys: [],
-      given: asked.options,
-      validate: rulesOf(plugin),
+      given: request.options,
+      validate: validatorOf(plugin),
     }, context),
     ...times,
     ...defined({ successes: section?.values.successes, graceless: graceless || undefined }),
-    ...asksProgram(config) ? { trustsStart: true } : {},
+    ...runsMonitorAction(config) ? { trustsStart: true } : {},
     ...isWatched ? { watches: { group: config.group, resource: config.name } } : {},
-    ...(plugin as MonitorPlugin).events && !hasOwnPace && !hasOwnSteps ? { followsEvents: true } : {},
+    ...(plugin as MonitorPlugin).events && !hasExplicitTiming && !hasExplicitSteps ? { followsEvents: true } : {},
     ...symptoms && { repairs: { group: config.group, resource: config.name, symptoms, tolerated } },
-    timing: asked.everywhere ? "always" : "active",
+    timing: request.everywhere ? "always" : "active",
     servers: [...config.options.keys()],
     recovery,
     ...scripts,
@@ -164,11 +168,11 @@ async function readCompanion(
 }
 
 /** Queries the resource's plugin for its companion on each server. */
-async function askEach(
+async function requestCompanion(
   config: ResourceConfig,
   resource: ReadResource,
   context: FileContext,
-): Promise<Asked | undefined> {
+): Promise<CompanionRequest | undefined> {
   const options = new Map<string, Record<string, unknown>>();
   const types = new Set<string>();
   let rest: Omit<CompanionMonitor, "type" | "options"> = {};

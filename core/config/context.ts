@@ -7,7 +7,7 @@ import type { PluginKind } from "../plugin/contract.ts";
 import { loadPlugin, type PluginOf, type PluginSources } from "../plugin/registry.ts";
 import type { PluginSettings } from "../plugin/settings.ts";
 import type { Names } from "./names.ts";
-import type { Owned } from "./owned.ts";
+import type { DistinctValues } from "./owned.ts";
 import type { ReadContext } from "./shape/read.ts";
 
 /** Loads the plugin of a type. If it throws, the error message is reported as a configuration problem. */
@@ -32,7 +32,7 @@ export interface FileContext extends ReadContext {
   /** The names that must be unique in the cluster. */
   names: Names;
   /** The values that must differ between servers, such as network interfaces. */
-  owned: Owned;
+  distinctValues: DistinctValues;
   /** Messages that begin with their key path, for `ClusterConfig.warnings`. */
   warnings: string[];
 }

@@ -32,14 +32,14 @@ export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "grou
   const { target } = monitor.recovery;
   const resources = groups.find(({ name }) => "group" in target && name === target.group)?.resources ?? [];
   const own = resources.findIndex(({ name }) => name === resourceOf(monitor));
-  const isWide = asksService(monitor, { groups });
-  return resources.filter(({ address }, at) => at === own || (isWide && !address && (own < 0 || at < own)));
+  const coversEarlier = dependsOnService(monitor, { groups });
+  return resources.filter(({ address }, at) => at === own || (coversEarlier && !address && (own < 0 || at < own)));
 }
 
 /**
  * Returns whether a monitor may depend on a running service. One listed under `healthy` decides the placement instead.
  */
-export function asksService(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): boolean {
+export function dependsOnService(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): boolean {
   return observedBy(monitor).needsService && !groups.some(({ healthy }) => healthy?.monitors.includes(monitor.name));
 }
 

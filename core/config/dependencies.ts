@@ -10,7 +10,7 @@ import { EXCLUSION_KEYS, START_AFTER_KEYS } from "../cluster/keys.ts";
 import type { ExclusionSpec, StartAfter, StopAfter } from "../cluster/spec.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
-import { circle } from "./resources.ts";
+import { findCycle } from "./resources.ts";
 import { readSection, readTable, readValue, wrongForm } from "./shape/read.ts";
 import type { ListShape, SectionShape, ShapeKeys, TableShape, WordOrSectionShape } from "./shape/shape.ts";
 import { unknownName } from "./names.ts";
@@ -130,14 +130,18 @@ export function readStopAfter(at: Cursor | undefined, context: FileContext): Sto
 }
 
 /** A group and the groups that it waits for. */
-export interface Waiting {
+export interface GroupDependencies {
   name: string;
   startAfter?: readonly StartAfter[];
   stopAfter?: StopAfter;
 }
 
 /** Reports groups that do not exist, and groups that would wait for each other. `at` is the table of groups. */
-export function checkDependencies(at: Cursor | undefined, groups: readonly Waiting[], context: FileContext): void {
+export function checkDependencies(
+  at: Cursor | undefined,
+  groups: readonly GroupDependencies[],
+  context: FileContext,
+): void {
   const names = groups.map(({ name }) => name);
   const awaited = {
     startAfter: (name: string) =>
@@ -153,7 +157,7 @@ export function checkDependencies(at: Cursor | undefined, groups: readonly Waiti
       if (unknown !== undefined) {
         context.problems.add(place, unknownName("group", unknown, names), FAULT_CODES.fileName);
       }
-      const path = circle(name, awaited[key]);
+      const path = findCycle(name, awaited[key]);
       if (path[0] !== name || path.some((member) => reported.has(member))) continue;
       for (const member of path) reported.add(member);
       context.problems.add(

@@ -22,7 +22,7 @@ import {
 } from "../cluster/timing.ts";
 import { QUICK_CHECK_INTERVAL_MS } from "../plugin/look.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
-import { describeGroupTimes, describeRelease } from "./group_times.ts";
+import { describeAgentDeath, describeGroupTimes } from "./group_times.ts";
 import {
   activationOf,
   type Attempts,
@@ -42,16 +42,16 @@ import { describeWatchdog } from "./watchdog.ts";
  */
 export function describeTiming(config: ClusterConfig): string[] {
   const { intervalMs, leaseMs, pauseMs, stopMs, detectionMs } = config.timing;
-  const holder = `lease ${duration(leaseMs)} + tolerated agent stall ${duration(pauseMs)} + ` +
+  const selfFenceTerms = `lease ${duration(leaseMs)} + tolerated agent stall ${duration(pauseMs)} + ` +
     `time to stop ${duration(stopMs)}`;
   return [
     `heartbeat interval: ${duration(intervalMs)}`,
     `lease: ${duration(leaseMs)} from the last heartbeat that a majority acknowledged`,
     `detection: ${duration(detectionMs)} without heartbeats, then a standby may take over`,
     `self-fencing: a server that loses quorum stops its groups within ${duration(leaseMs + pauseMs + stopMs)} of ` +
-    `its last acknowledged heartbeat (${holder}); if a resource does not stop, Baton takes the emergencyStop ` +
+    `its last acknowledged heartbeat (${selfFenceTerms}); if a resource does not stop, Baton takes the emergencyStop ` +
     `action (${config.emergencyStop})`,
-    `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift) = ` +
+    `safety: (${selfFenceTerms}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift) = ` +
     `${duration(safeDetectionMs(config.timing))} <= detection ${duration(detectionMs)}`,
     `lease renewal: the active server's lease (permission to run a group) lasts ${duration(leaseMs)}. Renewing it ` +
     `takes at most ${duration(worstConfirmationMs(config.timing))}, even if ${LOST_HEARTBEATS} heartbeats are lost ` +
@@ -117,7 +117,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
   const fence = fenceMs === 0 ? "" : ` + fence ${noLess(fenceMs)}`;
   return [
     describeGroupTimes(config, group),
-    ...[describeRelease(config, group) ?? []].flat(),
+    ...[describeAgentDeath(config, group) ?? []].flat(),
     `group ${group.name}: a start takes at most ${sumOfAttempts(group, activationOf(group))}`,
     `group ${group.name}: a stop takes at most ${sumOfAttempts(group, deactivationOf(group))}`,
     ...(others
@@ -152,8 +152,8 @@ function attempts({ timeoutMs, retries }: Attempts): string {
 
 function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDelayMs }: MonitorConfig): string {
   const longest = duration((intervalMs + timeoutMs) * (retries + 1));
-  const often = plugin.look !== undefined && intervalMs > QUICK_CHECK_INTERVAL_MS;
-  const localCheck = often
+  const hasLocalCheck = plugin.look !== undefined && intervalMs > QUICK_CHECK_INTERVAL_MS;
+  const localCheck = hasLocalCheck
     ? `; an additional local check, run every ${duration(QUICK_CHECK_INTERVAL_MS)}, detects some failures within ${
       duration(2 * QUICK_CHECK_INTERVAL_MS * (retries + 1))
     }`
@@ -167,7 +167,7 @@ function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDe
 // How long EC2 needs to change the routes of all groups, if one server takes them all over at once.
 
 /** The token bucket of mutating actions: "Request throttling for the Amazon EC2 API", in the EC2 Developer Guide. */
-const [AT_ONCE, A_SECOND] = [50, 5];
+const [EC2_BURST, EC2_REFILL_PER_SECOND] = [50, 5];
 
 /**
  * Returns the line for `baton check`, or none if EC2 accepts all changes at once. A resource that names no route table
@@ -179,9 +179,11 @@ export function describeRouteLoad({ groups }: Pick<ClusterConfig, "groups">): st
     const permissions = own === undefined ? [] : plugin.permissions?.(own) ?? [];
     return permissions.find(({ action }) => action === "ec2:ReplaceRoute")?.resources ?? [];
   }).length;
-  if (changes <= AT_ONCE) return [];
+  if (changes <= EC2_BURST) return [];
   return [
-    `routes: a failover of all groups changes at least ${changes} routes; EC2 accepts ${AT_ONCE} at once and ${A_SECOND} per ` +
-    `second after that, so the last route change waits ${duration(1_000 * (changes - AT_ONCE) / A_SECOND)}`,
+    `routes: a failover of all groups changes at least ${changes} routes; EC2 accepts ${EC2_BURST} at once and ${EC2_REFILL_PER_SECOND} per ` +
+    `second after that, so the last route change waits ${
+      duration(1_000 * (changes - EC2_BURST) / EC2_REFILL_PER_SECOND)
+    }`,
   ];
 }

@@ -6,7 +6,7 @@
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from "yaml";
 import { FAULT_CODES } from "../base/fault.ts";
 import { presentKey } from "../compat/keys.ts";
-import { lookAlike, valueDoubt } from "./near_misses.ts";
+import { lookAlike, valueWarning } from "./near_misses.ts";
 import type { Place, Problems } from "./problem.ts";
 
 /** The size limit of a configuration file: far more than 32 servers with hundreds of resources need. */
@@ -99,14 +99,14 @@ export class Cursor {
   }
 
   /** Returns a warning, with its key path, for each string in the document that is probably a mistake. */
-  doubts(): string[] {
+  suspiciousValues(): string[] {
     const found: string[] = [];
     visit(this.source.document, {
       Scalar: (role, { value, range }, parents) => {
         if (role === "key" || typeof value !== "string" || !range) return;
         const keys = parents.flatMap((one) => "key" in one && isScalar(one.key) ? [String(one.key.value)] : []);
-        const doubt = valueDoubt(keys.at(-1) ?? "", value, this.source.text.slice(range[0], range[1]));
-        if (doubt !== undefined) found.push(`${keys.join(".")}: ${doubt}`);
+        const warning = valueWarning(keys.at(-1) ?? "", value, this.source.text.slice(range[0], range[1]));
+        if (warning !== undefined) found.push(`${keys.join(".")}: ${warning}`);
       },
     });
     return [...new Set(found)];
@@ -176,14 +176,14 @@ export class Cursor {
     // The map's own keys take precedence, then the merged maps in their order.
     const all = new Map<string, Entry>();
     for (const map of merged.value.form === "list" ? merged.value.items() : [merged.value]) {
-      const isSound = map.form === "map" && merges.left-- > 0;
-      if (!isSound && !map.broken && merges.left >= -1) {
+      const isMergeable = map.form === "map" && merges.left-- > 0;
+      if (!isMergeable && !map.broken && merges.left >= -1) {
         this.source.problems.add(
           merged.place,
           `a YAML merge key accepts only other maps, and at most ${MAX_MERGES} of them`,
         );
       }
-      if (!isSound) continue;
+      if (!isMergeable) continue;
       const inner = new Cursor(this.source, map.#node, this.path, map.offset, this.keyPlace);
       for (const entry of inner.#readEntries(merges)) if (!all.has(entry.key)) all.set(entry.key, entry);
     }

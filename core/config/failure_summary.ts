@@ -7,7 +7,7 @@
 import { duration, noLess, noMore } from "../base/durations.ts";
 import { groupTiming } from "../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
-import { blipMs } from "./group_times.ts";
+import { toleratedOutageMs } from "./group_times.ts";
 import { survivesLoss, waitsForFence } from "./longest_outage.ts";
 import { crashBound, recoveryBound } from "./recovery_times.ts";
 
@@ -79,5 +79,5 @@ function onNetworkOutage(config: ClusterConfig, group: GroupConfig, isWindows: b
   const failover = group.servers.length > 1 && survivesLoss(config, group)
     ? `; a standby with quorum takes over after ${duration(times.detectionMs)}`
     : "";
-  return `the group runs for ${noMore(blipMs(times))} without quorum, then ${fencing}${failover}`;
+  return `the group runs for ${noMore(toleratedOutageMs(times))} without quorum, then ${fencing}${failover}`;
 }

@@ -8,18 +8,18 @@ import { FENCE_KEYS } from "../cluster/keys.ts";
 import type { FenceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
-import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
+import { INDIVIDUALLY_SHAPE, readPerServer, validatorOf } from "./per_server.ts";
 import { type Quorum, voteWarnings } from "./quorum.ts";
 import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
 import { readTyped } from "./typed.ts";
 
 /** Stopping an instance and confirming that it has stopped takes minutes at worst. */
-const TIMEOUT_MS = 300_000;
+const DEFAULT_TIMEOUT_MS = 300_000;
 /**
  * The default interval between checks that fencing would work. A revoked permission should be noticed long before it is
  * needed.
  */
-const INTERVAL_MS = 300_000;
+const DEFAULT_INTERVAL_MS = 300_000;
 
 const KEYS = {
   type: {
@@ -64,7 +64,7 @@ export async function readFence(at: Cursor | undefined, context: FileContext): P
     specs: plugin.options,
     servers: context.servers,
     commonKeys: Object.keys(KEYS),
-    validate: rulesOf(plugin),
+    validate: validatorOf(plugin),
   }, context);
   if (context.servers.length === 1) {
     context.warnings.push("fence: has no effect, because the cluster has only one server");
@@ -73,8 +73,8 @@ export async function readFence(at: Cursor | undefined, context: FileContext): P
     type,
     plugin,
     options,
-    timeoutMs: values.timeout ?? plugin.defaults?.timeoutMs ?? TIMEOUT_MS,
-    intervalMs: values.interval ?? plugin.defaults?.intervalMs ?? INTERVAL_MS,
+    timeoutMs: values.timeout ?? plugin.defaults?.timeoutMs ?? DEFAULT_TIMEOUT_MS,
+    intervalMs: values.interval ?? plugin.defaults?.intervalMs ?? DEFAULT_INTERVAL_MS,
     ...declaredIn(FENCE_KEYS, values),
   };
 }
@@ -84,6 +84,6 @@ export async function readFence(at: Cursor | undefined, context: FileContext): P
  * because the vote of a server that is confirmed to be off is not needed.
  */
 export function fencedVoteWarnings(servers: number, quorum: Quorum): string[] {
-  const alone = quorum.quorum.length === 0 && quorum.witness === undefined;
-  return servers === 2 && alone ? [] : voteWarnings(servers, quorum);
+  const hasNoExtraVote = quorum.quorum.length === 0 && quorum.witness === undefined;
+  return servers === 2 && hasNoExtraVote ? [] : voteWarnings(servers, quorum);
 }

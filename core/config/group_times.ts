@@ -57,7 +57,7 @@ const KILL_BASE_MS = 280;
 const KILL_RESOURCE_MS = Deno.build.os === "windows" ? 2 * STOP_COMMAND_MS : 10;
 
 /** Returns the resources that have a trait on any of their servers. */
-function having(
+function withTrait(
   resources: readonly ResourceConfig[],
   test: (traits: ResourceTraits & { address: boolean }) => boolean | undefined,
 ): ResourceConfig[] {
@@ -76,21 +76,21 @@ export function selfFencingOf(
   resources: readonly ResourceConfig[],
   { stopTime, maxPause = 0 }: { stopTime?: number | undefined; maxPause?: number | undefined },
 ): Pick<GroupConfig, "endsAtOnce" | "maxPauseMs"> {
-  const pauses = stopTime === undefined && maxPause > 0 && having(resources, (one) => !isPausable(one)).length === 0;
+  const pauses = stopTime === undefined && maxPause > 0 && withTrait(resources, (one) => !isPausable(one)).length === 0;
   if (pauses) return { endsAtOnce: true, maxPauseMs: maxPause };
-  return having(resources, (one) => !isKilledAtOnce(one)).length === 0 ? { endsAtOnce: true } : {};
+  return withTrait(resources, (one) => !isKilledAtOnce(one)).length === 0 ? { endsAtOnce: true } : {};
 }
 
 /** Returns a warning for each group that can't be paused on this system and has no `stopTime`. */
 export function stopTimeWarnings(config: ClusterConfig, isWindows = Deno.build.os === "windows"): string[] {
   if (config.servers.length < 2) return [];
   return config.groups.filter(({ stopTimeMs }) => stopTimeMs === undefined).flatMap(({ name, resources }) => {
-    const unpausable = having(resources, (one) => !isPausable(one) || (isWindows && one.fencedBy === "processes"));
+    const unpausable = withTrait(resources, (one) => !isPausable(one) || (isWindows && one.fencedBy === "processes"));
     if (unpausable.length === 0) return [];
     const machine = config.emergencyStop === "stop-service"
       ? ""
       : " If stopping the group takes too long, Baton reboots or shuts down the server.";
-    const arePrograms = having(unpausable, ({ programs }) => programs).length === unpausable.length;
+    const arePrograms = withTrait(unpausable, ({ programs }) => programs).length === unpausable.length;
     const declare = !isWindows && arePrograms && !unpausable.some(({ plugin }) => isDropIn(plugin))
       ? ". If a resource consists only of its processes, set `pausable: true` on it instead"
       : "";
@@ -131,11 +131,11 @@ export function checkStopTimes(
     const overMs = groupTiming({ timing }, group).detectionMs - MAX_DETECTION_MS;
     const place = at?.get(group.name)?.get("stopTime")?.place;
     if (overMs <= 0 || place === undefined) continue;
-    const mostS = Math.floor((group.stopTimeMs! - overMs) / 1_000);
+    const maxSeconds = Math.floor((group.stopTimeMs! - overMs) / 1_000);
     context.problems.add(
       place,
       `stopTime plus the detection time exceeds the maximum failover delay of ${duration(MAX_DETECTION_MS)}; set ` +
-        `${mostS > 0 ? `stopTime to ${mostS}s or less` : "a shorter detection time"}`,
+        `${maxSeconds > 0 ? `stopTime to ${maxSeconds}s or less` : "a shorter detection time"}`,
       FAULT_CODES.fileTimes,
     );
   }
@@ -162,9 +162,9 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
     ]
     : [
       "stop the group",
-      `. To allow more time for a graceful stop, set the group's \`stopTime\`${gain(config, times)}`,
+      `. To allow more time for a graceful stop, set the group's \`stopTime\`${describeLeaseGain(config, times)}`,
     ];
-  return `group ${group.name}: the group tolerates ${noMore(blipMs(times))} without quorum: its ` +
+  return `group ${group.name}: the group tolerates ${noMore(toleratedOutageMs(times))} without quorum: its ` +
     `${duration(leaseMs)} lease (permission to run), minus the time needed to renew it. A longer outage can lead to ` +
     `these steps, timed from the last renewal. (1) At ${duration(leaseMs)}, the lease expires, and the active server ` +
     `gets ${duration(stopMs)} to ${halt}. (2) At ${duration(detectionMs)}, a standby may take over${more}`;
@@ -174,7 +174,7 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
  * Returns the line of `baton check` about how soon a standby takes over after the active server's agent dies. Returns
  * undefined if no other server would take over.
  */
-export function describeRelease(config: ClusterConfig, group: GroupConfig): string | undefined {
+export function describeAgentDeath(config: ClusterConfig, group: GroupConfig): string | undefined {
   if (group.servers.length < 2 || !survivesLoss(config, group)) return undefined;
   const head = `group ${group.name}: if the agent on the active server dies,`;
   const wait = duration(groupTiming(config, group).detectionMs);
@@ -187,34 +187,36 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
       "faster takeover: (1) at least three servers, or a witness (a vote stored in S3, DynamoDB or etcd); (2) no " +
       "tie-breaker (a ping, TCP or HTTP check); (3) no `wait: always` in the fence section";
   }
-  const cloud = having(group.resources, ({ needsAgent }) => needsAgent)[0] ??
+  const needingAgent = withTrait(group.resources, ({ needsAgent }) => needsAgent)[0] ??
     group.resources.find(({ plugin }) => isDropIn(plugin));
-  if (cloud) {
+  if (needingAgent) {
     return `${head} a standby takes over only after ${wait}. A faster takeover is not possible, because Baton needs ` +
-      `the agent to ${isDropIn(cloud.plugin) ? "verify the stop of" : "deactivate"} the resource "${cloud.name}"`;
+      `the agent to ${
+        isDropIn(needingAgent.plugin) ? "verify the stop of" : "deactivate"
+      } the resource "${needingAgent.name}"`;
   }
   const programs = namesOf(
-    having(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
+    withTrait(group.resources, (one) => (one.programs || one.fencedBy === "processes") && !one.probed),
   );
-  const checked = namesOf(having(group.resources, ({ probed }) => probed));
-  const seen = programs &&
+  const checked = namesOf(withTrait(group.resources, ({ probed }) => probed));
+  const cgroupNote = programs &&
     `. The stop can't be confirmed if a process of ${programs} has left its cgroup (through a container or su)`;
   const monitorNote = checked &&
     `. To confirm the stop, the helper runs the monitor action of ${checked} and expects "not running"`;
   return `${head} a helper process that Baton runs on that server stops the group. A standby takes over as soon as ` +
-    `the stop is confirmed, or else after ${wait}${seen}${monitorNote}`;
+    `the stop is confirmed, or else after ${wait}${cgroupNote}${monitorNote}`;
 }
 
-function gain(config: ClusterConfig, now: Timing): string {
+function describeLeaseGain(config: ClusterConfig, now: Timing): string {
   const then = groupTiming(config, { stopTimeMs: 1 });
   return then.leaseMs > now.leaseMs
-    ? `. That setting also raises the tolerated time without quorum from ${noMore(blipMs(now))} to ` +
-      noMore(blipMs(then))
+    ? `. That setting also raises the tolerated time without quorum from ${noMore(toleratedOutageMs(now))} to ` +
+      noMore(toleratedOutageMs(then))
     : "";
 }
 
 /** Returns the longest loss of quorum that a lease survives, in milliseconds. */
-export function blipMs(times: Timing & { killsFirst?: boolean }): number {
+export function toleratedOutageMs(times: Timing & { killsFirst?: boolean }): number {
   // The last acknowledgement may be two intervals old when the outage begins. After the outage, the next heartbeat
   // follows within one interval, or sooner for a group with a long lease.
   const afterMs = times.killsFirst ? times.intervalMs / AT_RISK_HEARTBEAT_FACTOR : times.intervalMs;

@@ -86,7 +86,7 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
   // A drop-in may have an option with the same name as one of these keys, so they are validated only for built-in
   // types.
   const later: Record<string, JsonSchema> = {};
-  for (const key of shape.later ?? []) {
+  for (const key of shape.newerKeys ?? []) {
     later[key] = properties[key]!;
     properties[key] = { description: shape.keys[key]!.description };
   }
@@ -101,9 +101,9 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
     allOf: [
       ...types.map(([type, plugin]) => ({
         if: { properties: { type: { const: type } }, required: ["type"] },
-        then: optionsSchema(plugin.options, Object.keys(shape.keys), shape.filled),
+        then: optionsSchema(plugin.options, Object.keys(shape.keys), shape.defaultedOptions),
       })),
-      ...shape.later === undefined ? [] : [{
+      ...shape.newerKeys === undefined ? [] : [{
         if: { properties: { type: { enum: types.map(([type]) => type) } }, required: ["type"] },
         then: { properties: later },
       }],

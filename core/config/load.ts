@@ -81,7 +81,9 @@ export function defaultStateDir(os: typeof Deno.build.os, env: (name: string) =>
 async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
   let file: Deno.FsFile;
   try {
-    if (!(await Deno.stat(path)).isFile) throw broken(path, "is not a regular file; specify the path of cluster.yaml");
+    if (!(await Deno.stat(path)).isFile) {
+      throw fileError(path, "is not a regular file; specify the path of cluster.yaml");
+    }
     file = await Deno.open(path);
   } catch (error) {
     if (error instanceof ConfigError) throw error;
@@ -91,7 +93,7 @@ async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
     const remedy = error instanceof Deno.errors.PermissionDenied
       ? `run the command ${Deno.build.os === "windows" ? "as an administrator" : "with sudo"}`
       : "specify the path of cluster.yaml";
-    throw broken(path, `${reason}; ${remedy}`);
+    throw fileError(path, `${reason}; ${remedy}`);
   }
   using opened = file;
   const bytes = new Uint8Array(MAX_FILE_BYTES + 1);
@@ -102,7 +104,7 @@ async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
     length += count;
   }
   if (length > MAX_FILE_BYTES) {
-    throw broken(
+    throw fileError(
       path,
       `exceeds the size limit of ${MAX_FILE_BYTES / 1024} KiB; check that this is the path of cluster.yaml`,
     );
@@ -115,8 +117,8 @@ function decode(path: string, bytes: Uint8Array): string {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {
     const isWide = bytes[0] === 0xff || bytes[0] === 0xfe;
-    if (isWide) throw broken(path, "is encoded as UTF-16 (the default for > in PowerShell 5); save it as UTF-8");
-    throw broken(path, "is not UTF-8 text; save it as UTF-8");
+    if (isWide) throw fileError(path, "is encoded as UTF-16 (the default for > in PowerShell 5); save it as UTF-8");
+    throw fileError(path, "is not UTF-8 text; save it as UTF-8");
   }
 }
 
@@ -124,6 +126,6 @@ async function sha256(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
   return Buffer.from(await crypto.subtle.digest("SHA-256", bytes)).toString("hex");
 }
 
-function broken(path: string, message: string): ConfigError {
+function fileError(path: string, message: string): ConfigError {
   return new ConfigError([{ file: path, line: 1, column: 1, keyPath: "", message, code: FAULT_CODES.fileText }]);
 }

@@ -107,8 +107,8 @@ export function survivesLoss({ servers, quorum, witness, fence }: Cluster, { fai
  */
 export function waitsForFence({ fence, servers, quorum, witness }: Cluster): boolean {
   if (fence === undefined || servers.length === 1) return false;
-  const alone = servers.length === 2 && quorum.length === 0 && witness === undefined;
-  return fence.wait === "always" || quorum.length > 0 || alone;
+  const hasNoExtraVote = servers.length === 2 && quorum.length === 0 && witness === undefined;
+  return fence.wait === "always" || quorum.length > 0 || hasNoExtraVote;
 }
 
 /** Each server gives the servers ranked before it a head start, and then fencing takes at most its timeout. */

@@ -21,7 +21,10 @@ export function monitorsOfResource(
  * Returns the name of a resource whose state can't be detected on one of the group's servers, or undefined if there is
  * none.
  */
-export function unseenIn({ resources, servers }: GroupConfig, monitors: readonly MonitorConfig[]): string | undefined {
+export function unobservableResource(
+  { resources, servers }: GroupConfig,
+  monitors: readonly MonitorConfig[],
+): string | undefined {
   return resources.find((resource) => {
     if (resource.plugin.check) return false;
     const observers = monitorsOfResource(resource, monitors);

@@ -12,7 +12,7 @@ import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import { observedBy } from "./coverage.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
-import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
+import { INDIVIDUALLY_SHAPE, readPerServer, validatorOf } from "./per_server.ts";
 import { readRecovery, recovers, RECOVERY_SHAPE, serversOfTarget, type TargetGroup } from "./recovery.ts";
 import { readServerNames } from "./servers.ts";
 import { readTable } from "./shape/read.ts";
@@ -92,7 +92,7 @@ const MONITOR: SectionShape<typeof KEYS> = {
   form: "section",
   description: "a monitor (periodic health check); set its type and that type's options in this section",
   plugin: "monitor",
-  later: ["successes"],
+  newerKeys: ["successes"],
   keys: KEYS,
 };
 
@@ -145,7 +145,7 @@ async function readMonitor(
     specs: plugin.options,
     servers: runsOn,
     commonKeys: Object.keys(KEYS),
-    validate: rulesOf(plugin),
+    validate: validatorOf(plugin),
   }, context);
   return {
     name,
@@ -217,7 +217,7 @@ export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]
 const PROBE_TIMEOUTS: readonly string[] = ["connectTimeout", "requestTimeout"];
 
 /** Returns the warnings about the monitors under `at`, the key `monitors`. */
-export function monitorTraps(at: Cursor | undefined, { monitors, groups }: ClusterConfig): string[] {
+export function monitorWarnings(at: Cursor | undefined, { monitors, groups }: ClusterConfig): string[] {
   return monitors.flatMap((monitor) => {
     const { name, timing, recovery: { target, onTimeout, onUnknown } } = monitor;
     const written = at?.get(name);
@@ -225,8 +225,8 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
     const what = target.kind === "resource" ? target.resource : target.group;
     const path = written.place.keyPath;
     const found: string[] = [];
-    const ofStandby = groups.some(({ healthy }) => healthy?.monitors.includes(name));
-    if (timing === "always" && written.get("timing") === undefined && !ofStandby) {
+    const decidesPlacement = groups.some(({ healthy }) => healthy?.monitors.includes(name));
+    if (timing === "always" && written.get("timing") === undefined && !decidesPlacement) {
       found.push(
         `${path}: this monitor also runs on standbys, where ${what} is stopped, so it may be permanently in error ` +
           "there; set `timing: active` to run it only on the active server, or `timing: always` if this is intended",

@@ -90,7 +90,11 @@ export function unknownName(
   name: string,
   known: readonly string[],
 ): string {
-  const meant = nearest(name, known);
+  const suggestion = nearest(name, known);
   return `there is no ${kind} ${name}; ` +
-    `${meant === undefined ? `the defined ${kind}s are: ${known.join(", ") || "none"}` : `did you mean ${meant}?`}`;
+    `${
+      suggestion === undefined
+        ? `the defined ${kind}s are: ${known.join(", ") || "none"}`
+        : `did you mean ${suggestion}?`
+    }`;
 }

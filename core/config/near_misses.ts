@@ -6,7 +6,7 @@
  */
 import type { OptionSpec } from "../plugin/options.ts";
 
-const TRUTH: Readonly<Record<string, boolean>> = {
+const BOOLEAN_WORDS: Readonly<Record<string, boolean>> = {
   yes: true,
   on: true,
   true: true,
@@ -15,7 +15,7 @@ const TRUTH: Readonly<Record<string, boolean>> = {
   false: false,
 };
 /** Characters that have a special meaning in a shell. */
-const SHELL_SIGNS = /["'`$&|;<>()*?~\\\n]/;
+const SHELL_METACHARACTERS = /["'`$&|;<>()*?~\\\n]/;
 const SHELL_OPERATOR = /^(?:\d?>>?(?:&\d|\/\S+)?|<|&&?|\|\|?)$/;
 
 /** Characters that get pasted from a web page or a word processor, and are invisible or look like other characters. */
@@ -28,10 +28,10 @@ const LOOK_ALIKES: readonly [RegExp, string][] = [
 ];
 
 /** Returns the canonical form of a text that `spec` rejects; undefined if it has none, or is ambiguous. */
-export function meantBy(spec: OptionSpec, text: string): unknown {
+export function canonicalValue(spec: OptionSpec, text: string): unknown {
   const word = text.trim().toLowerCase();
-  if (spec.command) return SHELL_SIGNS.test(text) ? undefined : text.trim().split(/\s+/);
-  if (spec.type === "boolean") return Object.hasOwn(TRUTH, word) ? TRUTH[word] : undefined;
+  if (spec.command) return SHELL_METACHARACTERS.test(text) ? undefined : text.trim().split(/\s+/);
+  if (spec.type === "boolean") return Object.hasOwn(BOOLEAN_WORDS, word) ? BOOLEAN_WORDS[word] : undefined;
   if (spec.type === "integer" || spec.type === "number") {
     return /^-?\d+(?:\.\d+)?$/.test(word) ? Number(word) : undefined;
   }
@@ -41,7 +41,7 @@ export function meantBy(spec: OptionSpec, text: string): unknown {
 }
 
 /** Returns why a command will probably not do what its author means; undefined if it looks right. */
-export function commandDoubt(command: readonly string[]): string | undefined {
+export function commandWarning(command: readonly string[]): string | undefined {
   const [program = "", ...args] = command;
   const operator = args.find((arg) => SHELL_OPERATOR.test(arg));
   // `cmd /c` is a shell, and reads all of its arguments as one line.
@@ -56,7 +56,7 @@ export function commandDoubt(command: readonly string[]): string | undefined {
 }
 
 /** Returns why the value of a key will probably fail. `source` is the value as written in the file, with its quotes. */
-export function valueDoubt(key: string, value: string, source: string): string | undefined {
+export function valueWarning(key: string, value: string, source: string): string | undefined {
   if (source.startsWith('"') && /\b[A-Za-z]:\\(?!\\)/.test(source)) {
     return "in double quotes, a backslash turns the next letter into a control character; put the path in single " +
       "quotes";

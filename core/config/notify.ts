@@ -15,8 +15,8 @@ import { readSection, readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
 
 /** The prefix of a reference to a secret. */
-const SECRET_PLACE = /^(file|aws):(?=.)/;
-const SECRET = "file:PATH, or aws:NAME for AWS Secrets Manager";
+const SECRET_PREFIX = /^(file|aws):(?=.)/;
+const SECRET_SYNTAX = "file:PATH, or aws:NAME for AWS Secrets Manager";
 const ADDRESS = { test: /^[^\s@<>,]+@[^\s@<>,]+$/, expected: "an email address such as ops@example.com" } as const;
 
 const section = <const Keys extends ShapeKeys>(description: string, keys: Keys): SectionShape<Keys> => ({
@@ -29,7 +29,7 @@ const WEBHOOK = section("sends each notification as JSON in an HTTP POST request
   url: {
     type: "string",
     required: true,
-    description: `URL of the webhook; if the URL is secret, specify it as ${SECRET}`,
+    description: `URL of the webhook; if the URL is secret, specify it as ${SECRET_SYNTAX}`,
   },
   format: {
     type: "string",
@@ -40,12 +40,12 @@ const WEBHOOK = section("sends each notification as JSON in an HTTP POST request
   signingKey: {
     type: "string",
     description:
-      `key for signing each request according to the Standard Webhooks specification; specify it as ${SECRET}`,
+      `key for signing each request according to the Standard Webhooks specification; specify it as ${SECRET_SYNTAX}`,
   },
   token: {
     type: "string",
     description:
-      `bearer token for the webhook, or the integration key for the pagerduty format; specify it as ${SECRET}`,
+      `bearer token for the webhook, or the integration key for the pagerduty format; specify it as ${SECRET_SYNTAX}`,
   },
   caFile: { type: "path", description: "PEM file with additional CA certificates to trust" },
 });
@@ -72,7 +72,7 @@ const SMTP = section("sends each notification by email", {
       "start, usually on port 465; none: no encryption",
   },
   user: { type: "string", description: "user name for SMTP authentication; default: no authentication" },
-  password: { type: "string", description: `password for SMTP authentication; specify it as ${SECRET}` },
+  password: { type: "string", description: `password for SMTP authentication; specify it as ${SECRET_SYNTAX}` },
   caFile: { type: "path", description: "PEM file with additional CA certificates to trust" },
 });
 
@@ -151,9 +151,9 @@ export const NOTIFY_SHAPE: TableShape = {
 export function readNotify(at: Cursor | undefined, context: FileContext): ReceiverConfig[] {
   return readTable(at, NOTIFY_SHAPE, context).flatMap(({ key: name, value, place }) => {
     const { values, written } = readSection(value, RECEIVER, context);
-    const ways = ["webhook", "command", "smtp", "sns"].filter((way) => written.has(way));
-    if (ways.length !== 1 && value.form === "map") {
-      const has = ways.length === 0 ? "no destination" : ways.join(" and ");
+    const destinationKeys = ["webhook", "command", "smtp", "sns"].filter((key) => written.has(key));
+    if (destinationKeys.length !== 1 && value.form === "map") {
+      const has = destinationKeys.length === 0 ? "no destination" : destinationKeys.join(" and ");
       context.problems.add(
         place,
         `has ${has}; set exactly one of webhook, command, smtp and sns`,
@@ -175,9 +175,9 @@ export function readNotify(at: Cursor | undefined, context: FileContext): Receiv
 function checkKinds(kinds: string[] | undefined, at: Cursor | undefined, { problems }: FileContext): void {
   const known: string[] = [...EVENT_KINDS, ...PROBLEM_KINDS];
   for (const kind of kinds?.filter((kind) => !known.includes(kind)) ?? []) {
-    const meant = nearest(kind, known);
-    const right = meant === undefined ? `the valid kinds are ${known.join(", ")}` : `did you mean ${meant}?`;
-    problems.add(at!.place, `${kind} is not a kind of problem or event; ${right}`);
+    const suggestion = nearest(kind, known);
+    const advice = suggestion === undefined ? `the valid kinds are ${known.join(", ")}` : `did you mean ${suggestion}?`;
+    problems.add(at!.place, `${kind} is not a kind of problem or event; ${advice}`);
   }
 }
 
@@ -185,11 +185,11 @@ function checkKinds(kinds: string[] | undefined, at: Cursor | undefined, { probl
 function readSecret(at: Cursor | undefined, context: FileContext): SecretSource | undefined {
   if (at?.form !== "scalar") return undefined;
   const text = String(at.scalar);
-  const [prefix, kind] = SECRET_PLACE.exec(text) ?? [];
+  const [prefix, kind] = SECRET_PREFIX.exec(text) ?? [];
   if (kind === "file") return { file: resolve(context.baseDir, text.slice(prefix!.length)) };
   if (kind === "aws") return { aws: text.slice(prefix!.length) };
   const why = "is a secret and must not appear in cluster.yaml, which is copied and displayed; specify its location " +
-    `instead: ${SECRET}`;
+    `instead: ${SECRET_SYNTAX}`;
   context.problems.add(at.place, why, FAULT_CODES.fileSense);
 }
 
@@ -198,17 +198,17 @@ function readWebhook(at: Cursor | undefined, context: FileContext): Destination 
   const { values: { url: text, format, caFile }, written } = readSection(at, WEBHOOK, context);
   const [signingKey, token] = ["signingKey", "token"].map((key) => readSecret(written.get(key), context));
   if (format === "pagerduty" && !written.has("token")) {
-    context.problems.add(at.missing("token"), `is missing: specify the PagerDuty integration key as ${SECRET}`);
+    context.problems.add(at.missing("token"), `is missing: specify the PagerDuty integration key as ${SECRET_SYNTAX}`);
   }
   if (text === undefined) return undefined;
   const parsed = URL.parse(text);
   // A Slack webhook's URL is itself the secret.
-  const isSecret = SECRET_PLACE.test(text) || format === "slack" || (parsed !== null && parsed.password !== "");
+  const isSecret = SECRET_PREFIX.test(text) || format === "slack" || (parsed !== null && parsed.password !== "");
   const url = isSecret ? readSecret(written.get("url"), context) : text;
   if (!isSecret && !/^https?:$/.test(parsed?.protocol ?? "")) {
     context.problems.add(
       written.get("url")!.place,
-      `must be an https or http URL, or the location of a secret URL: ${SECRET}`,
+      `must be an https or http URL, or the location of a secret URL: ${SECRET_SYNTAX}`,
     );
   }
   return url === undefined ? undefined : { kind: "webhook", url, format, ...defined({ signingKey, token, caFile }) };

@@ -26,7 +26,7 @@ export function commonServers(before: ClusterConfig, after: ClusterConfig): stri
  * Serializes a value so that equivalent values give equal strings: plugins are compared by type, maps by their sorted
  * entries, and options only for these `servers`.
  */
-export function meaningOn(servers: readonly string[], value: unknown): string {
+export function canonicalJson(servers: readonly string[], value: unknown): string {
   return JSON.stringify(value, (key, inner) => {
     if (key === "plugin" && typeof inner?.kind === "string") return undefined;
     if (!(inner instanceof Map)) return inner;
@@ -41,12 +41,15 @@ function outlineOf(config: ClusterConfig, common: readonly string[]): ConfigOutl
   const { timing, killStopMs, witness, servers, groups } = config;
   return {
     votes: voterSetOf(toSpec(config)),
-    witness: witness && meaningOn(common, { type: witness.type, options: witness.options }),
+    witness: witness && canonicalJson(common, { type: witness.type, options: witness.options }),
     addresses: Object.fromEntries(servers.map(({ name, interconnect }) => [name, interconnect.map(endpointText)])),
     times: { timing, ...(killStopMs === undefined ? {} : { killStopMs }) },
     groups: groups.map(({ name, servers, resources }) => ({
       name,
-      definition: meaningOn(common, [servers, resources.map(({ name, type, options }) => ({ name, type, options }))]),
+      definition: canonicalJson(common, [
+        servers,
+        resources.map(({ name, type, options }) => ({ name, type, options })),
+      ]),
       resources: resources.map((resource) => ({
         type: resource.type,
         address: resource.address,

@@ -8,7 +8,7 @@ import { FAULT_CODES } from "../base/fault.ts";
 import type { Place, Problems } from "./problem.ts";
 
 /** Records which server each such value belongs to. */
-export class Owned {
+export class DistinctValues {
   readonly #owners = new Map<string, { server: string; place: Place }>();
 
   constructor(private readonly problems: Problems) {}

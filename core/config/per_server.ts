@@ -40,7 +40,7 @@ export interface PerServerRequest {
 }
 
 /** Returns a plugin's validation function, whether the plugin runs in this process or in a drop-in host. */
-export function rulesOf(plugin: PluginOf<PluginKind>): PerServerRequest["validate"] {
+export function validatorOf(plugin: PluginOf<PluginKind>): PerServerRequest["validate"] {
   return plugin.remote ? plugin.remote.validate : plugin.validate?.bind(plugin);
 }
 
@@ -59,7 +59,7 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
   const own = readIndividually(request, context);
   const result = new Map<string, Values>();
   const lacking = new Map<string, string[]>();
-  const sound = new Set<string>();
+  const validServers = new Set<string>();
   const fallback = defaults(specs, at, context);
   for (const server of servers) {
     const layer = own.get(server) ?? { values: {}, broken: new Set() };
@@ -74,7 +74,7 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
         lacking.set(name, [...lacking.get(name) ?? [], server]);
       }
     }
-    if (complete) sound.add(server);
+    if (complete) validServers.add(server);
     result.set(server, values);
   }
   for (const [name, missing] of lacking) {
@@ -87,7 +87,7 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
     context.problems.add(at.missing(name), message);
   }
   reportSharedValues(request, result, context);
-  await validateEach(request, result, sound, context);
+  await validateEach(request, result, validServers, context);
   return result;
 }
 
@@ -190,7 +190,7 @@ function reportSharedValues({ at, specs }: PerServerRequest, values: PerServer, 
     if (shared || typeof spec.distinct !== "string") continue;
     for (const [value, server] of owners) {
       if (value !== undefined) {
-        context.owned.claim(spec.distinct, value, shown(value), server, optionPlace(at, name, server));
+        context.distinctValues.claim(spec.distinct, value, shown(value), server, optionPlace(at, name, server));
       }
     }
   }
@@ -205,11 +205,11 @@ export function optionPlace(at: Cursor, option: string, server: string): Place {
 async function validateEach(
   request: PerServerRequest,
   values: PerServer,
-  sound: Set<string>,
+  validServers: Set<string>,
   context: FileContext,
 ): Promise<void> {
   const serversByMessage = new Map<string, string[]>();
-  for (const server of sound) {
+  for (const server of validServers) {
     for (const message of await validateSafely(request, values.get(server) ?? {})) {
       serversByMessage.set(message, [...serversByMessage.get(message) ?? [], server]);
     }

@@ -14,7 +14,7 @@ import type { PluginOf } from "../plugin/registry.ts";
 import type { ClusterConfig, QuorumConfig, WitnessConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
-import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
+import { INDIVIDUALLY_SHAPE, readPerServer, validatorOf } from "./per_server.ts";
 import type { Place } from "./problem.ts";
 import { readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
@@ -144,7 +144,7 @@ async function readEntry(name: string, place: Place, value: Cursor, context: Fil
     specs: plugin.options,
     servers: context.servers,
     commonKeys: Object.keys(KEYS),
-    validate: rulesOf(plugin),
+    validate: validatorOf(plugin),
   }, context);
   const placeOf = (key: string) => written.get(key)?.place;
   return { name, place, type, plugin, options, intervalMs: values.interval, timeoutMs: values.timeout, placeOf };
@@ -209,8 +209,8 @@ function readWitness(
 
 /** Returns warnings if the number of votes is a poor fit for the number of servers. */
 export function voteWarnings(servers: number, { quorum: tieBreakers, witness }: Quorum): string[] {
-  const alone = tieBreakers.length === 0 && witness === undefined;
-  if (servers > 1 && servers % 2 === 0 && alone) {
+  const hasNoExtraVote = tieBreakers.length === 0 && witness === undefined;
+  if (servers > 1 && servers % 2 === 0 && hasNoExtraVote) {
     const half = servers / 2;
     const after = half === 1
       ? "one server fails, the other has no quorum and can't take over"
@@ -247,7 +247,8 @@ interface WitnessEntry {
 /** Keys that say how tie-breakers count; they have no meaning with a witness. */
 const VOTE_KEYS = ["quorum", "tieBreaker", "survivor"];
 
-const ABOVE = `# Network partition resolution: a witness, which stores one small object per group. Only one side of a
+const WITNESS_COMMENT =
+  `# Network partition resolution: a witness, which stores one small object per group. Only one side of a
 # partition can update that object, so a network failure never leaves a group with two active servers.
 `;
 
@@ -260,7 +261,7 @@ interface Lines {
 /** Returns the part of the file that adds a witness. */
 export function witnessLines({ name, bucket, region }: WitnessEntry): string {
   const where = region === undefined ? "" : `, region: ${region}`;
-  return `${ABOVE}quorum:\n  ${name}: { type: s3, bucket: ${bucket}${where} }\n`;
+  return `${WITNESS_COMMENT}quorum:\n  ${name}: { type: s3, bucket: ${bucket}${where} }\n`;
 }
 
 /**

@@ -159,12 +159,12 @@ export interface ReadRecovery {
 /** Reads `recovery`. `reactivations` is the default number of reactivations if the target is `defaultTarget`. */
 export function readRecovery(
   at: Cursor | undefined,
-  home: RecoveryTarget,
+  defaultTarget: RecoveryTarget,
   groups: readonly TargetGroup[],
   context: FileContext,
   reactivations?: number,
 ): ReadRecovery {
-  const ofHome = { ...countsFor(home), ...defined({ maxReactivations: reactivations }) };
+  const defaultCounts = { ...countsFor(defaultTarget), ...defined({ maxReactivations: reactivations }) };
   if (at === undefined) {
     const { failoverTarget, finalAction, onUnknown } = RECOVERY_KEYS;
     const defaults = {
@@ -172,14 +172,14 @@ export function readRecovery(
       finalAction: finalAction.default,
       onUnknown: onUnknown.default,
     };
-    return { recovery: { target: home, ...ofHome, ...defaults } };
+    return { recovery: { target: defaultTarget, ...defaultCounts, ...defaults } };
   }
   const { values, written } = readSection(at, RECOVERY_SHAPE, context);
   const targetAt = written.get("target");
   const target = targetAt === undefined || values.target === undefined
-    ? home
-    : readTarget(values.target, targetAt, groups, context) ?? home;
-  const counts = target === home ? ofHome : countsFor(target);
+    ? defaultTarget
+    : readTarget(values.target, targetAt, groups, context) ?? defaultTarget;
+  const counts = target === defaultTarget ? defaultCounts : countsFor(target);
   if (target.kind === "local-server") {
     for (const key of ["reactivations", "failovers"] as const) {
       const count = values[key] ?? 0;
@@ -261,14 +261,14 @@ function readTarget(
   if (home !== undefined) return { kind: "resource", group: home.name, resource: text };
   const taken = context.names.get(text);
   const candidates = ["LocalServer", "all groups", ...groups.flatMap((group) => [group.name, ...group.resources])];
-  const meant = nearest(text, candidates);
-  const right = meant === undefined
+  const suggestion = nearest(text, candidates);
+  const advice = suggestion === undefined
     ? "use `LocalServer`, `all groups`, or the name of a group or resource"
-    : `did you mean ${meant}?`;
-  const wrong = taken === undefined
+    : `did you mean ${suggestion}?`;
+  const mistake = taken === undefined
     ? `there is no group or resource ${text}`
     : `"${text}" is the name of the ${taken.kind} in line ${taken.place.line}, not of a group or resource`;
-  context.problems.add(at.place, `${wrong}; ${right}`, FAULT_CODES.fileName);
+  context.problems.add(at.place, `${mistake}; ${advice}`, FAULT_CODES.fileName);
   return undefined;
 }
 

@@ -13,7 +13,7 @@ import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { COMMON_MONITOR_KEYS } from "./monitors.ts";
 import { unknownName } from "./names.ts";
-import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, rulesOf, writtenOptions } from "./per_server.ts";
+import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, validatorOf, writtenOptions } from "./per_server.ts";
 import type { Place } from "./problem.ts";
 import { readSection } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape, WordOrSectionShape } from "./shape/shape.ts";
@@ -113,7 +113,7 @@ export const COMPANION: SectionShape<typeof COMMON_MONITOR_KEYS> = {
   form: "section",
   description: "settings of the monitor that Baton adds automatically for this resource",
   open: true,
-  later: ["successes"],
+  newerKeys: ["successes"],
   keys: COMMON_MONITOR_KEYS,
 };
 
@@ -162,7 +162,7 @@ const RESOURCE: SectionShape<typeof KEYS> = {
   form: "section",
   description: "a resource, such as a service or an IP address; set its type and that type's options in this section",
   plugin: "resource",
-  later: ["leftovers", "check", "pausable"],
+  newerKeys: ["leftovers", "check", "pausable"],
   keys: KEYS,
 };
 
@@ -186,7 +186,7 @@ export interface ReadResource {
   dependsOn: readonly string[];
   dependsOnAt: Cursor | undefined;
   /** False when an option is invalid, so that the plugin can't be queried for its companion. */
-  sound: boolean;
+  isValid: boolean;
 }
 
 /** Reads one resource. Returns undefined when its plugin could not be loaded. */
@@ -219,7 +219,7 @@ export async function readResource(
     specs: plugin.options,
     servers: group.servers,
     commonKeys: Object.keys(KEYS),
-    validate: rulesOf(plugin),
+    validate: validatorOf(plugin),
   }, context);
   const config: ResourceConfig = {
     name,
@@ -266,7 +266,7 @@ export async function readResource(
     checkAt: Object.hasOwn(plugin.options, "check") ? undefined : written.get("check"),
     dependsOn: values.dependsOn ?? [],
     dependsOnAt: written.get("dependsOn"),
-    sound: context.problems.count === problemsBefore,
+    isValid: context.problems.count === problemsBefore,
   };
 }
 
@@ -334,7 +334,7 @@ export function activationOrder(
     );
     if (index < 0) {
       const [first] = left;
-      const path = first === undefined ? [] : circle(first.name, (name) => dependenciesOf(name, left));
+      const path = first === undefined ? [] : findCycle(first.name, (name) => dependenciesOf(name, left));
       const at = left.find(({ name }) => name === path[0])?.at;
       if (at !== undefined) {
         context.problems.add(
@@ -359,7 +359,7 @@ function dependenciesOf(name: string, resources: readonly Dependent[]): readonly
  * Returns a cycle that can be reached from `start`: its names, with the first one repeated at the end. Empty when there
  * is none.
  */
-export function circle(start: string, next: (name: string) => readonly string[]): string[] {
+export function findCycle(start: string, next: (name: string) => readonly string[]): string[] {
   const walk = (path: readonly string[]): string[] => {
     for (const name of next(path.at(-1) ?? "")) {
       const at = path.indexOf(name);

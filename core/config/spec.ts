@@ -10,8 +10,8 @@ import type { ClusterSpec, GroupSpec, MonitorSpec, ResourceSpec } from "../clust
 import { traitsOf } from "../plugin/stop_plan.ts";
 import { serviceOf } from "./checked_service.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "./config.ts";
-import { asksService, coverageOf } from "./coverage.ts";
-import { unseenIn } from "./lookers.ts";
+import { coverageOf, dependsOnService } from "./coverage.ts";
+import { unobservableResource } from "./lookers.ts";
 
 /**
  * Returns the part of a configuration that the engine needs. It removes what only the agent needs and copies the rest,
@@ -19,7 +19,7 @@ import { unseenIn } from "./lookers.ts";
  */
 export function toSpec(config: ClusterConfig): ClusterSpec {
   const monitors = config.monitors.map((monitor) => monitorSpec(monitor, config));
-  const needingService = monitors.filter((_, index) => asksService(config.monitors[index]!, config));
+  const needingService = monitors.filter((_, index) => dependsOnService(config.monitors[index]!, config));
   const groups = config.groups.map((group) => groupSpec(group, config, needingService));
   return { ...clusterPart(config), groups, monitors };
 }
@@ -39,7 +39,7 @@ export function clusterPart(config: ClusterConfig): Omit<ClusterSpec, "groups" |
 }
 
 /** The keys of a resource that only the agent needs. */
-const OF_RESOURCE = [
+const AGENT_ONLY_RESOURCE_KEYS = [
   "group",
   "type",
   "plugin",
@@ -53,7 +53,7 @@ const OF_RESOURCE = [
   "explicitTimeout",
 ] as const;
 /** The keys of a monitor that only the agent needs. */
-const OF_MONITOR = [
+const AGENT_ONLY_MONITOR_KEYS = [
   "type",
   "plugin",
   "options",
@@ -71,7 +71,7 @@ const OF_MONITOR = [
 function monitorSpec(monitor: MonitorConfig, config: ClusterConfig): MonitorSpec {
   const group = serviceOf(monitor, config.groups);
   return {
-    ...without(monitor, OF_MONITOR),
+    ...without(monitor, AGENT_ONLY_MONITOR_KEYS),
     ...coverageOf(monitor, config),
     ...group !== undefined && { service: { group, ...monitor.companion && { isAutomatic: true } } },
   };
@@ -79,12 +79,12 @@ function monitorSpec(monitor: MonitorConfig, config: ClusterConfig): MonitorSpec
 
 function groupSpec(group: GroupConfig, { monitors }: ClusterConfig, needingService: readonly MonitorSpec[]): GroupSpec {
   const resources = group.resources.map((resource, index) => ({
-    ...without(resource, OF_RESOURCE),
+    ...without(resource, AGENT_ONLY_RESOURCE_KEYS),
     ...defined({ service: managedService(resource, needingService) }),
     ...resource.plugin.preactivate &&
       { preactivatedFrom: group.resources.slice(0, index).findLastIndex(isBarrier) + 1 },
   }));
-  return { ...group, resources, ...defined({ unseen: unseenIn(group, monitors) }) };
+  return { ...group, resources, ...defined({ unseen: unobservableResource(group, monitors) }) };
 }
 
 function managedService(resource: ResourceConfig, needingService: readonly MonitorSpec[]): ResourceSpec["service"] {

@@ -33,12 +33,12 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
   const type = typeof written === "string" && !written.includes(":") ? written.toLowerCase() : written;
   let plugin: PluginOf<Kind> | undefined;
   if (typeof type === "string" && type !== "" && typeAt !== undefined) {
-    plugin = await loadReported(type, kind, typeAt, context);
+    plugin = await loadOrReport(type, kind, typeAt, context);
     if (isScriptType(plugin)) {
       plugin = plugin.withOptions(keysIn(at), Object.keys(shape.keys)) as Plugin as PluginOf<Kind>;
     }
     const clash = Object.keys(plugin?.options ?? {}).find((name) =>
-      Object.hasOwn(shape.keys, name) && !shape.later?.includes(name)
+      Object.hasOwn(shape.keys, name) && !shape.newerKeys?.includes(name)
     );
     if (clash !== undefined) {
       context.problems.add(
@@ -49,7 +49,7 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
       );
     }
   }
-  return { ...readBeside(at, shape, plugin, context), type: typeof type === "string" ? type : "", plugin };
+  return { ...readWithPluginOptions(at, shape, plugin, context), type: typeof type === "string" ? type : "", plugin };
 }
 
 /** Returns the keys of a section, including those under `individually`. */
@@ -64,19 +64,19 @@ function keysIn(at: Cursor): string[] {
  * Reads a section that contains the options of `plugin` next to its own keys. `plugin` is undefined if it could not be
  * loaded.
  */
-export function readBeside<const Keys extends ShapeKeys>(
+export function readWithPluginOptions<const Keys extends ShapeKeys>(
   at: Cursor,
   shape: SectionShape<Keys>,
   plugin: Pick<PluginOf<PluginKind>, "options"> | undefined,
   context: FileContext,
 ): Section<Keys> {
-  const isOption = (key: string) => shape.later?.includes(key) && (!plugin || Object.hasOwn(plugin.options, key));
+  const isOption = (key: string) => shape.newerKeys?.includes(key) && (!plugin || Object.hasOwn(plugin.options, key));
   const keys = Object.fromEntries(Object.entries(shape.keys).filter(([key]) => !isOption(key))) as Keys;
   return readSection(at, { ...shape, keys }, context, plugin === undefined ? "any" : Object.keys(plugin.options));
 }
 
 /** Loads a plugin. Reports a failure as a problem at `at`, where its type is named. */
-export async function loadReported<Kind extends PluginKind>(
+export async function loadOrReport<Kind extends PluginKind>(
   type: string,
   kind: Kind,
   at: Pick<Cursor, "place">,

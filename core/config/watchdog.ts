@@ -112,7 +112,7 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
 export function describeWatchdog(timing: Timing, { device, timeoutMs }: WatchdogConfig): string {
   return `watchdog ${device}: resets a hung server within ${duration(safetyMs(timing, timeoutMs))}. ` +
     `That is in time, because a standby waits ${duration(timing.detectionMs)} before taking over. The reset ` +
-    `time is ${safety(timing, timeoutMs)}`;
+    `time is ${safetyFormula(timing, timeoutMs)}`;
 }
 
 function safetyMs(timing: Timing, timeoutMs: number): number {
@@ -120,24 +120,24 @@ function safetyMs(timing: Timing, timeoutMs: number): number {
   return Math.ceil((wholeMs * (1 + CLOCK_DRIFT)) / (1 - CLOCK_DRIFT));
 }
 
-function safety(timing: Timing, timeoutMs: number): string {
+function safetyFormula(timing: Timing, timeoutMs: number): string {
   return `(lease ${duration(timing.leaseMs)} + watchdog timeout ${duration(timeoutMs)} + keepalive interval ` +
     `${duration(feedEveryMs(timing, timeoutMs))}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift)`;
 }
 
 /** Returns advice that names the timeouts that satisfy both inequalities, if there are any. */
 function remedy(timing: Timing): string {
-  const sound: number[] = [];
+  const validSeconds: number[] = [];
   for (let seconds = 1; seconds <= timing.detectionMs / 1_000; seconds++) {
     const ms = seconds * 1_000;
     const late = safetyMs(timing, ms) > timing.detectionMs;
-    if (!late && feedEveryMs(timing, ms) + timing.pauseMs < ms) sound.push(seconds);
+    if (!late && feedEveryMs(timing, ms) + timing.pauseMs < ms) validSeconds.push(seconds);
   }
-  const [least] = sound;
+  const [least] = validSeconds;
   if (least === undefined) {
     return "raise `timing.detection` or lower `timing.lease`. Changing only the watchdog timeout is not " +
       "enough";
   }
-  const most = sound.at(-1);
+  const most = validSeconds.at(-1);
   return least === most ? `use a timeout of ${least} s` : `use a timeout of ${least} s to ${most} s`;
 }

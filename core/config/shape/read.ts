@@ -8,7 +8,7 @@ import { nearest } from "../../base/nearest.ts";
 import type { OptionSpec } from "../../plugin/options.ts";
 import { parseOption } from "../../plugin/option_values.ts";
 import type { Cursor, Entry, Form } from "../document.ts";
-import { commandDoubt, meantBy } from "../near_misses.ts";
+import { canonicalValue, commandWarning } from "../near_misses.ts";
 import type { Problems } from "../problem.ts";
 import {
   isValueShape,
@@ -61,21 +61,21 @@ export function readValue(cursor: Cursor, shape: ValueShape, context: ReadContex
   const raw = rawValue(cursor, shape, context);
   if (raw === undefined) return undefined;
   const parsed = parseOption(shape, raw, context);
-  const canonical = parsed.ok || typeof raw !== "string" ? undefined : meantBy(shape, raw);
+  const canonical = parsed.ok || typeof raw !== "string" ? undefined : canonicalValue(shape, raw);
   const read = canonical === undefined ? parsed : parseOption(shape, canonical, context);
   if (read.ok) {
-    const doubt = shape.command && commandDoubt(read.value as string[]);
-    if (doubt) context.warnings?.push(`${cursor.place.keyPath}: ${doubt}`);
+    const warning = shape.command && commandWarning(read.value as string[]);
+    if (warning) context.warnings?.push(`${cursor.place.keyPath}: ${warning}`);
     return read.value;
   }
   const problem = shape.command && typeof raw === "string" && canonical === undefined
     ? "contains shell syntax, but commands run without a shell; use [sh, -c, 'COMMAND LINE'], or a list of the " +
       "program and its arguments"
     : read.problem;
-  const meant = typeof raw === "string" ? nearest(raw, (shape.oneOf ?? []).map(String)) : undefined;
+  const suggestion = typeof raw === "string" ? nearest(raw, (shape.oneOf ?? []).map(String)) : undefined;
   context.problems.add(
     cursor.place,
-    meant === undefined ? problem : `${problem}; did you mean ${meant}?`,
+    suggestion === undefined ? problem : `${problem}; did you mean ${suggestion}?`,
   );
   return undefined;
 }
@@ -115,9 +115,9 @@ function rawMap(cursor: Cursor, context: ReadContext): unknown {
 /** Reports an unknown key, and suggests a similar known one. */
 export function unknownKey(entry: Entry, known: Iterable<string>, context: ReadContext): void {
   const names = [...known];
-  const meant = nearest(entry.key, names);
-  const right = meant === undefined ? `the known keys are ${names.join(", ")}` : `did you mean ${meant}?`;
-  context.problems.add(entry.place, `is not a known key; ${right}`);
+  const suggestion = nearest(entry.key, names);
+  const advice = suggestion === undefined ? `the known keys are ${names.join(", ")}` : `did you mean ${suggestion}?`;
+  context.problems.add(entry.place, `is not a known key; ${advice}`);
 }
 
 /**
@@ -129,15 +129,15 @@ export function readSection<const Keys extends ShapeKeys>(
   at: Cursor,
   shape: SectionShape<Keys>,
   context: ReadContext,
-  beside: readonly string[] | "any" = [],
+  pluginOptions: readonly string[] | "any" = [],
 ): Section<Keys> {
   const written = new Map<string, Cursor>();
-  const known = [...Object.keys(shape.keys), ...(beside === "any" ? [] : beside)];
+  const known = [...Object.keys(shape.keys), ...(pluginOptions === "any" ? [] : pluginOptions)];
   const isShort = shape.short !== undefined && (at.form === "scalar" || at.form === "list");
   if (isShort) written.set(shape.short!, at);
   for (const entry of isShort ? [] : readEntries(at, `a map of keys: ${shape.description}`, context)) {
     if (known.includes(entry.key)) written.set(entry.key, entry.value);
-    else if (beside !== "any") unknownKey(entry, known, context);
+    else if (pluginOptions !== "any") unknownKey(entry, known, context);
   }
   const values: Record<string, unknown> = {};
   for (const [key, child] of Object.entries(shape.keys)) {

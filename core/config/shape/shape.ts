@@ -29,9 +29,9 @@ export interface SectionShape<Keys extends ShapeKeys = ShapeKeys> {
    * Keys that are newer than release 0.1.0. If a plugin has an option with such a name, the option takes precedence and
    * the key is not available.
    */
-  later?: readonly string[];
+  newerKeys?: readonly string[];
   /** Options that the plugin requires, but that may be omitted here because Baton supplies a default. */
-  filled?: readonly string[];
+  defaultedOptions?: readonly string[];
 }
 
 /** A map from names that the user chooses to sections. */

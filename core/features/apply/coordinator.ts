@@ -19,7 +19,7 @@ import type { ApplyObstacle, ApplyRefusal, ConfigMistake } from "../../cluster/r
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import type { View } from "../../cluster/view.ts";
 import { WITNESS_VOTE } from "../../cluster/votes/vote_names.ts";
-import type { Change, Reach } from "../../config/change.ts";
+import type { Change, ChangeImpact } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
 import { cannotStartText, fileRefusalText, mistakeText } from "../../sentences/file.ts";
 import type { ApplyRequest } from "./apply_request.ts";
@@ -43,7 +43,7 @@ import { watchOf } from "./watch_plan.ts";
 export interface ApplyOutcome {
   generation: number;
   digest: string;
-  reach: Reach;
+  reach: ChangeImpact;
   /** The order in which the agents restart. */
   order: string[];
   /** Servers that prepared the configuration but did not confirm the commit, and why. They fetch it later. */

@@ -8,7 +8,7 @@ import type { Watch, WatchedGroup } from "../../cluster/files/undo.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
 import { type Change, isSameCheck, isSameResource, unchangedCount } from "../../config/change.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "../../config/config.ts";
-import { meaningOn } from "../../config/outline.ts";
+import { canonicalJson } from "../../config/outline.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 
 /**
@@ -69,5 +69,5 @@ function changesVotes(before: ClusterConfig, after: ClusterConfig, change: Chang
   const { added, gone, replaced, tieBreakers, witness } = change;
   const servers = before.servers.map(({ name }) => name);
   return added.length + gone.length + replaced.length > 0 || tieBreakers || witness ||
-    meaningOn(servers, before.fence) !== meaningOn(servers, after.fence);
+    canonicalJson(servers, before.fence) !== canonicalJson(servers, after.fence);
 }

@@ -9,7 +9,7 @@ import { noMore } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { groupTiming } from "../../cluster/timing.ts";
 import type { GroupConfig } from "../../config/config.ts";
-import { blipMs } from "../../config/group_times.ts";
+import { toleratedOutageMs } from "../../config/group_times.ts";
 import { doubtful } from "../../plugin/finding.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { PreflightParts } from "./parts.ts";
@@ -47,7 +47,7 @@ function findingOf({ config }: Parts, { name: group }: GroupConfig, resource: st
     resource,
     FAULT_CODES.unpausable,
     `the group ${group} can't count on a pause on this server (${why}). It may run for only ` +
-      `${noMore(blipMs(groupTiming(config, {})))} without quorum, and is then stopped${machine}`,
+      `${noMore(toleratedOutageMs(groupTiming(config, {})))} without quorum, and is then stopped${machine}`,
     `allow time for the stop: add \`stopTime: 30s\` to the group ${group} in cluster.yaml`,
   );
   return { ...finding, group };

@@ -6,7 +6,7 @@
 import { defined } from "../../base/defined.ts";
 import { basename } from "node:path";
 import type { ClusterConfig } from "../../config/config.ts";
-import { describeRelease } from "../../config/group_times.ts";
+import { describeAgentDeath } from "../../config/group_times.ts";
 import { toSpec } from "../../config/spec.ts";
 import { zonesOf } from "../../config/servers.ts";
 import { type Present, presentOf } from "./model/present.ts";
@@ -139,7 +139,7 @@ export async function simulated(
  */
 function releaseLines(config: ClusterConfig, scenarios: readonly Scenario[]): string[] {
   if (!scenarios.some(({ faults }) => faults.some(({ fault }) => fault.kind === "kill"))) return [];
-  const lines = config.groups.flatMap((group) => describeRelease(config, group) ?? []);
+  const lines = config.groups.flatMap((group) => describeAgentDeath(config, group) ?? []);
   return lines.length === 0 ? [] : [
     "",
     "For a killed agent, the simulation assumes the worst-case takeover delay. The real delays are:",

@@ -267,7 +267,7 @@ Deno.test("ocf: all built-in keys of resources and monitors are reserved, so tha
   const taken = new Set(TAKEN_KEYS);
   // A key that a later release added yields to a parameter of the same name.
   const keys = [RESOURCES_SHAPE.of, MONITORS_SHAPE.of]
-    .flatMap(({ keys, later }) => Object.keys(keys).filter((key) => !later?.includes(key)));
+    .flatMap(({ keys, newerKeys }) => Object.keys(keys).filter((key) => !newerKeys?.includes(key)));
   assert.deepEqual(keys.filter((key) => !taken.has(key)), []);
   assert.deepEqual(["passwd", "password", "OCF_pass", "api_key", "secret"].filter((name) => !isSecret(name)), []);
   assert.deepEqual(["keyfile", "ip", "monkey"].filter(isSecret), []);

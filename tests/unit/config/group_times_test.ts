@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { groupTiming } from "../../../core/cluster/timing.ts";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
-import { describeRelease, stopTimeWarnings } from "../../../core/config/group_times.ts";
+import { describeAgentDeath, stopTimeWarnings } from "../../../core/config/group_times.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
 import { exampleLoader } from "./examples.ts";
@@ -53,7 +53,7 @@ Deno.test("group times: check promises no early release for what exists only in 
   const servers = [...config.servers, { ...config.servers[0], name: "server3" }];
   const releaseTextFor = async (type) => {
     const resources = [{ ...group.resources[0], plugin: await exampleLoader(type, "resource") }];
-    return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
+    return describeAgentDeath({ ...config, servers, quorum: [] }, { ...group, resources });
   };
   await wording(t, await releaseTextFor("aws-vip"));
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
