@@ -5,7 +5,7 @@
  * @module
  */
 import { handler } from "../../core/agent/channel/question.ts";
-import { stay } from "../../core/features/history/agent_history.ts";
+import { handleLongPoll } from "../../core/features/history/agent_history.ts";
 import { longPollRpc } from "../../core/features/history/questions.ts";
 import { type PreflightAnswer, preflightRpc } from "../../core/features/preflight/question.ts";
 import { Inbox } from "../../core/agent/inbox.ts";
@@ -54,7 +54,7 @@ export class StandIn implements AsyncDisposable {
       own: [at],
       peers: new Map([[agent.name, [agent.at]]]),
       intervalMs,
-      handlers: [handler(longPollRpc, stay), handler(preflightRpc, () => standIn.#preflight())],
+      handlers: [handler(longPollRpc, handleLongPoll), handler(preflightRpc, () => standIn.#preflight())],
       onHeartbeat: (heartbeat) => inbox.put({ type: "heartbeat", heartbeat }),
       onUnclear: () => {},
       onTrouble: () => {},

@@ -173,7 +173,7 @@ async function runAgent(
   dropIns: DropInHosts,
   options: Options,
   stop: Stop,
-  { source = {}, adjust, parts: more, fetchesFile, started }: Attempt,
+  { source = {}, adjust, parts: more, fetchConfig, started }: Attempt,
 ): Promise<AgentExit & { path: string }> {
   if (source.text === undefined) await trustFile(path);
   const read = await openConfig(path, dropIns, source);
@@ -190,7 +190,7 @@ async function runAgent(
   const keys = new KeyRing(await readKeys(config.keyFile), config.keyFile);
   // A replacement server may wait minutes for proof that the old instance is gone. It reports readiness first, or the
   // service manager would give up on this start.
-  if (await fetchesFile?.({ config, server, keys }, addresses, () => stop.manager?.ready())) {
+  if (await fetchConfig?.({ config, server, keys }, addresses, () => stop.manager?.ready())) {
     await dropIns.close();
     return { status: 0, reason: "it has joined", again: true, path: config.path };
   }

@@ -50,7 +50,7 @@ export interface Attempt {
    * Called before the agent starts, with the addresses of this machine. Calls `waits` if it may take long. Returns true
    * if it has fetched a different configuration.
    */
-  fetchesFile?(
+  fetchConfig?(
     parts: Pick<AgentParts, "config" | "server" | "keys">,
     addresses: readonly string[],
     waits: () => void,

@@ -1,6 +1,6 @@
 /** Serves the real HTTP endpoint for a simulated cluster, so that every run shows the same state. */
 import { findOutageReport } from "../../core/features/history/find_story.ts";
-import { foresee } from "../../core/features/whatif/hidden_command.ts";
+import { simulateWhatIf } from "../../core/features/whatif/hidden_command.ts";
 import { buildWhyReport } from "../../core/features/history/story/story.ts";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
@@ -73,7 +73,7 @@ export async function serveSimulated(
     whatIf: ({ faults, group }) => {
       const asked = { faults: faults.map((fault) => ({ atMs: 0, fault })), seed: 1, monitorIntervals: new Map() };
       return Promise.resolve(
-        foresee({ spec: world.spec, times: DEFAULT_TIMES, ...asked }, group),
+        simulateWhatIf({ spec: world.spec, times: DEFAULT_TIMES, ...asked }, group),
       );
     },
     history: { read, why: (wanted) => findOutageReport(read, wanted, buildWhyReport) },

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { recordsIn } from "../../core/features/history/record_schema.ts";
-import { MOST_RECORDS } from "../../core/features/history/questions.ts";
+import { MAX_RECORDS_PER_RESPONSE } from "../../core/features/history/questions.ts";
 import { HISTORY_FILE, Store } from "../../core/features/history/store.ts";
 import type { HistoryEvent } from "../../core/features/history/story/record.ts";
 import { toldOutage } from "../../sandbox/demo/asked_why.ts";
@@ -56,7 +56,7 @@ async function written({ directory }: Machine): Promise<HistoryEvent[]> {
       await Deno.copyFile(join(directory, "state", name), join(copy, name));
     }
     const store = Store.open(copy);
-    const records = recordsIn(store.select({ limit: MOST_RECORDS }));
+    const records = recordsIn(store.select({ limit: MAX_RECORDS_PER_RESPONSE }));
     store.close();
     return records.map(({ event }) => event);
   } catch {

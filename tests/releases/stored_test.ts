@@ -5,7 +5,7 @@ import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { ConfigStore } from "../../core/features/apply/config_store.ts";
 import { recordsIn } from "../../core/features/history/record_schema.ts";
-import { MOST_RECORDS } from "../../core/features/history/questions.ts";
+import { MAX_RECORDS_PER_RESPONSE } from "../../core/features/history/questions.ts";
 import { Store, STORE_LIMITS } from "../../core/features/history/store.ts";
 import { Trial } from "../../core/features/apply/trial.ts";
 import { InheritedSwitch } from "../../core/agent/groups/inherited_switch.ts";
@@ -104,7 +104,7 @@ for (const release of RELEASES) {
     "the configuration, its generation, and nothing that keeps an agent from starting",
     async (home, dir) => {
       const config = await openConfig(join(home, "cluster.yaml"));
-      const applied = await new ConfigStore(config.path, dir).recall();
+      const applied = await new ConfigStore(config.path, dir).readApplied();
       assert.deepEqual(applied, jsonOf(dir, "applied.json"));
       assert.deepEqual([applied.generation, applied.digest], [1, config.digest]);
       assert.deepEqual(await stateFindings(config, "server1", name), []);
@@ -168,7 +168,7 @@ for (const release of RELEASES) {
     copy.close();
     // The recorded history eventually becomes older than an agent's retention time.
     const store = Store.open(dir, { ...STORE_LIMITS, maxAgeMs: Date.now() });
-    const records = store.select({ limit: MOST_RECORDS });
+    const records = store.select({ limit: MAX_RECORDS_PER_RESPONSE });
     store.close();
     assert.equal(records.length, rows);
     assert.deepEqual(recordsIn(records), records);
@@ -238,7 +238,7 @@ for (const release of RELEASES) {
     assert.deepEqual(await store.prepared(), applied);
     await store.commit(applied, false, textOf(home, "cluster.yaml"));
     assert.partialDeepStrictEqual(await store.committed(), content);
-    assert.deepEqual([(await store.recall()).generation, textOf(home, "cluster.yaml")], [2, content.text]);
+    assert.deepEqual([(await store.readApplied()).generation, textOf(home, "cluster.yaml")], [2, content.text]);
   });
 
   stored(`${name}-transient`, "a trial with its number of starts and its failure", async (_, dir) => {

@@ -6,7 +6,7 @@
  */
 import type { WhyAnswer } from "../../core/features/history/why_route.ts";
 import type { Brief } from "../../core/status/brief.ts";
-import { cooked } from "../../core/features/setup/init/recipes.ts";
+import { fillRecipe } from "../../core/features/setup/init/recipes.ts";
 import type { Etcd } from "../independent/etcd.ts";
 import { clusterFile, install } from "../guests/baton.ts";
 import type { Guest } from "../guests/guest.ts";
@@ -26,7 +26,7 @@ function fileOf({ recipe, resource, group = "" }: Service, guests: readonly Gues
   const vip = `{ type: floating-ip, ip: ${ADDRESS}, nic: vec0 }`;
   const servers = `{ ${guests.map(({ name, ip }) => `${name}: ${ip}`).join(", ")} }`;
   if (recipe !== undefined) {
-    return cooked(recipe, { cluster: "lab", servers, quorum, vip, address: ADDRESS, volume: "/dev/ubdb" });
+    return fillRecipe(recipe, { cluster: "lab", servers, quorum, vip, address: ADDRESS, volume: "/dev/ubdb" });
   }
   const rest = `quorum: ${quorum}
 groups:

@@ -1,5 +1,5 @@
 import { useState } from "hono/jsx/dom";
-import type { Found } from "../../features/history/search.ts";
+import type { SearchPage } from "../../features/history/search.ts";
 import type { Summary } from "../../status/summary.ts";
 import { usePrefilled } from "../prefilled.ts";
 import { State, timeText } from "../words.tsx";
@@ -40,7 +40,7 @@ export function Journal({ summary, words }: { summary: Summary; words: string })
 
 /** One page of entries up to the time `to`, with a button that loads the older ones. */
 function Part({ words, to, today }: { words: string; to: string; today: string }) {
-  const { answer, problem } = useReading<Found>("/console/search", { q: words, to });
+  const { answer, problem } = useReading<SearchPage>("/console/search", { q: words, to });
   const [older, setOlder] = useState(false);
   if (answer === null) return <p role="status">{problem ?? "Loading the history from all servers…"}</p>;
   const { lines, nextMs, missing } = answer;

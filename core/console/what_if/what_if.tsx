@@ -1,7 +1,7 @@
 import { useEffect, useRef } from "hono/jsx/dom";
 import { measured } from "../../base/durations.ts";
 import type { Summary } from "../../status/summary.ts";
-import type { Foreseen } from "../../features/whatif/question.ts";
+import type { WhatIfResult } from "../../features/whatif/question.ts";
 import { useReading } from "../history/reading.ts";
 import { Timeline } from "../history/timeline.tsx";
 import { Section, State, toneOf } from "../words.tsx";
@@ -67,7 +67,7 @@ export function WhatIf({ summary, query }: { summary: Summary; query: URLSearchP
 }
 
 function Answer({ faults, group }: { faults: string; group: string }) {
-  const { answer, problem } = useReading<Foreseen>("/console/what-if", { faults, group });
+  const { answer, problem } = useReading<WhatIfResult>("/console/what-if", { faults, group });
   if (answer === null) return <p class="card" role="status">{problem ?? "Simulating…"}</p>;
   const { question, groups, chosen } = answer;
   const cutOffMs = chosen?.story?.began?.cutOffMs ?? 0;

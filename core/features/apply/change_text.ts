@@ -7,7 +7,7 @@ import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { downText } from "../../sentences/file.ts";
 
-const REACH: Readonly<Record<Change["reach"], string>> = {
+const REACH_TEXT: Readonly<Record<Change["reach"], string>> = {
   nothing: "The change has no effect on the cluster, and nothing restarts.",
   live: "The agents apply the new configuration immediately, without restarting themselves or any group.",
   groups: "No agent restarts are needed. To pick up its new settings, each changed group either moves to " +
@@ -20,7 +20,7 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig, hasN
   const change = changeOf(before, after);
   const named = (what: string, names: readonly string[]) => names.length === 0 ? [] : [`${what}: ${names.join(", ")}`];
   return [
-    REACH[change.reach === "nothing" && hasNewDropIns ? "live" : change.reach],
+    REACH_TEXT[change.reach === "nothing" && hasNewDropIns ? "live" : change.reach],
     ...named("Changed monitors", change.monitors),
     ...named("Changed groups", change.groups),
     ...(change.tieBreakers

@@ -37,7 +37,7 @@ export class ChangeWatch {
     }
   }
 
-  async bequeath(): Promise<void> {
+  async handOver(): Promise<void> {
     if (!this.#watched?.watch.groups.length) return;
     await writePrivate(this.#path, JSON.stringify({ format: 1, ...this.#watched })).catch(() => {});
   }
@@ -59,7 +59,7 @@ export class ChangeWatch {
   }
 
   /** Updates the watch after a step of the engine, which runs the configuration of this generation. */
-  stepped(generation: number, state: EngineState): void {
+  onStep(generation: number, state: EngineState): void {
     const watch = this.of(generation);
     if (watch) this.#watched = { generation, watch: afterStep(watch, this.server, state) };
   }

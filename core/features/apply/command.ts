@@ -13,13 +13,13 @@ import type { ClusterConfig } from "../../config/config.ts";
 import {
   agentOf,
   changeDescription,
-  follow,
+  dryRunApply,
+  followRollout,
   OPTIONS,
   OPTIONS_HELP,
   planOf,
   printPlan,
   readText,
-  rehearse,
   send,
   waitOf,
 } from "./sending.ts";
@@ -56,7 +56,7 @@ ${OPTIONS_HELP}`,
     printPlan(options, plan);
     const { description, warnings: fileWarnings } = plan;
     if (options.boolean("dry-run")) {
-      printWhole(options, { ...description?.data, fileWarnings, applied: null, ...await rehearse(options, plan) });
+      printWhole(options, { ...description?.data, fileWarnings, applied: null, ...await dryRunApply(options, plan) });
       return 0;
     }
     const { client, status } = await agentOf(options, plan.before?.config);
@@ -67,7 +67,7 @@ ${OPTIONS_HELP}`,
       );
     }
     const applied = await send(options, plan, client, status);
-    const results = await follow(options, plan, { client, status, applied }, waitMs);
+    const results = await followRollout(options, plan, { client, status, applied }, waitMs);
     printWhole(options, { ...description?.data, fileWarnings, changed: applied.changed, applied, results });
     return 0;
   },

@@ -12,7 +12,7 @@ import { replaceSynced } from "../../base/synced_files.ts";
 import type { Applied, Content } from "./config_store.ts";
 import { dropInFilesSchema } from "./drop_in_files.ts";
 
-const KEPT = 10;
+const MAX_ENTRIES = 10;
 
 const entrySchema = z.object({
   generation: count,
@@ -58,5 +58,5 @@ export async function logCommit(
   const entries = endingWith(await readLog(stateDir), ...before);
   if (back) entries.at(-1)!.undone = true;
   entries.push({ generation, by, at: new Date().toISOString(), text, dropIns });
-  await replaceSynced(pathOf(stateDir), JSON.stringify({ format: 1, entries: entries.slice(-KEPT) }));
+  await replaceSynced(pathOf(stateDir), JSON.stringify({ format: 1, entries: entries.slice(-MAX_ENTRIES) }));
 }

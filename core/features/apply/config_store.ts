@@ -42,7 +42,7 @@ import { Trial } from "./trial.ts";
 export type Applied = z.output<typeof appliedSchema>;
 
 /** The maximum length of `by` (who applied it) in an {@linkcode Applied}, in characters. */
-export const MAX_BY = 256;
+export const MAX_AUTHOR_LENGTH = 256;
 
 const servers = z.array(z.string()).check(z.maxLength(64));
 
@@ -70,7 +70,7 @@ export const appliedSchema = z.object({
   order: servers,
   /** Agents that run groups may restart too. Their groups move, or are down for that time. */
   mayMove: z.boolean(),
-  by: z.string().check(z.maxLength(MAX_BY)),
+  by: z.string().check(z.maxLength(MAX_AUTHOR_LENGTH)),
   /**
    * Marks the automatic rollback of a configuration with which a server could not start. It can't be rolled back
    * itself.
@@ -132,7 +132,7 @@ export class ConfigStore {
   readonly #appliedPath: string;
   readonly #preparedPath: string;
   readonly #provisionalPath: string;
-  #changed: Promise<unknown> = Promise.resolve();
+  #queue: Promise<unknown> = Promise.resolve();
 
   constructor(readonly path: string, readonly stateDir: string) {
     this.committedPath = join(stateDir, "committed.json");
@@ -145,7 +145,7 @@ export class ConfigStore {
   }
 
   /** Returns the metadata of the latest commit, with generation 0 if there was none or if it can't be read. */
-  async recall(): Promise<Applied> {
+  async readApplied(): Promise<Applied> {
     // The configuration then counts as never applied, and a peer's newer one takes precedence.
     return await read(this.#appliedPath, appliedSchema) ??
       { generation: 0, digest: "", order: [], mayMove: false, by: "" };
@@ -166,10 +166,10 @@ export class ConfigStore {
    * is not synced.
    */
   setProvisional(committed: Committed | undefined): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       // A leftover file may have different permissions.
       await remove(this.#provisionalPath);
-      if (committed) await writePrivate(this.#provisionalPath, this.#textOf(committed), { synced: false });
+      if (committed) await writePrivate(this.#provisionalPath, this.#serialize(committed), { synced: false });
     });
   }
 
@@ -180,22 +180,22 @@ export class ConfigStore {
   }
 
   /** Overwrites the committed configuration without changing its generation. */
-  keep(committed: Committed): Promise<void> {
-    return this.#inTurn(async () => {
-      await replaceSynced(this.committedPath, this.#textOf(committed));
+  saveCommitted(committed: Committed): Promise<void> {
+    return this.#enqueue(async () => {
+      await replaceSynced(this.committedPath, this.#serialize(committed));
       await syncDirectory(this.stateDir);
-      await this.#follow(committed);
+      await this.#afterCommit(committed);
     });
   }
 
   /** Removes a committed configuration that is no longer valid. */
-  forget(): Promise<void> {
-    return this.#inTurn(() => remove(this.committedPath));
+  removeCommitted(): Promise<void> {
+    return this.#enqueue(() => remove(this.committedPath));
   }
 
   /** Stages the drop-ins of a new version, so that it can be validated with them. */
   stage(dropIns: DropInFiles = {}): Promise<void> {
-    return this.#inTurn(() => stageDropIns(this.path, dropIns));
+    return this.#enqueue(() => stageDropIns(this.path, dropIns));
   }
 
   /**
@@ -203,16 +203,19 @@ export class ConfigStore {
    * be refused. `keepsFile`: the commit leaves `cluster.yaml` untouched.
    */
   prepare(applied: Applied, next: Committed, keepsFile = false): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await remove(this.#preparedPath);
       // A leftover file may have different permissions.
       await remove(`${this.path}.next`);
       // If `cluster.yaml` already has this text, it is not written: it may be read-only.
-      if (!keepsFile && await this.#onDisk() !== next.text) {
+      if (!keepsFile && await this.#readClusterYaml() !== next.text) {
         await writePrivate(`${this.path}.next`, next.text);
         if (existsSync(this.path)) await sameRights(`${this.path}.next`, this.path);
       }
-      const files = [[`${this.#appliedPath}.next`, JSON.stringify(applied)], [this.#preparedPath, this.#textOf(next)]];
+      const files = [[`${this.#appliedPath}.next`, JSON.stringify(applied)], [
+        this.#preparedPath,
+        this.#serialize(next),
+      ]];
       for (const [path, text] of files as [string, string][]) {
         await writePrivate(path, text).catch((error: Error) => {
           throw new Error(`can't write ${path} in the state directory: ${error.message}`);
@@ -222,7 +225,7 @@ export class ConfigStore {
   }
 
   dropPrepared(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       for (const path of [this.#preparedPath, `${this.#appliedPath}.next`, `${this.path}.next`]) await remove(path);
       await stageDropIns(this.path, {});
     });
@@ -239,21 +242,21 @@ export class ConfigStore {
     unedited: string,
     { isAnnounced = true }: { isAnnounced?: boolean } = {},
   ): Promise<{ committed: Committed; isSetAside: boolean }> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const committed = await this.#preparedAs(applied);
       if (committed === undefined) {
         throw new Error(
           `the staged copy of the configuration (${this.#preparedPath}) is missing or has changed`,
         );
       }
-      const old = await this.#onDisk();
+      const old = await this.#readClusterYaml();
       const isSetAside = old !== undefined && existsSync(`${this.path}.next`) &&
         ![committed.text, unedited].includes(old);
       if (isSetAside) await writePrivate(this.setAsidePath, old);
       if (isSetAside && !isAnnounced) await writePrivate(this.#unseenPath, "");
       else await remove(this.#unseenPath);
       if (applied.back) await setDropInsAside(this.path, committed.dropIns, join(this.stateDir, "set-aside.plugins"));
-      if (onTrial) await Trial.announce(this.stateDir, applied.digest);
+      if (onTrial) await Trial.create(this.stateDir, applied.digest);
       else await Trial.pass(this.stateDir);
       await writePrivate(`${this.#appliedPath}.next`, JSON.stringify(applied));
       await installDropIns(this.path);
@@ -271,15 +274,15 @@ export class ConfigStore {
 
   /** Returns whether `cluster.yaml` differs from all of these texts. */
   async hasEditBesides(...texts: string[]): Promise<boolean> {
-    const text = await this.#onDisk();
+    const text = await this.#readClusterYaml();
     return text !== undefined && !texts.includes(text);
   }
 
   /** Finishes a commit that was decided before a crash. */
   finishCommit(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       if (!existsSync(this.#preparedPath) || existsSync(`${this.#appliedPath}.next`)) return;
-      const committed = await this.#preparedAs(await this.recall());
+      const committed = await this.#preparedAs(await this.readApplied());
       if (committed) await this.#install(committed);
     });
   }
@@ -289,19 +292,19 @@ export class ConfigStore {
    * removed.
    */
   unpack(dropIns: DropInFiles): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await remove(this.dropInsDir, true);
       await writeDropIns(this.dropInsDir, dropIns);
     });
   }
 
   removeUnpacked(): Promise<void> {
-    return this.#inTurn(() => remove(this.dropInsDir, true));
+    return this.#enqueue(() => remove(this.dropInsDir, true));
   }
 
   /** Resolves when all pending writes have finished. */
   async settled(): Promise<void> {
-    await this.#changed;
+    await this.#queue;
   }
 
   async #install(committed: Committed): Promise<void> {
@@ -311,10 +314,10 @@ export class ConfigStore {
     }
     await rename(this.#preparedPath, this.committedPath);
     await syncDirectory(this.stateDir);
-    await this.#follow(committed);
+    await this.#afterCommit(committed);
   }
 
-  async #follow({ dropIns }: Content): Promise<void> {
+  async #afterCommit({ dropIns }: Content): Promise<void> {
     await remove(this.#provisionalPath);
     if (existsSync(this.dropInsDir)) await writeDropIns(this.dropInsDir, dropIns);
   }
@@ -324,18 +327,18 @@ export class ConfigStore {
     return prepared && await digestOf(prepared.text) === digest ? prepared : undefined;
   }
 
-  #onDisk(): Promise<string | undefined> {
+  #readClusterYaml(): Promise<string | undefined> {
     return Deno.readTextFile(this.path).catch(() => undefined);
   }
 
-  #textOf({ text, dropIns, previous }: Committed): string {
+  #serialize({ text, dropIns, previous }: Committed): string {
     const earlier = previous && { text: previous.text, dropIns: previous.dropIns };
     return JSON.stringify({ format: 1, path: this.path, text, dropIns, previous: earlier });
   }
 
-  #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
-    const done = this.#changed.then(change);
-    this.#changed = done.catch(() => {});
+  #enqueue<Result>(change: () => Promise<Result>): Promise<Result> {
+    const done = this.#queue.then(change);
+    this.#queue = done.catch(() => {});
     return done;
   }
 }

@@ -24,16 +24,16 @@ import { ConfigError } from "../../config/problem.ts";
 import { cannotStartText, fileRefusalText, mistakeText } from "../../sentences/file.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import type { Applied } from "./config_store.ts";
-import { demands, interrupted } from "./demands.ts";
+import { interruptedGroups, unmetPreconditions } from "./demands.ts";
 import { dropInDigests } from "./drop_in_files.ts";
 import { Occupied } from "./hold.ts";
-import type { Applying, Prepared } from "./participant.ts";
+import type { Participant, Prepared } from "./participant.ts";
 import {
   abortFile,
   commitFile,
   type FileVersion,
   prepareFile,
-  PRETEST_MS,
+  PRETEST_TIMEOUT_MS,
   pretestFile,
   type PretestResult,
 } from "./questions.ts";
@@ -69,31 +69,36 @@ export class ApplyRefused extends Error {
 }
 
 /** The time that each server has to validate and store the configuration. */
-const PREPARE_MS = 20_000;
+const PREPARE_TIMEOUT_MS = 20_000;
 /** The time that each server has to commit the configuration. */
-const COMMIT_MS = 10_000;
+const COMMIT_TIMEOUT_MS = 10_000;
 /** The delay before retrying a server that was busy with another apply. */
-const AGAIN_MS = 200;
+const RETRY_DELAY_MS = 200;
 
 /**
  * The timeout for stamping the witness. `tried`: all servers take part, so the stamps are optional. `needed`: a server
  * is left out.
  */
-const STAMP_MS = { tried: 2_000, needed: 10_000 };
+const STAMP_TIMEOUT_MS = { tried: 2_000, needed: 10_000 };
 /** How long to wait for the remaining work of the previous apply to finish. */
-const SETTLE_MS = 3_000;
+const SETTLE_TIMEOUT_MS = 3_000;
 /** The polling interval while waiting for the stamps or for the previous apply. */
 const POLL_INTERVAL_MS = 25;
 
 /** Reasons to refuse an apply that clear up without an operator. */
-const PASSING: readonly ApplyObstacle["kind"][] = ["not-seen-down", "still-retimes", "still-applies", "file-behind"];
+const TRANSIENT_OBSTACLES: readonly ApplyObstacle["kind"][] = [
+  "not-seen-down",
+  "still-retimes",
+  "still-applies",
+  "file-behind",
+];
 
 /** Applies configurations, one at a time. */
 export class Coordinator {
   /** The operator whose apply is in progress. */
   #busy: string | null = null;
 
-  constructor(private readonly applying: Applying, private readonly proposals: () => Proposals) {}
+  constructor(private readonly participant: Participant, private readonly proposals: () => Proposals) {}
 
   /**
    * Applies a configuration. Resolves once it is committed or, for a dry run, once it is known to be acceptable.
@@ -110,10 +115,10 @@ export class Coordinator {
   }
 
   async #apply(request: ApplyRequest, signal: AbortSignal): Promise<ApplyOutcome> {
-    const { applying } = this;
-    const { host } = applying;
+    const { participant } = this;
+    const { host } = participant;
     const { text, dropIns, mayMove, by, presented, ifChangedSince } = request;
-    const latest = Math.max(applying.versions.applied.generation, applying.board.generation);
+    const latest = Math.max(participant.versions.applied.generation, participant.peerConfigs.generation);
     if (ifChangedSince !== undefined) {
       if (ifChangedSince !== latest) throw new ApplyRefused({ kind: "outdated", generation: latest });
       const unchanged = await this.#unchanged(request);
@@ -135,18 +140,21 @@ export class Coordinator {
     };
     let own: Prepared;
     try {
-      own = await applying.prepare(host.server, { applied: draft, text, dropIns }, request.gone);
+      own = await participant.prepare(host.server, { applied: draft, text, dropIns }, request.gone);
     } catch (error) {
       throw new ApplyRefused(refusalOf(error));
     }
     const { change, config } = own;
     let plan = this.#plan(own, request, without);
     for (
-      const untilMs = performance.now() + SETTLE_MS;
+      const untilMs = performance.now() + SETTLE_TIMEOUT_MS;
       performance.now() < untilMs;
       plan = this.#plan(own, request, without)
     ) {
-      if (!plan.obstacles.some(({ kind }) => PASSING.includes(kind)) || !await elapsed(POLL_INTERVAL_MS, signal)) break;
+      if (
+        !plan.obstacles.some(({ kind }) => TRANSIENT_OBSTACLES.includes(kind)) ||
+        !await elapsed(POLL_INTERVAL_MS, signal)
+      ) break;
     }
     const { generation, after, proposal, obstacles, others, order, stops, raisesTo: raisesVersion } = plan;
     const { reach } = change;
@@ -162,14 +170,14 @@ export class Coordinator {
       ...cannotStart.length > 0 && { cannotStart },
     };
     if (ifChangedSince !== undefined && after !== ifChangedSince) {
-      await applying.abort(digest);
+      await participant.abort(digest);
       throw new ApplyRefused({ kind: "outdated", generation: after });
     }
-    if (mistakes.length + obstacles.length > 0 || request.dryRun) await applying.abort(digest);
+    if (mistakes.length + obstacles.length > 0 || request.dryRun) await participant.abort(digest);
     if (mistakes.length > 0) throw new ApplyRefused({ kind: "mistakes", mistakes });
     if (obstacles.length > 0) throw new ApplyRefused({ kind: "obstacles", obstacles });
     if (request.dryRun) return outcome;
-    const watch = tested.serving.size > 0 && applying.versions.isRunning &&
+    const watch = tested.serving.size > 0 && participant.versions.isRunning &&
       watchOf(host.running(), config, change, tested.serving);
     const applied: Applied = {
       ...draft,
@@ -186,8 +194,8 @@ export class Coordinator {
     };
     const abort = async () => {
       host.handle({ type: "proposal", proposal: null });
-      await applying.abort(digest);
-      await this.#ask(others, abortFile, digest, COMMIT_MS, signal);
+      await participant.abort(digest);
+      await this.#callAll(others, abortFile, digest, COMMIT_TIMEOUT_MS, signal);
     };
     const prepared = await this.#prepareAll(others, { applied, text, dropIns }, signal);
     if (prepared.size > 0 || signal.aborted) {
@@ -196,7 +204,7 @@ export class Coordinator {
       throw new ApplyRefused({ kind: "not-accepted", servers });
     }
     // After a restart, this server has to recognize its own stamps.
-    await applying.versions.prepare({ applied, text, dropIns }, config).catch(async (error) => {
+    await participant.versions.prepare({ applied, text, dropIns }, config).catch(async (error) => {
       await abort();
       throw new ApplyRefused({ kind: "not-in-place", message: errorText(error) });
     });
@@ -213,7 +221,7 @@ export class Coordinator {
     // The commit point. A server that misses the commit fetches the configuration later.
     const late: ApplyOutcome["late"] = [];
     try {
-      await applying.commit(applied);
+      await participant.commit(applied);
     } catch (error) {
       // If all servers have prepared the configuration, its stamps can't be withdrawn.
       if (proposal?.strict !== false || !host.view().witness) {
@@ -225,7 +233,7 @@ export class Coordinator {
       late.push({ server: host.server, why: errorText(error) });
     }
     for (const server of request.gone ?? []) host.handle({ type: "gone", server });
-    const committed = await this.#ask(others, commitFile, applied, COMMIT_MS, signal);
+    const committed = await this.#callAll(others, commitFile, applied, COMMIT_TIMEOUT_MS, signal);
     for (const [server, { why }] of committed) if (why) late.push({ server, why: fileRefusalText(why) });
     return { ...outcome, late };
   }
@@ -238,28 +246,28 @@ export class Coordinator {
     { text, dropIns, back, presented, force }: ApplyRequest,
     without: readonly string[],
     signal: AbortSignal,
-  ): Promise<Tested> {
-    if (back || presented !== undefined) return judged(new Map(), true);
-    const { host } = this.applying;
+  ): Promise<PretestSummary> {
+    if (back || presented !== undefined) return summarizePretest(new Map(), true);
+    const { host } = this.participant;
     const others = host.view().servers.filter(({ name, status }) =>
       name !== host.server && status === "online" && !without.includes(name)
     ).map(({ name }) => name);
     const [own, answers] = await Promise.all([
-      this.applying.pretest({ text, dropIns }).catch(() => undefined),
-      this.#ask(others, pretestFile, { text, dropIns }, PRETEST_MS + COMMIT_MS / 2, signal),
+      this.participant.pretest({ text, dropIns }).catch(() => undefined),
+      this.#callAll(others, pretestFile, { text, dropIns }, PRETEST_TIMEOUT_MS + COMMIT_TIMEOUT_MS / 2, signal),
     ]);
     const results = [...answers].map(([server, { answer }]) => [server, answer] as const);
-    return judged(new Map([[host.server, own], ...results]), force === true);
+    return summarizePretest(new Map([[host.server, own], ...results]), force === true);
   }
 
   /** Returns a no-op outcome if every reachable server has committed this configuration, or is about to fetch it. */
   async #unchanged({ text, dropIns = {} }: ApplyRequest): Promise<ApplyOutcome | undefined> {
-    const { host, board, news } = this.applying;
+    const { host, peerConfigs, news } = this.participant;
     const [digest, digests] = [await digestOf(text), JSON.stringify(await dropInDigests(dropIns))];
     const hasIt = (one: HeartbeatConfig) =>
       one.digest === digest && (!one.dropIns || JSON.stringify(one.dropIns) === digests);
     const order = host.view().servers.filter(({ status }) => status === "online").map(({ name }) => name);
-    const others = board.all().filter(({ server, generation }) =>
+    const others = peerConfigs.all().filter(({ server, generation }) =>
       order.includes(server) && generation >= news.generation
     );
     if (![news, ...others].every(hasIt)) return undefined;
@@ -283,7 +291,7 @@ export class Coordinator {
     request: ApplyRequest,
     without: readonly string[],
   ) {
-    const { host, versions: { applied }, board } = this.applying;
+    const { host, versions: { applied }, peerConfigs } = this.participant;
     const { gone = [], mayMove } = request;
     const presented = request.presented !== undefined;
     const view = host.view();
@@ -293,7 +301,7 @@ export class Coordinator {
     ).map(({ name }) => name);
     const asked = view.servers.map(({ name }) => name).filter((name) => !absent.includes(name));
     const others = asked.filter((server) => server !== host.server);
-    const known = board.all().filter(({ server }) => !gone.includes(server)).map(({ generation }) => generation);
+    const known = peerConfigs.all().filter(({ server }) => !gone.includes(server)).map(({ generation }) => generation);
     const after = Math.max(applied.generation, ...known);
     const decision = this.proposals().decide({
       digest: config.digest,
@@ -302,33 +310,48 @@ export class Coordinator {
       absent,
       gone,
       generation: after,
-      behind: board.all().filter(({ server, digest, running }) => others.includes(server) && running !== digest)
+      behind: peerConfigs.all().filter(({ server, digest, running }) => others.includes(server) && running !== digest)
         .map(({ server }) => server),
       hasStopTime: config.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined),
       presented,
     });
     const obstacles = [
-      ...unheard(view, others),
-      ...demands(view, change, { mayMove, presented }, undefined, decision.proposal ? undefined : decision.old),
+      ...unreachableServers(view, others),
+      ...unmetPreconditions(
+        view,
+        change,
+        { mayMove, presented },
+        undefined,
+        decision.proposal ? undefined : decision.old,
+      ),
       ...waitsForAbsent(view, change, without),
       // Servers that were restarted with the new configuration are also reachable at its addresses.
-      ...presented ? [] : outOfReach(change, without),
+      ...presented ? [] : replacedButNotLeftOut(change, without),
       ...decision.obstacles,
     ];
-    const order = inTurn(view, asked.filter((server) => !change.gone.includes(server)));
+    const order = restartOrder(view, asked.filter((server) => !change.gone.includes(server)));
     // A group without a record in the witness needs a majority of servers, or a response from all of them.
     const needsAll = Boolean(view.witness) && absent.some((server) => !change.gone.includes(server)) &&
       view.votes.visible.filter((vote) => vote !== WITNESS_VOTE).length < view.votes.majority;
     const cannotStart = config.groups.filter(({ name, startup }) =>
       needsAll && startup !== "manual" && !view.groups.some((group) => group.name === name)
     ).map(({ name }) => name);
-    return { ...decision, after, obstacles, absent, others, order, cannotStart, stops: interrupted(view, change) };
+    return {
+      ...decision,
+      after,
+      obstacles,
+      absent,
+      others,
+      order,
+      cannotStart,
+      stops: interruptedGroups(view, change),
+    };
   }
 
   /** Has the engine stamp the witness's records. Resolves with the state of the stamping when it ends or times out. */
   async #stamp(proposal: Proposal, signal: AbortSignal): Promise<Stamping> {
-    this.applying.host.handle({ type: "proposal", proposal });
-    const untilMs = performance.now() + (proposal.strict ? STAMP_MS.needed : STAMP_MS.tried);
+    this.participant.host.handle({ type: "proposal", proposal });
+    const untilMs = performance.now() + (proposal.strict ? STAMP_TIMEOUT_MS.needed : STAMP_TIMEOUT_MS.tried);
     while (
       this.proposals().stamping === "waits" && performance.now() < untilMs && await elapsed(POLL_INTERVAL_MS, signal)
     );
@@ -346,26 +369,26 @@ export class Coordinator {
     file: FileVersion,
     signal: AbortSignal,
   ): Promise<Map<string, ApplyRefusal>> {
-    const { host } = this.applying;
-    const untilMs = performance.now() + PREPARE_MS;
+    const { host } = this.participant;
+    const untilMs = performance.now() + PREPARE_TIMEOUT_MS;
     const failed = new Map<string, ApplyRefusal>();
     for (let asked = servers; asked.length > 0;) {
-      const again: string[] = [];
-      const answers = await this.#ask(asked, prepareFile, file, Math.max(1, untilMs - performance.now()), signal);
+      const toRetry: string[] = [];
+      const answers = await this.#callAll(asked, prepareFile, file, Math.max(1, untilMs - performance.now()), signal);
       for (const [server, { why, answer }] of answers) {
         const refused = why ?? answer?.refused ?? null;
-        const passes = refused?.kind === "busy" && host.server < refused.by && performance.now() < untilMs;
-        if (passes) again.push(server);
+        const shouldRetry = refused?.kind === "busy" && host.server < refused.by && performance.now() < untilMs;
+        if (shouldRetry) toRetry.push(server);
         else if (refused !== null) failed.set(server, refused);
       }
-      if (failed.size > 0 || again.length === 0 || !await elapsed(AGAIN_MS, signal)) break;
-      asked = again;
+      if (failed.size > 0 || toRetry.length === 0 || !await elapsed(RETRY_DELAY_MS, signal)) break;
+      asked = toRetry;
     }
     return failed;
   }
 
   /** Sends an RPC to all servers in parallel. Resolves with each server's response or failure. */
-  async #ask<Asked, Answered>(
+  async #callAll<Asked, Answered>(
     servers: readonly string[],
     rpc: Rpc<Asked, Answered>,
     asked: Asked,
@@ -376,7 +399,7 @@ export class Coordinator {
     await Promise.all(servers.map(async (server) => {
       try {
         const within = AbortSignal.any([signal, AbortSignal.timeout(ms)]);
-        answers.set(server, { answer: await this.applying.host.ask(server, rpc, asked, within) });
+        answers.set(server, { answer: await this.participant.host.ask(server, rpc, asked, within) });
       } catch (error) {
         answers.set(server, { why: isTimeout(error) ? { kind: "silent", withinMs: ms } : refusalOf(error) });
       }
@@ -386,7 +409,7 @@ export class Coordinator {
 }
 
 /** The result of the test before a commit. */
-interface Tested {
+interface PretestSummary {
   /** The mistakes for which the change is refused. */
   mistakes: ConfigMistake[];
   warnings: string[];
@@ -394,7 +417,7 @@ interface Tested {
   serving: Map<string, string>;
 }
 
-function judged(results: ReadonlyMap<string, PretestResult | undefined>, force: boolean): Tested {
+function summarizePretest(results: ReadonlyMap<string, PretestResult | undefined>, force: boolean): PretestSummary {
   const all = [...results];
   const serving = new Map(all.flatMap(([server, result]) => result?.serving.map((group) => [group, server]) ?? []));
   const found = all.flatMap(([, result]) => result?.found ?? []);
@@ -428,12 +451,12 @@ function absentServers(view: View, request: ApplyRequest): string[] {
 }
 
 /** Sorts servers: standbys first, active servers last. */
-function inTurn(view: View, servers: readonly string[]): string[] {
+function restartOrder(view: View, servers: readonly string[]): string[] {
   const activeServers = new Set(view.groups.map(({ carrier: activeServer }) => activeServer));
   return [...servers.filter((name) => !activeServers.has(name)), ...servers.filter((name) => activeServers.has(name))];
 }
 
-function unheard(view: View, servers: readonly string[]): ApplyObstacle[] {
+function unreachableServers(view: View, servers: readonly string[]): ApplyObstacle[] {
   return view.servers.filter(({ name, status }) => servers.includes(name) && status !== "online").map(({ name }) => ({
     kind: "unheard",
     server: name,
@@ -464,10 +487,10 @@ function waitsForAbsent(view: View, change: Change, without: readonly string[]):
     ...change.dropsWitness ? ["no-witness" as const] : [],
   ];
   for (const why of absent.length === 0 ? [] : lasting) found.push({ kind: "returns-with-old-file", absent, why });
-  return absent.length === 0 ? found : [...found, ...votesThatAreMissing(view, change, absent)];
+  return absent.length === 0 ? found : [...found, ...missingVotes(view, change, absent)];
 }
 
-function outOfReach({ replaced }: Change, without: readonly string[]): ApplyObstacle[] {
+function replacedButNotLeftOut({ replaced }: Change, without: readonly string[]): ApplyObstacle[] {
   return replaced.filter((server) => !without.includes(server)).map((server) => ({ kind: "out-of-reach", server }));
 }
 
@@ -476,7 +499,7 @@ function outOfReach({ replaced }: Change, without: readonly string[]): ApplyObst
  * (`core/cluster/votes/forgetful.ts`). Until then its vote only raises the majority, and groups that are online now
  * would go down.
  */
-function votesThatAreMissing(view: View, { added }: Change, absent: readonly string[]): ApplyObstacle[] {
+function missingVotes(view: View, { added }: Change, absent: readonly string[]): ApplyObstacle[] {
   if (added.length === 0) return [];
   const total = view.votes.total + added.length;
   const needed = Math.floor(total / 2) + 1;

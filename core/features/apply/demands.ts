@@ -26,7 +26,7 @@ export interface Consent {
  * is set if the change gets no configuration revision (`core/cluster/files/editions.ts`), and lists the servers whose
  * cluster version is too old for one.
  */
-export function demands(
+export function unmetPreconditions(
   view: View,
   change: Change,
   { mayMove, presented }: Consent,
@@ -71,14 +71,14 @@ export function demands(
     const hasNoReplica = activeServer === null && servers.every(({ why }) => why !== null && lacksData(why));
     if (hasNoReplica) found.push({ kind: "no-valid-copy", group });
   }
-  const groups = interrupted(view, change).filter(({ server }) => of === undefined || server === of);
+  const groups = interruptedGroups(view, change).filter(({ server }) => of === undefined || server === of);
   const restart = groups.some(({ server }) => restartsOn(view, change, server));
   if (groups.length > 0 && !mayMove) found.push({ kind: "has-to-move", groups, restart });
   return found;
 }
 
 /** Returns the only groups that a change stops, with their active servers. */
-export function interrupted(view: View, change: Change): { group: string; server: string }[] {
+export function interruptedGroups(view: View, change: Change): { group: string; server: string }[] {
   return view.groups.flatMap(({ name: group, carrier: server, blocked }) =>
     server !== null && blocked?.server !== server &&
       (restartsOn(view, change, server) || change.movesOn[server]?.includes(group))
@@ -96,7 +96,7 @@ function restartsOn({ servers, version }: View, change: Change, server: string):
 }
 
 /** Conditions that a server reports before it has checked its replica. They say nothing about the data. */
-const UNJUDGED: ReadonlySet<Condition["kind"]> = new Set([
+const REPLICA_UNCHECKED: ReadonlySet<Condition["kind"]> = new Set([
   "sweeping",
   "not-ready",
   "stuck",
@@ -111,5 +111,5 @@ function hasAllData({ servers, groups }: View, name: string, server: string): bo
   const seen = group?.servers.find((one) => one.name === server);
   if (group === undefined || seen === undefined) return false;
   if (group.carrier === server || seen.ready) return true;
-  return seen.why !== null && !lacksData(seen.why) && !UNJUDGED.has(seen.why.kind);
+  return seen.why !== null && !lacksData(seen.why) && !REPLICA_UNCHECKED.has(seen.why.kind);
 }

@@ -46,9 +46,9 @@ export async function dropInDigests(files: DropInFiles): Promise<Record<string, 
 
 /** Returns the plugin types in `dir` that have a file which differs from the one installed next to `configPath`. */
 export async function differingTypes(configPath: string, dir: string, files: DropInFiles): Promise<string[]> {
-  const changed = (await changedDropIns(configPath, files)).map((below) => join(dir, below));
+  const changed = (await changedDropIns(configPath, files)).map((relativePath) => join(dir, relativePath));
   const types: string[] = [];
-  for (const name of Object.keys(files).filter((below) => !below.includes("/"))) {
+  for (const name of Object.keys(files).filter((relativePath) => !relativePath.includes("/"))) {
     if ((await importedFiles(join(dir, name))).some((path) => changed.includes(path))) types.push(parse(name).name);
   }
   return types;
@@ -65,27 +65,30 @@ export async function dropInsOf(config: ClusterConfig): Promise<{ files: DropInF
     const [main] = found;
     const read = await Promise.all(
       (main && !isScriptFile(main) ? await importedFiles(main) : found).map(async (path) => {
-        const below = relative(directory, path).replaceAll(sep, "/");
-        if (below.startsWith("../") || isAbsolute(below)) return [];
+        const relativePath = relative(directory, path).replaceAll(sep, "/");
+        if (relativePath.startsWith("../") || isAbsolute(relativePath)) return [];
         // The import scan may report files that don't exist.
         const bytes = await Deno.readFile(path).catch(() => undefined);
-        return bytes ? [{ below, text: textOf(bytes) }] : [];
+        return bytes ? [{ below: relativePath, text: textOf(bytes) }] : [];
       }),
-    ).then((all) => all.flat().filter(({ below }) => !(below in files)));
+    ).then((all) => all.flat().filter(({ below: relativePath }) => !(relativePath in files)));
     const more = read.reduce((sum, { text = "" }) => sum + text.length, 0);
-    if (size + more > MAX_CHARACTERS || read.some(({ below, text }) => text === undefined || !PATH.test(below))) {
+    if (
+      size + more > MAX_CHARACTERS ||
+      read.some(({ below: relativePath, text }) => text === undefined || !PATH.test(relativePath))
+    ) {
       left.push(main!);
       continue;
     }
     size += more;
-    for (const { below, text } of read) files[below] = text!;
+    for (const { below: relativePath, text } of read) files[relativePath] = text!;
   }
   return { files, left };
 }
 
 /** Throws a `ConfigError` if a script of the configuration differs from the `committed` one, and does not parse. */
 export async function assertScriptsParse(config: ClusterConfig, committed: DropInFiles): Promise<void> {
-  const edited = (await changedDropIns(config.path, committed)).map((below) => parse(below).name);
+  const edited = (await changedDropIns(config.path, committed)).map((relativePath) => parse(relativePath).name);
   await assertSyntax({ ...config, monitors: config.monitors.filter(({ type }) => edited.includes(type)) });
 }
 
@@ -99,24 +102,29 @@ function textOf(bytes: Uint8Array): string | undefined {
 
 /** Returns the paths of the files that differ from those beside the `cluster.yaml` at `configPath`. */
 export async function changedDropIns(configPath: string, files: DropInFiles): Promise<string[]> {
-  const present = (below: string) => Deno.readFile(join(pluginsDirOf(configPath), below)).then(textOf, () => undefined);
-  const same = await Promise.all(Object.entries(files).map(async ([below, text]) => await present(below) === text));
+  const present = (relativePath: string) =>
+    Deno.readFile(join(pluginsDirOf(configPath), relativePath)).then(textOf, () => undefined);
+  const same = await Promise.all(
+    Object.entries(files).map(async ([relativePath, text]) => await present(relativePath) === text),
+  );
   return Object.keys(files).filter((_, index) => !same[index]);
 }
 
 /** Backs up into `dir` the installed drop-ins that `files` is about to overwrite with different content. */
 export async function setDropInsAside(configPath: string, files: DropInFiles, dir: string): Promise<void> {
-  for (const below of await changedDropIns(configPath, files)) {
-    const text = await Deno.readTextFile(join(pluginsDirOf(configPath), below)).catch(() => undefined);
-    if (text !== undefined) await write(join(dir, below), text);
+  for (const relativePath of await changedDropIns(configPath, files)) {
+    const text = await Deno.readTextFile(join(pluginsDirOf(configPath), relativePath)).catch(() => undefined);
+    if (text !== undefined) await write(join(dir, relativePath), text);
   }
 }
 
 /** Writes the files that are missing from `plugins`. Returns their relative paths. */
 export async function addMissingDropIns(configPath: string, files: DropInFiles): Promise<string[]> {
-  const missing = Object.entries(files).filter(([below]) => !existsSync(join(pluginsDirOf(configPath), below)));
+  const missing = Object.entries(files).filter(([relativePath]) =>
+    !existsSync(join(pluginsDirOf(configPath), relativePath))
+  );
   await writeDropIns(pluginsDirOf(configPath), Object.fromEntries(missing));
-  return missing.map(([below]) => below);
+  return missing.map(([relativePath]) => relativePath);
 }
 
 /** Stages the files, replacing any staged before. Writes nothing if this server already has them all. */
@@ -132,18 +140,18 @@ export async function stageDropIns(configPath: string, files: DropInFiles): Prom
 
 /** Writes the files into `dir`, skipping those that are unchanged. */
 export async function writeDropIns(dir: string, files: DropInFiles): Promise<void> {
-  for (const [below, text] of Object.entries(files)) await write(join(dir, below), text);
+  for (const [relativePath, text] of Object.entries(files)) await write(join(dir, relativePath), text);
 }
 
 /** Moves the staged files into `plugins`. */
-export async function installDropIns(configPath: string, below = ""): Promise<void> {
-  const from = join(stagedDropIns(configPath), below);
+export async function installDropIns(configPath: string, relativePath = ""): Promise<void> {
+  const from = join(stagedDropIns(configPath), relativePath);
   const entries = await Array.fromAsync(Deno.readDir(from)).catch(() => []);
   for (const { name, isDirectory } of entries) {
-    if (isDirectory) await installDropIns(configPath, join(below, name));
-    else await write(join(pluginsDirOf(configPath), below, name), await Deno.readTextFile(join(from, name)));
+    if (isDirectory) await installDropIns(configPath, join(relativePath, name));
+    else await write(join(pluginsDirOf(configPath), relativePath, name), await Deno.readTextFile(join(from, name)));
   }
-  if (below === "") await Deno.remove(from, { recursive: true }).catch(() => {});
+  if (relativePath === "") await Deno.remove(from, { recursive: true }).catch(() => {});
 }
 
 /** Writes a world-readable file, because CLI commands run by other users read drop-ins too. */

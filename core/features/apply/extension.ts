@@ -4,7 +4,7 @@ import { downGroups } from "../../agent/view.ts";
 import { readConfigText } from "../../config/load.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import { type ApplyOutcome, ApplyRefused } from "./coordinator.ts";
-import { FileChanges } from "./file_changes.ts";
+import { ConfigChanges } from "./file_changes.ts";
 import { reconfigure } from "./reconfigure.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {
@@ -30,7 +30,7 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
     if (what !== undefined || source.staged) await host.contexts.discovery.find(next, true);
     return next;
   };
-  const files = await FileChanges.open({
+  const configChanges = await ConfigChanges.open({
     config,
     server,
     load,
@@ -70,13 +70,13 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
     restart: (by) => host.leave(`baton apply (${by})`, "again"),
   });
   return {
-    api: { apply: (request) => files.apply(request) },
-    handlers: files.handlers,
-    start: () => files.start(),
-    stepped: () => files.stepped(parts.config.digest),
-    view: () => ({ file: files.view }),
-    configVersion: () => files.news,
-    receive: (heartbeat) => files.receive(heartbeat),
-    close: () => files.close(),
+    api: { apply: (request) => configChanges.apply(request) },
+    handlers: configChanges.handlers,
+    start: () => configChanges.start(),
+    stepped: () => configChanges.onStep(parts.config.digest),
+    view: () => ({ file: configChanges.view }),
+    configVersion: () => configChanges.news,
+    receive: (heartbeat) => configChanges.receive(heartbeat),
+    close: () => configChanges.close(),
   };
 }

@@ -15,15 +15,15 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
-import { Applying, type ApplyingHost } from "./participant.ts";
+import { Participant, type ParticipantHost } from "./participant.ts";
 import { type ApplyOutcome, ApplyRefused, Coordinator } from "./coordinator.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { type Admission, joinRpc, withAddresses } from "./joining.ts";
 
 /** What {@linkcode ConfigChanges} needs from the agent. */
-export interface FileChangesParts extends
+export interface ConfigChangesParts extends
   Pick<
-    ApplyingHost,
+    ParticipantHost,
     "load" | "handle" | "renewDropIns" | "expect" | "retire" | "startup" | "inherits" | "pretest" | "startAgain"
   > {
   config: ClusterConfig;
@@ -41,23 +41,23 @@ export interface FileChangesParts extends
 }
 
 /** Handles the configuration changes of one agent. */
-export class FileChanges {
+export class ConfigChanges {
   readonly #stop = new AbortController();
 
   private constructor(
-    private readonly applying: Applying,
+    private readonly participant: Participant,
     private readonly coordinator: Coordinator,
-    private readonly engine: FileChangesParts["engine"],
+    private readonly engine: ConfigChangesParts["engine"],
   ) {}
 
-  static async open(parts: FileChangesParts): Promise<FileChanges> {
+  static async open(parts: ConfigChangesParts): Promise<ConfigChanges> {
     let running = parts.config;
     const down: Record<"vacated" | "held", readonly string[]> = { vacated: [], held: [] };
     const keepDown = (why: keyof typeof down) => (groups: readonly string[]) => {
       down[why] = groups;
       parts.handle({ type: "vacate", groups: [...down.vacated, ...down.held] });
     };
-    const applying = await Applying.open({
+    const participant = await Participant.open({
       server: parts.server,
       running: () => running,
       load: parts.load,
@@ -87,51 +87,55 @@ export class FileChanges {
       pretest: parts.pretest,
       startAgain: parts.startAgain,
     });
-    const changes = new FileChanges(applying, new Coordinator(applying, () => parts.engine.proposals), parts.engine);
+    const changes = new ConfigChanges(
+      participant,
+      new Coordinator(participant, () => parts.engine.proposals),
+      parts.engine,
+    );
     return changes;
   }
 
   /** Reports the running, committed and prepared configurations to the engine. */
   start(): void {
-    this.applying.start();
+    this.participant.start();
   }
 
   /**
    * Called after each step of the engine, which may have learned of a newer configuration. `digest` identifies the one
    * that it runs.
    */
-  stepped(digest: string): void {
-    this.applying.stepped(digest, this.engine.state());
-    this.applying.poll();
+  onStep(digest: string): void {
+    this.participant.onStep(digest, this.engine.state());
+    this.participant.poll();
   }
 
   /** Returns the configuration state that this server sends in its heartbeats. */
   get news(): HeartbeatConfig {
-    return this.applying.news;
+    return this.participant.news;
   }
 
   get view(): FileView {
-    return this.applying.view;
+    return this.participant.view;
   }
 
   receive({ from, file }: Heartbeat): void {
-    this.applying.receive(from, file);
+    this.participant.receive(from, file);
   }
 
   /** Returns the handlers for other servers' RPCs about the configuration. */
   get handlers(): Handler[] {
     return [
-      ...this.applying.handlers,
+      ...this.participant.handlers,
       handler(joinRpc, (endpoints, { server }) => this.#admit(server, endpoints)),
     ];
   }
 
   /** Lets a new instance replace `server` if the old one is proven to be gone. */
   async #admit(server: string, endpoints: readonly Endpoint[]): Promise<Admission> {
-    const { applying, applying: { host } } = this;
-    const text = withAddresses(applying.versions.committed.text, server, endpoints);
+    const { participant, participant: { host } } = this;
+    const text = withAddresses(participant.versions.committed.text, server, endpoints);
     // The response to its previous request may have been lost.
-    if (await digestOf(text) === applying.news.digest) return { file: applying.versions.version };
+    if (await digestOf(text) === participant.news.digest) return { file: participant.versions.version };
     const { servers, version } = host.view();
     if (servers.some(({ name, status }) => name === server && status === "online")) {
       return { refused: `another machine is still online under the name ${server}`, waits: false };
@@ -158,7 +162,7 @@ export class FileChanges {
         mayMove: false,
         by: `the replacement machine for ${server}`,
       });
-      return { file: applying.versions.version };
+      return { file: participant.versions.version };
     } catch (error) {
       if (error instanceof ApplyRefused) return { refused: error.message, waits: true };
       throw error;
@@ -167,13 +171,13 @@ export class FileChanges {
 
   /** Applies a configuration to all servers; throws an {@linkcode ApplyRefused}. */
   async apply(request: ApplyRequest): Promise<ApplyOutcome> {
-    const isStopping = this.#stop.signal.aborted || this.applying.host.view().leaving;
+    const isStopping = this.#stop.signal.aborted || this.participant.host.view().leaving;
     if (isStopping) throw new ApplyRefused({ kind: "agent-stopping" });
     return await this.coordinator.apply(request, this.#stop.signal);
   }
 
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
-    await this.applying.close();
+    await this.participant.close();
   }
 }

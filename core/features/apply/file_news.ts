@@ -7,7 +7,7 @@ import type { PeerFile } from "../../agent/reports.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 
 /** The latest configuration state of each peer. */
-export class FileNewsBoard {
+export class PeerConfigs {
   readonly #latest = new Map<string, HeartbeatConfig>();
 
   receive(server: string, news: HeartbeatConfig | undefined): void {

@@ -17,14 +17,14 @@ import { valuesIn } from "../../config/edited_text.ts";
 import { ConfigError } from "../../config/problem.ts";
 import { createOs } from "../../os/mod.ts";
 import { addMissingDropIns, type DropInFiles } from "./drop_in_files.ts";
-import { ownAddresses } from "./joining.ts";
+import { replacementAddresses } from "./joining.ts";
 import { fetchFile } from "./questions.ts";
 
 /**
  * How long to wait for a `requestJoin` (a UDP request to accept our TCP connection) to arrive, and the timeout for the
  * responses.
  */
-const [KNOCK_MS, ANSWER_MS] = [100, 3_000];
+const [KNOCK_DELAY_MS, RESPONSE_TIMEOUT_MS] = [100, 3_000];
 
 /** The response of another server. */
 export interface Contact {
@@ -54,19 +54,19 @@ export async function contactCluster(path: string, text: string, named?: string)
   try {
     const config = await outlineOf(path, text);
     const os = await createOs();
-    const addresses = (await os.nics(AbortSignal.timeout(ANSWER_MS))).flatMap((nic) =>
+    const addresses = (await os.nics(AbortSignal.timeout(RESPONSE_TIMEOUT_MS))).flatMap((nic) =>
       nic.addresses.map(({ ip }) => ip)
     );
     const settings = interconnectOf(config, identify(config.servers, { hostname: os.hostname(), addresses }, named));
-    const substitutes = ownAddresses(settings.own, addresses);
-    const nothing = (): void => {};
+    const substitutes = replacementAddresses(settings.own, addresses);
+    const noop = (): void => {};
     const interconnect = await Interconnect.open({
       ...settings,
       ...substitutes.length > 0 && { own: substitutes },
       keys: new KeyRing(await readKeys(config.keyFile), config.keyFile),
-      ...{ onHeartbeat: nothing, onUnclear: nothing, onTrouble: nothing },
+      ...{ onHeartbeat: noop, onUnclear: noop, onTrouble: noop },
     });
-    return await Promise.any([...settings.peers.keys()].map((peer) => ask(interconnect, peer)))
+    return await Promise.any([...settings.peers.keys()].map((peer) => queryPeer(interconnect, peer)))
       .finally(() => interconnect.close());
   } catch {
     return undefined;
@@ -78,10 +78,10 @@ export async function fetchDropIns(path: string, text: string, named?: string): 
   return await addMissingDropIns(path, (await contactCluster(path, text, named))?.dropIns ?? {});
 }
 
-async function ask(interconnect: Interconnect, server: string): Promise<Contact> {
-  const signal = AbortSignal.timeout(ANSWER_MS);
+async function queryPeer(interconnect: Interconnect, server: string): Promise<Contact> {
+  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
   interconnect.requestJoin(server);
-  await elapsed(KNOCK_MS, signal);
+  await elapsed(KNOCK_DELAY_MS, signal);
   const { view } = await interconnect.ask(server, statusRpc, null, signal) as unknown as AgentStatus;
   const { dropIns = {} } = await interconnect.ask(server, fetchFile, null, signal);
   return { server, isEstablished: view.groups.some(({ voteRecord }) => voteRecord.won), dropIns };

@@ -45,27 +45,27 @@ export class InDoubt extends Occupied {
 }
 
 /** After preparing for one coordinator, a server refuses the others for this long. */
-const HELD_MS = 45_000;
+const LOCK_TIMEOUT_MS = 45_000;
 /** The coordinator has all responses by then, so the commit comes within this time or not at all. */
-const SOON_MS = 5_000;
+const COMMIT_WINDOW_MS = 5_000;
 
 /** The holder of the lock: a coordinator and the configuration that it is applying. */
-export interface Held {
+export interface LockHolder {
   readonly from: string;
   readonly digest: string;
   readonly sinceMs: number;
 }
 
 /** Admits one configuration at a time. */
-export class Hold {
-  #held: Held | null = null;
+export class PrepareLock {
+  #held: LockHolder | null = null;
 
   constructor(private readonly nowMs: () => number = () => performance.now()) {}
 
   /** Takes the lock; call it before any `await`. Throws {@linkcode Busy} while another coordinator holds it. */
-  acquire(from: string, digest: string): Held {
+  acquire(from: string, digest: string): LockHolder {
     const held = this.#held;
-    if (held && held.from !== from && this.nowMs() < held.sinceMs + HELD_MS) throw new Busy(held.from);
+    if (held && held.from !== from && this.nowMs() < held.sinceMs + LOCK_TIMEOUT_MS) throw new Busy(held.from);
     return this.#held = { from, digest, sinceMs: this.nowMs() };
   }
 
@@ -74,16 +74,16 @@ export class Hold {
    * commit is imminent.
    */
   restore(from: string, digest: string): void {
-    this.#held = { from, digest, sinceMs: this.nowMs() - SOON_MS };
+    this.#held = { from, digest, sinceMs: this.nowMs() - COMMIT_WINDOW_MS };
   }
 
   /** Returns true if `held` still holds the lock. */
-  has(held: Held): boolean {
+  has(held: LockHolder): boolean {
     return this.#held === held;
   }
 
   /** Releases the lock if `held` holds it. A caller may identify the holder by the configuration's digest. */
-  release(held: Held | string): boolean {
+  release(held: LockHolder | string): boolean {
     const same = typeof held === "string" ? this.#held?.digest === held : this.#held === held;
     if (same) this.#held = null;
     return same;
@@ -100,7 +100,7 @@ export class Hold {
   }
 
   /** Returns true if a commit is probably about to arrive. */
-  get commitComes(): boolean {
-    return this.#held !== null && this.nowMs() < this.#held.sinceMs + SOON_MS;
+  get isCommitImminent(): boolean {
+    return this.#held !== null && this.nowMs() < this.#held.sinceMs + COMMIT_WINDOW_MS;
   }
 }

@@ -36,9 +36,9 @@ export const joinRpc = {
 } satisfies AnyRpc;
 
 /** The RPC timeout. A server that has responded before gets the longer one, so that it can apply the configuration. */
-const ANSWER_MS = { first: 3_000, later: 45_000 };
+const RESPONSE_TIMEOUT_MS = { first: 3_000, later: 45_000 };
 /** The delay between two rounds of requests. */
-const AGAIN_MS = 500;
+const RETRY_DELAY_MS = 500;
 
 /** Returns `text` with other addresses for a server. */
 export function withAddresses(text: string, server: string, endpoints: readonly Endpoint[]): string {
@@ -55,7 +55,7 @@ export function withAddresses(text: string, server: string, endpoints: readonly 
  * Returns the addresses of this machine that replace the configured ones (`listed`): for each, the one with the longest
  * common prefix. Empty if the machine has one of the configured addresses.
  */
-export function ownAddresses(listed: readonly Endpoint[], present: readonly string[]): Endpoint[] {
+export function replacementAddresses(listed: readonly Endpoint[], present: readonly string[]): Endpoint[] {
   const isLocal = (host: string) => /^(?:127\.|169\.254\.|::1$|fe80:)/i.test(host);
   if (listed.some(({ host }) => present.includes(host) || isLocal(host))) return [];
   const left = present.filter((host) => !isLocal(host));
@@ -82,23 +82,23 @@ export interface Newcomer {
  * no server responds, or if they refuse permanently.
  */
 export async function join({ config, server, keys, own, refused, signal }: Newcomer): Promise<boolean> {
-  const nothing = () => {};
+  const noop = () => {};
   const settings = { ...interconnectOf(config, server), own, keys };
   const interconnect = await Interconnect.open({
     ...settings,
-    onHeartbeat: nothing,
-    onUnclear: nothing,
-    onTrouble: nothing,
+    onHeartbeat: noop,
+    onUnclear: noop,
+    onTrouble: noop,
   });
   const lastRefusals = new Map<string, string>();
   try {
-    for (let waits = true; waits && await elapsed(AGAIN_MS, signal);) {
+    for (let waits = true; waits && await elapsed(RETRY_DELAY_MS, signal);) {
       waits = false;
       for (const peer of settings.peers.keys()) {
         interconnect.requestJoin(peer);
         const within = AbortSignal.any([
           signal,
-          AbortSignal.timeout(lastRefusals.has(peer) ? ANSWER_MS.later : ANSWER_MS.first),
+          AbortSignal.timeout(lastRefusals.has(peer) ? RESPONSE_TIMEOUT_MS.later : RESPONSE_TIMEOUT_MS.first),
         ]);
         const answer = await interconnect.ask(peer, joinRpc, own, within).catch(() => undefined);
         if (answer === undefined) continue;

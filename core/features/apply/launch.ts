@@ -26,8 +26,8 @@ import type { Committed, ConfigStore } from "./config_store.ts";
 import { assertScriptsParse, changedDropIns, differingTypes } from "./drop_in_files.ts";
 import { fetchDropIns, mayLackDropIns } from "./first_contact.ts";
 import { firstLineOf } from "./first_line.ts";
-import { join, type Newcomer, ownAddresses } from "./joining.ts";
-import { find, type Found, proposalOf, type Startup } from "./startup.ts";
+import { join, type Newcomer, replacementAddresses } from "./joining.ts";
+import { proposalOf, readServerFiles, type ServerFiles, type Startup } from "./startup.ts";
 import type { Trial } from "./trial.ts";
 
 /**
@@ -35,48 +35,54 @@ import type { Trial } from "./trial.ts";
  * so they ignore edits made since the first start.
  */
 export function launcher(): Launch {
-  let first: Found | undefined;
+  let first: ServerFiles | undefined;
   return async (path, run, stop, server) => {
-    await (await find(path)).store.finishCommit();
-    const found = await find(path);
+    await (await readServerFiles(path)).store.finishCommit();
+    const found = await readServerFiles(path);
     first ??= found;
-    return await runFirstThatWorks(new Starts(found.store, run, stop), path, found, found.text === first.text, server);
+    return await runFirstThatWorks(
+      new StartAttempts(found.store, run, stop),
+      path,
+      found,
+      found.text === first.text,
+      server,
+    );
   };
 }
 
 async function runFirstThatWorks<Result>(
-  starts: Starts<Result>,
+  attempts: StartAttempts<Result>,
   path: string,
-  { store, text, error, committed, trial, isStored }: Found,
+  { store, text, error, committed, trial, isStored }: ServerFiles,
   mayPresent: boolean,
   server: string | undefined,
 ): Promise<Result> {
   if (committed === undefined) {
     if (text === undefined) throw error;
     const first: Startup = { committed: { text, dropIns: {} }, origin: "first" };
-    return await starts.run(first).catch(async (thrown) => {
-      if (starts.isOver || !mayLackDropIns(thrown) || (await fetchDropIns(path, text, server)).length === 0) {
+    return await attempts.run(first).catch(async (thrown) => {
+      if (attempts.isOver || !mayLackDropIns(thrown) || (await fetchDropIns(path, text, server)).length === 0) {
         throw thrown;
       }
       printLog("info", "The missing drop-in plugins were fetched from the cluster.");
-      return await starts.run(first);
+      return await attempts.run(first);
     });
   }
   const startup: Startup = { committed, origin: isStored ? "stored" : "edited" };
   if (text === undefined) printUnusable(error);
   else if (text !== committed.text && mayPresent) {
     try {
-      return await runEdited(starts, path, text, startup);
+      return await runEdited(attempts, path, text, startup);
     } catch (thrown) {
-      if (starts.isOver) throw thrown;
+      if (attempts.isOver) throw thrown;
       printUnusable(thrown);
       startup.unusable = { digest: await digestOf(text), message: firstLineOf(thrown) };
     }
   }
   try {
-    return await runCommitted(starts, startup, trial);
+    return await runCommitted(attempts, startup, trial);
   } catch (thrown) {
-    if (!starts.isOver && thrown instanceof ConfigError && text !== committed.text) {
+    if (!attempts.isOver && thrown instanceof ConfigError && text !== committed.text) {
       printToStderr(
         `error: the agent's saved copy of the last applied configuration is invalid; to start without that copy, ` +
           `make sure that cluster.yaml is valid, and remove ${store.committedPath}`,
@@ -92,7 +98,7 @@ function printUnusable(thrown: unknown): void {
 }
 
 async function runEdited<Result>(
-  starts: Starts<Result>,
+  attempts: StartAttempts<Result>,
   path: string,
   text: string,
   startup: Startup,
@@ -101,22 +107,26 @@ async function runEdited<Result>(
   const { isLocal, ...presented } = await proposalOf(path, text, committed);
   if (isLocal) {
     const own: Startup = { committed: { text, dropIns: committed.dropIns }, origin: "edited" };
-    return await starts.run(own, { parts: { succeeds: await digestOf(committed.text) } });
+    return await attempts.run(own, { parts: { succeeds: await digestOf(committed.text) } });
   }
-  return await starts.run({ ...startup, presented }, {
+  return await attempts.run({ ...startup, presented }, {
     adjust: (config) => withLocalSettings(config, presented.config),
     parts: { proposedServers: presented.config.servers },
   });
 }
 
-async function runCommitted<Result>(starts: Starts<Result>, startup: Startup, trial: Trial | null): Promise<Result> {
-  if (trial === null || startup.committed.previous === undefined) return await starts.run(startup);
+async function runCommitted<Result>(
+  attempts: StartAttempts<Result>,
+  startup: Startup,
+  trial: Trial | null,
+): Promise<Result> {
+  if (trial === null || startup.committed.previous === undefined) return await attempts.run(startup);
   let rejected = await trial.begin();
   if (!rejected) {
     try {
-      return await starts.run(startup, { started: (ended) => trial.settle(ended) });
+      return await attempts.run(startup, { started: (ended) => trial.settle(ended) });
     } catch (thrown) {
-      if (starts.isOver) throw thrown;
+      if (attempts.isOver) throw thrown;
       rejected = await trial.failed(firstLineOf(thrown));
     }
   }
@@ -126,9 +136,9 @@ async function runCommitted<Result>(starts: Starts<Result>, startup: Startup, tr
       "configuration.",
   );
   try {
-    return await starts.run({ ...startup, rejected });
+    return await attempts.run({ ...startup, rejected });
   } catch (thrown) {
-    if (starts.isOver) throw thrown;
+    if (attempts.isOver) throw thrown;
     throw new WorkError(
       `the agent failed to start with the new configuration: ${why}. ` +
         `The previous configuration also failed: ${firstLineOf(thrown)}`,
@@ -137,7 +147,7 @@ async function runCommitted<Result>(starts: Starts<Result>, startup: Startup, tr
 }
 
 /** The start attempts of one launch. */
-class Starts<Result> {
+class StartAttempts<Result> {
   #hasStarted = false;
 
   constructor(
@@ -179,7 +189,7 @@ class Starts<Result> {
       adjust: (config) => ({ ...config, stateDir }),
       ...rest,
       parts: { ...parts, startup },
-      fetchesFile: (own, addresses, waits) => hasJoined(own, addresses, waits, this.stop),
+      fetchConfig: (own, addresses, waits) => tryJoin(own, addresses, waits, this.stop),
       started: async (ended) => {
         this.#hasStarted = true;
         await started?.(ended);
@@ -192,13 +202,13 @@ class Starts<Result> {
  * If this is a new instance whose address differs from the configured one, asks to join as a replacement. Returns
  * whether it was admitted.
  */
-async function hasJoined(
+async function tryJoin(
   { config, server, keys }: Pick<AgentParts, "config" | "server" | "keys">,
   addresses: readonly string[],
   waits: () => void,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const own = ownAddresses(config.servers.find(({ name }) => name === server)!.interconnect, addresses);
+  const own = replacementAddresses(config.servers.find(({ name }) => name === server)!.interconnect, addresses);
   if (own.length === 0 || existsSync(`${config.stateDir}/state.json`)) return false;
   await Deno.mkdir(config.stateDir, { recursive: true, mode: 0o700 });
   const refused: Newcomer["refused"] = (peer, answer) => {

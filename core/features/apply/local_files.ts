@@ -27,7 +27,7 @@ export interface LocalFilesHost {
 }
 
 /** The result of a scan. */
-export interface LocalFindings {
+export interface ScanResult {
   /** The digest of `cluster.yaml`; empty if it can't be read. */
   digest: string;
   trouble: ReloadWait | null;
@@ -45,19 +45,19 @@ export class LocalFiles {
   #edit: { seen: string; trouble: ReloadWait } | undefined;
   #broken: { seen: string; trouble: ReloadWait } | undefined;
   /** True until the drop-ins in `plugins` have been loaded once. */
-  #doubtsDropIns: boolean;
+  #dropInsUnverified: boolean;
 
   constructor(private readonly host: LocalFilesHost, private readonly startup: Startup) {
-    this.#doubtsDropIns = startup.isUnpacked === true;
+    this.#dropInsUnverified = startup.isUnpacked === true;
   }
 
   /** Lets the next scan run immediately, because a commit has written the files. */
-  replaced(): void {
+  invalidate(): void {
     this.#lastScanMs = -Infinity;
   }
 
   /** Compares the files with the running configuration. Returns undefined if the previous scan is too recent. */
-  async scan(committed: Content): Promise<LocalFindings | undefined> {
+  async scan(committed: Content): Promise<ScanResult | undefined> {
     if (performance.now() - this.#lastScanMs < SCAN_INTERVAL_MS) return undefined;
     this.#lastScanMs = performance.now();
     const { path } = this.host.running();
@@ -87,14 +87,14 @@ export class LocalFiles {
   async #checkDropIns({ text, dropIns }: Content): Promise<{ trouble?: ReloadWait; dropIns?: DropInFiles }> {
     const { files } = await dropInsOf(this.host.running());
     const seen = canonical(files);
-    if (seen === canonical(dropIns) && !this.#doubtsDropIns) return {};
+    if (seen === canonical(dropIns) && !this.#dropInsUnverified) return {};
     // Wrong permissions don't show in the content, so drop-ins that match the committed ones are retried each time.
     if (seen === this.#broken?.seen && seen !== canonical(dropIns)) return { trouble: this.#broken.trouble };
     try {
       await assertScriptsParse(await this.host.load({ text }), dropIns);
       // A file that changed meanwhile is left to the next scan.
       if (canonical((await dropInsOf(this.host.running())).files) !== seen) return {};
-      this.#doubtsDropIns = false;
+      this.#dropInsUnverified = false;
       return { dropIns: files };
     } catch (thrown) {
       const trouble: ReloadWait = { kind: "drop-ins-unusable", message: firstLineOf(thrown) };

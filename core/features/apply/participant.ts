@@ -30,12 +30,12 @@ import { sharedDigest } from "../../config/local_settings.ts";
 import { differenceBetween } from "../../config/outline.ts";
 import { fileWaitText, rollbackAuthor } from "../../sentences/file.ts";
 import { ChangeWatch } from "./change_watch.ts";
-import { type Applied, type Content, MAX_BY } from "./config_store.ts";
+import { type Applied, type Content, MAX_AUTHOR_LENGTH } from "./config_store.ts";
 import type { DropInFiles } from "./drop_in_files.ts";
-import { demands } from "./demands.ts";
-import { FileNewsBoard } from "./file_news.ts";
+import { unmetPreconditions } from "./demands.ts";
+import { PeerConfigs } from "./file_news.ts";
 import { firstLineOf } from "./first_line.ts";
-import { Busy, Hold, InDoubt, Occupied, Outdated } from "./hold.ts";
+import { Busy, InDoubt, Occupied, Outdated, PrepareLock } from "./hold.ts";
 import { LocalFiles } from "./local_files.ts";
 import { Presenter, type PresenterHost } from "./presenter.ts";
 import {
@@ -52,7 +52,7 @@ import type { Rejected } from "./trial.ts";
 import { Versions, type VersionsHost } from "./versions.ts";
 
 /** What the participant needs from the agent. */
-export interface ApplyingHost extends RolloutHost, VersionsHost, PresenterHost {
+export interface ParticipantHost extends RolloutHost, VersionsHost, PresenterHost {
   /** Returns the latest configuration revision that the engine knows. */
   revision(): ConfigRevision | undefined;
   /** Cheaper than building a view. */
@@ -72,13 +72,13 @@ export interface ApplyingHost extends RolloutHost, VersionsHost, PresenterHost {
 /** The interval between two polls for pending work. */
 const POLL_INTERVAL_MS = 250;
 /** The delay before retrying after a configuration could not be fetched or read. */
-const AGAIN_MS = 5_000;
+const RETRY_DELAY_MS = 5_000;
 /** How far this server's view of the cluster may lag behind the coordinator's. */
-const SETTLE_MS = 2_000;
-const FETCH_MS = 20_000;
+const VIEW_LAG_MS = 2_000;
+const FETCH_TIMEOUT_MS = 20_000;
 
 /** A commit waits this long for the new versions of drop-ins to run. */
-const RENEW_MS = 5_000;
+const DROP_IN_RELOAD_TIMEOUT_MS = 5_000;
 
 /** A configuration that this server has validated. */
 export interface Prepared {
@@ -89,27 +89,27 @@ export interface Prepared {
 }
 
 /** Prepares, commits and loads new configurations for one agent. */
-export class Applying {
-  readonly board = new FileNewsBoard();
+export class Participant {
+  readonly peerConfigs = new PeerConfigs();
   /** The generation of the running configuration. */
-  #runs: number;
+  #runningGeneration: number;
   readonly #files: LocalFiles;
   readonly #presenter: Presenter;
-  readonly #hold = new Hold();
+  readonly #lock = new PrepareLock();
   /** What the prepared configuration changes for this server. */
   #change: Change | null = null;
   #waits: ReloadWait | null = null;
   /** The problem with `cluster.yaml` or a drop-in. */
   #trouble: ReloadWait | null = null;
   /** The latest failure message, so that a repeated failure is logged once. */
-  #complaint: string | null = null;
+  #lastFailure: string | null = null;
   #notBeforeMs = 0;
   /**
    * False until a server with its first configuration has seen a quorum. Until then that configuration is not stored,
    * so that it stays easy to correct.
    */
   #isBound: boolean;
-  readonly #taking: Rollout;
+  readonly #rollout: Rollout;
   readonly #watch: ChangeWatch;
   /** What the rollback of a failed change is waiting for, and the earliest time of the next attempt. */
   #undoing: { waits: ReloadWait; notBeforeMs: number } | undefined;
@@ -121,25 +121,25 @@ export class Applying {
   #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #closed = new AbortController();
 
-  private constructor(readonly host: ApplyingHost, readonly versions: Versions) {
+  private constructor(readonly host: ParticipantHost, readonly versions: Versions) {
     this.#isBound = host.startup.origin !== "first";
     this.#files = new LocalFiles(host, host.startup);
-    this.#presenter = new Presenter(host, this.board, host.startup.presented);
-    this.#taking = new Rollout(host, this.board);
+    this.#presenter = new Presenter(host, this.peerConfigs, host.startup.presented);
+    this.#rollout = new Rollout(host, this.peerConfigs);
     this.#watch = new ChangeWatch(versions.store.stateDir, host.server);
     // The predecessor of a rejected configuration may be of any earlier generation.
-    this.#runs = versions.rejected ? 0 : versions.applied.generation;
+    this.#runningGeneration = versions.rejected ? 0 : versions.applied.generation;
     const { prepared } = versions, coordinator = prepared?.plan?.asked[0] ?? host.server;
-    if (prepared && coordinator !== host.server) this.#hold.restore(coordinator, prepared.digest);
+    if (prepared && coordinator !== host.server) this.#lock.restore(coordinator, prepared.digest);
   }
 
-  static async open(host: ApplyingHost): Promise<Applying> {
+  static async open(host: ParticipantHost): Promise<Participant> {
     const versions = await Versions.open(host);
     const { rejected, store } = versions;
     if (rejected) host.record([error({ kind: "file-rejected", ...rejected, before: store.committedPath })]);
-    const applying = new Applying(host, versions);
-    await applying.#watch.inherit();
-    return applying;
+    const participant = new Participant(host, versions);
+    await participant.#watch.inherit();
+    return participant;
   }
 
   start(): void {
@@ -150,23 +150,23 @@ export class Applying {
   /** Reports the running, committed and prepared configurations to the engine. */
   #notifyEngine(commits = false): void {
     const { applied: { generation: has, edition: revision }, isRunning, prepared: next } = this.versions;
-    if (isRunning) this.#runs = has;
+    if (isRunning) this.#runningGeneration = has;
     // While this server is the coordinator, its engine has the proposal instead.
-    const isOwn = this.#hold.from === this.host.server;
+    const isOwn = this.#lock.from === this.host.server;
     const prepared = next?.edition && next.plan && !isOwn &&
       { generation: next.generation, servers: next.edition.servers, asked: next.plan.asked, strict: next.plan.strict };
     const { digest } = this.host.running();
     const more = { ...revision && { edition: revision }, ...prepared && { prepared }, ...commits && { commits } };
-    this.host.handle({ type: "generation", has, runs: this.#runs, digest, ...more });
+    this.host.handle({ type: "generation", has, runs: this.#runningGeneration, digest, ...more });
   }
 
   /** Called after each step of the engine, which runs the configuration with this digest. */
-  stepped(digest: string, state: EngineState): void {
-    if (digest === this.versions.digest) this.#watch.stepped(this.versions.applied.generation, state);
+  onStep(digest: string, state: EngineState): void {
+    if (digest === this.versions.digest) this.#watch.onStep(this.versions.applied.generation, state);
   }
 
   receive(server: string, news: HeartbeatConfig | undefined): void {
-    this.board.receive(server, news);
+    this.peerConfigs.receive(server, news);
     if (news) this.#watch.receive(news);
   }
 
@@ -184,14 +184,14 @@ export class Applying {
     this.#lastPollMs = performance.now();
     this.#polling = Promise.resolve().then(() => this.#pollOnce()).finally(() => {
       this.#isPolling = false;
-      if (this.#isAtRest || this.#closed.signal.aborted) return;
+      if (this.#isIdle || this.#closed.signal.aborted) return;
       this.#timer = later("the check of the configuration files", POLL_INTERVAL_MS, () => this.poll());
     });
   }
 
-  get #isAtRest(): boolean {
+  get #isIdle(): boolean {
     const { applied: { generation }, isRunning } = this.versions;
-    return isRunning && Math.max(this.board.generation, this.host.revision()?.generation ?? 0) <= generation &&
+    return isRunning && Math.max(this.peerConfigs.generation, this.host.revision()?.generation ?? 0) <= generation &&
       !this.#watch.of(generation);
   }
 
@@ -200,7 +200,7 @@ export class Applying {
     this.#closed.abort(new DOMException("the agent is stopping", "AbortError"));
     await this.#polling;
     await this.versions.store.settled();
-    if (this.#taking.restarting) await this.#watch.bequeath();
+    if (this.#rollout.restarting) await this.#watch.handOver();
   }
 
   /** Returns the configuration state that this server sends in its heartbeats. */
@@ -222,7 +222,7 @@ export class Applying {
     const wait = this.#undoing?.waits ?? this.#waits;
     const waits = wait && { ...wait, text: fileWaitText(wait, this.host.server) };
     const { by, undoes } = this.versions.applied;
-    return { ...this.news, by, ...undoes && { undoes }, waits, others: this.board.all() };
+    return { ...this.news, by, ...undoes && { undoes }, waits, others: this.peerConfigs.all() };
   }
 
   /** Returns the handlers for other servers' RPCs about the configuration. */
@@ -230,7 +230,7 @@ export class Applying {
     return [
       handler(prepareFile, async (file, { server }) => {
         try {
-          return { refused: await this.#agree(server, file) };
+          return { refused: await this.#handlePrepare(server, file) };
         } catch (refusal) {
           // A coordinator of an earlier release (which sends no plan) can only display `Busy`.
           if (refusal instanceof Busy || (refusal instanceof Occupied && file.applied.plan)) {
@@ -273,13 +273,13 @@ export class Applying {
     // A new configuration replaces the prepared one, even if it is refused later.
     const doubt = this.versions.prepared && this.host.keepsPrepared([from, ...gone]);
     if (doubt) throw new InDoubt(doubt);
-    const held = this.#hold.acquire(from, applied.digest);
+    const held = this.#lock.acquire(from, applied.digest);
     try {
       if (await digestOf(sent.text) !== applied.digest) throw new Error("the configuration was corrupted in transit");
       const version = this.#ownVariant(sent);
       const config = await this.versions.check(version);
       const prepared = await this.#changeTo(config, from, applied);
-      if (!this.#hold.has(held)) {
+      if (!this.#lock.has(held)) {
         throw new Error(`validation was aborted because another configuration arrived from ${from}`);
       }
       await this.versions.prepare(version, config);
@@ -287,14 +287,14 @@ export class Applying {
       this.#notifyEngine();
       // A server that is shutting down may already have transferred its vote to a server that this apply leaves out
       // (`core/cluster/files/editions.ts`).
-      if (applied.plan?.strict) this.#assertStays();
+      if (applied.plan?.strict) this.#assertNotStopping();
       const hasChange = generation === applied.generation - 1;
       if (applied.undoes && hasChange && !allowsUndo(this.#watch.of(generation), applied.undoes.group)) {
         throw new Error(`group ${applied.undoes.group} may have run with the change in the meantime`);
       }
       return prepared;
     } catch (thrown) {
-      if (this.#hold.release(held)) await this.#dropPrepared();
+      if (this.#lock.release(held)) await this.#dropPrepared();
       throw thrown;
     }
   }
@@ -313,13 +313,19 @@ export class Applying {
    * Prepares a configuration for a remote coordinator. Resolves with the reason for a refusal, or null. This server may
    * run a different configuration from the coordinator's, so the same change may have more preconditions here.
    */
-  async #agree(from: string, file: FileVersion): Promise<ApplyRefusal | null> {
+  async #handlePrepare(from: string, file: FileVersion): Promise<ApplyRefusal | null> {
     const { applied } = file;
     const { change } = await this.prepare(from, file, applied.plan?.gone);
     const consent = { mayMove: applied.mayMove || applied.back === true, presented: applied.presented !== undefined };
-    const untilMs = performance.now() + SETTLE_MS;
+    const untilMs = performance.now() + VIEW_LAG_MS;
     for (;;) {
-      const found = demands(this.host.view(), change, consent, this.host.server, applied.edition ? undefined : []);
+      const found = unmetPreconditions(
+        this.host.view(),
+        change,
+        consent,
+        this.host.server,
+        applied.edition ? undefined : [],
+      );
       if (found.length === 0) return null;
       if (performance.now() < untilMs && await elapsed(POLL_INTERVAL_MS, this.#closed.signal)) continue;
       await this.abort(applied.digest);
@@ -352,20 +358,20 @@ export class Applying {
     // A rollback would return to what runs here now.
     if (versions.isRunning) this.#watch.begin(own);
     try {
-      await this.#took(own, this.#change);
+      await this.#commitLocally(own, this.#change);
     } finally {
       // Whatever the outcome, other applies need not wait for this one any more.
       this.#change = null;
-      this.#hold.clear();
+      this.#lock.clear();
       this.#notifyEngine();
     }
     const { digest, generation, by } = own;
     this.host.record([info({ kind: "file-in-place", digest, generation, by })]);
-    await atMost(RENEW_MS, this.#renewing);
+    await atMost(DROP_IN_RELOAD_TIMEOUT_MS, this.#renewing);
   }
 
   async abort(digest: string): Promise<void> {
-    if (this.#hold.release(digest)) await this.#dropPrepared();
+    if (this.#lock.release(digest)) await this.#dropPrepared();
   }
 
   async #dropPrepared(): Promise<void> {
@@ -397,28 +403,30 @@ export class Applying {
   }
 
   /** Commits the prepared version. `change` is what it means for this server, if that is known. */
-  async #took(applied: Applied, change: Change | null, keepsFile = false): Promise<void> {
+  async #commitLocally(applied: Applied, change: Change | null, keepsFile = false): Promise<void> {
     this.#assertMayCommit();
     this.#notifyEngine(true);
     const isAnnounced = applied.back === true || applied.plan?.asked[0] === this.host.server;
-    const isSetAside = await this.versions.commit(applied, isBearable(change, applied), isAnnounced).catch((thrown) => {
-      this.#notifyEngine();
-      throw thrown;
-    });
+    const isSetAside = await this.versions.commit(applied, canRunMixed(change, applied), isAnnounced).catch(
+      (thrown) => {
+        this.#notifyEngine();
+        throw thrown;
+      },
+    );
     const { path, setAsidePath: kept } = this.versions.store;
     if (isSetAside) this.host.record([warning({ kind: "file-set-aside", path, kept })]);
-    [this.#complaint, this.#trouble, this.#waits, this.#notBeforeMs] = [null, null, null, 0];
+    [this.#lastFailure, this.#trouble, this.#waits, this.#notBeforeMs] = [null, null, null, 0];
     this.#undoing = undefined;
     if (this.versions.isRunning) this.#startAfterUndo(applied);
     if (!keepsFile) this.#presenter.committed();
-    this.#files.replaced();
-    this.#taking.replaced();
+    this.#files.invalidate();
+    this.#rollout.reset();
     this.#notifyEngine();
     // The rollout awaits this too, and reports failures.
     this.#renewing = this.host.renewDropIns().catch(() => {});
   }
 
-  #assertStays(): void {
+  #assertNotStopping(): void {
     if (this.host.view().leaving) throw new Error(`the agent on ${this.host.server} is stopping`);
   }
 
@@ -426,7 +434,7 @@ export class Applying {
    * Throws if a group may outlive this agent, because the next agent could not find it with a different configuration.
    */
   #assertMayCommit(): void {
-    this.#assertStays();
+    this.#assertNotStopping();
     const group = this.host.view().groups.find(({ frozen }) => frozen?.server === this.host.server)?.name;
     if (group !== undefined) {
       throw new Error(
@@ -443,10 +451,10 @@ export class Applying {
   async #rollForward(): Promise<void> {
     const { prepared, applied } = this.versions;
     if (prepared?.edition === undefined || prepared.generation <= applied.generation) return;
-    const { from } = this.#hold;
-    const isAtWork = this.#hold.commitComes &&
+    const { from } = this.#lock;
+    const isCoordinatorActive = this.#lock.isCommitImminent &&
       this.host.view().servers.some(({ name, status }) => name === from && status === "online");
-    if (isAtWork || from === this.host.server) return;
+    if (isCoordinatorActive || from === this.host.server) return;
     const [known, fate] = [this.host.revision(), this.host.preparedFate()];
     const isKnown = known?.generation === prepared.generation && known.digest === prepared.edition.digest;
     if (isKnown || fate === "counts") await this.commit(prepared);
@@ -455,24 +463,24 @@ export class Applying {
 
   async #pollOnce(): Promise<void> {
     const { versions } = this;
-    this.#presenter.watch(versions.isRunning);
-    if (this.#taking.restarting || this.#closed.signal.aborted || performance.now() < this.#notBeforeMs) return;
+    this.#presenter.releaseIfDue(versions.isRunning);
+    if (this.#rollout.restarting || this.#closed.signal.aborted || performance.now() < this.#notBeforeMs) return;
     try {
-      const newer = this.board.newerThan(versions.applied.generation);
-      if (newer && !this.#hold.commitComes && !this.#awaitsLater(newer.generation)) await this.#catchUp(newer);
+      const newer = this.peerConfigs.newerThan(versions.applied.generation);
+      if (newer && !this.#lock.isCommitImminent && !this.#awaitsLater(newer.generation)) await this.#catchUp(newer);
       else await this.#rollForward();
-      await this.#undo();
-      if (versions.rejected) await this.#goBack(versions.rejected);
+      await this.#rollBackFailedChange();
+      if (versions.rejected) await this.#rollBackRejected(versions.rejected);
       else if (!versions.isRunning) await this.#advanceRollout();
       else await this.#watchFiles();
     } catch (thrown) {
       if (this.#closed.signal.aborted) return;
-      this.#notBeforeMs = performance.now() + AGAIN_MS;
+      this.#notBeforeMs = performance.now() + RETRY_DELAY_MS;
       const failed = { kind: "failed" as const, message: firstLineOf(thrown) };
       const why = versions.rejected ? rejectedWait(versions.rejected, failed) : failed;
       const failureText = fileWaitText(why);
-      if (this.#complaint !== failureText) this.host.record([warning({ kind: "file-not-taken-up", why })]);
-      this.#complaint = failureText;
+      if (this.#lastFailure !== failureText) this.host.record([warning({ kind: "file-not-taken-up", why })]);
+      this.#lastFailure = failureText;
       this.#waits = why;
     }
   }
@@ -480,15 +488,15 @@ export class Applying {
   /** Stores the committed version with its current drop-ins, and tracks edits of `cluster.yaml`. */
   async #watchFiles(): Promise<void> {
     const { versions, versions: { committed } } = this;
-    const isIdle = () => versions.committed === committed && !this.#hold.commitComes;
+    const isIdle = () => versions.committed === committed && !this.#lock.isCommitImminent;
     if (!isIdle()) return;
-    if (!versions.isStored && this.#isBound) return await versions.keep();
+    if (!versions.isStored && this.#isBound) return await versions.saveCommitted();
     const found = await this.#files.scan(committed);
-    if (!isIdle()) return this.#files.replaced();
+    if (!isIdle()) return this.#files.invalidate();
     if (found) this.#trouble = found.trouble;
     if (found && found.digest !== this.#presenter.file?.config.digest) this.#presenter.file = undefined;
-    if (found?.dropIns && versions.isStored) await versions.keep(found.dropIns);
-    const presented = this.board.generation > versions.applied.generation ? null : await this.#presenter.next();
+    if (found?.dropIns && versions.isStored) await versions.saveCommitted(found.dropIns);
+    const presented = this.peerConfigs.generation > versions.applied.generation ? null : await this.#presenter.next();
     this.#waits = this.#trouble ?? presented;
   }
 
@@ -496,22 +504,22 @@ export class Applying {
    * Rolls all servers back to the previous version as soon as possible, because no agent can start here with the
    * committed one.
    */
-  async #goBack(rejected: Rejected): Promise<void> {
-    const { applied, runs: { text, dropIns } } = this.versions;
+  async #rollBackRejected(rejected: Rejected): Promise<void> {
+    const { applied, runningContent: { text, dropIns } } = this.versions;
     const waiting = rollbackOf(applied, this.host.view());
     if ("waits" in waiting) {
       this.#waits = rejectedWait(rejected, waiting.waits);
       return;
     }
     this.#waits = rejectedWait(rejected, { kind: "begun" });
-    const by = rollbackAuthor(this.host.server, applied.generation, rejected.why).slice(0, MAX_BY);
+    const by = rollbackAuthor(this.host.server, applied.generation, rejected.why).slice(0, MAX_AUTHOR_LENGTH);
     const { generation: ifChangedSince, mayMove } = applied;
     await this.host.apply({ text, dropIns, without: waiting.without, mayMove, by, back: true, ifChangedSince });
     this.#waits = null;
   }
 
   /** Rolls all servers back to the previous version if a group does not start with the committed one. */
-  async #undo(): Promise<void> {
+  async #rollBackFailedChange(): Promise<void> {
     const { host, versions: { applied, applied: { generation }, committed: { previous } } } = this;
     const watch = this.#watch.of(generation);
     const failure = watch?.failure;
@@ -523,11 +531,14 @@ export class Applying {
       if (this.versions.applied.generation !== generation) return;
       this.#undoing = { waits: { kind: "group-fails", failure, rollback }, notBeforeMs: performance.now() + delayMs };
     };
-    const files = [{ ...this.news, server: host.server }, ...this.board.all()];
+    const files = [{ ...this.news, server: host.server }, ...this.peerConfigs.all()];
     const next = undoOf(watch, applied, host.view(), files);
     waitFor("waits" in next ? next.waits : { kind: "begun" });
     if ("waits" in next || !isMine) return;
-    const by = rollbackAuthor(host.server, generation, { kind: "failed", message: failure.message }).slice(0, MAX_BY);
+    const by = rollbackAuthor(host.server, generation, { kind: "failed", message: failure.message }).slice(
+      0,
+      MAX_AUTHOR_LENGTH,
+    );
     const { text, dropIns } = previous;
     await host.apply({
       text,
@@ -539,7 +550,7 @@ export class Applying {
       undoes: failure,
       ifChangedSince: generation,
     })
-      .catch((thrown) => waitFor({ kind: "failed", message: firstLineOf(thrown) }, AGAIN_MS));
+      .catch((thrown) => waitFor({ kind: "failed", message: firstLineOf(thrown) }, RETRY_DELAY_MS));
   }
 
   /** A group that has failed on all servers is stopped, and would otherwise stay stopped after the rollback. */
@@ -554,7 +565,7 @@ export class Applying {
    */
   #awaitsLater(generation: number): boolean {
     return (this.versions.prepared?.generation ?? 0) > generation &&
-      (this.#hold.commitComes || this.host.keepsPrepared([]) !== undefined);
+      (this.#lock.isCommitImminent || this.host.keepsPrepared([]) !== undefined);
   }
 
   /** Fetches a newer configuration from a peer, and commits it. */
@@ -562,7 +573,7 @@ export class Applying {
     const { versions } = this;
     this.#assertMayCommit();
     this.#waits = { kind: "fetches", server, generation };
-    const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(FETCH_MS)]);
+    const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)]);
     const sent = await this.host.ask(server, fetchFile, null, signal).catch((thrown: Error) => {
       throw new Error(`can't fetch the configuration from ${server}: ${thrown.message}`, { cause: thrown });
     });
@@ -572,8 +583,8 @@ export class Applying {
     if (sent.applied.generation <= versions.applied.generation || this.#awaitsLater(sent.applied.generation)) return;
     // The apply of that generation is over, even if another server has coordinated it.
     const { prepared } = versions;
-    if (prepared && prepared.generation <= sent.applied.generation) this.#hold.release(prepared.digest);
-    const held = this.#hold.acquire(server, sent.applied.digest);
+    if (prepared && prepared.generation <= sent.applied.generation) this.#lock.release(prepared.digest);
+    const held = this.#lock.acquire(server, sent.applied.digest);
     try {
       const version = this.#ownVariant(sent);
       // A configuration that the others have committed is binding, unless this server can't load it or is not in it.
@@ -588,12 +599,12 @@ export class Applying {
       const { file } = this.#presenter;
       const keepsFile = file !== undefined && file.shared !== await sharedDigest(version.text);
       await versions.prepare(version, config, keepsFile);
-      await this.#took(version.applied, changeOf(this.host.running(), config), keepsFile);
+      await this.#commitLocally(version.applied, changeOf(this.host.running(), config), keepsFile);
     } catch (thrown) {
-      if (this.#hold.has(held)) await this.#dropPrepared();
+      if (this.#lock.has(held)) await this.#dropPrepared();
       throw thrown;
     } finally {
-      this.#hold.release(held);
+      this.#lock.release(held);
     }
     this.host.record([warning({ kind: "file-fetched", generation, peer: server })]);
   }
@@ -604,11 +615,11 @@ export class Applying {
     const { versions, versions: { committed, version: { applied } } } = this;
     const config = await this.host.load({ text: committed.text });
     if (versions.digest !== config.digest) return;
-    this.#waits = await this.#taking.next(config, committed.text, applied, this.#watch.of(applied.generation));
+    this.#waits = await this.#rollout.next(config, committed.text, applied, this.#watch.of(applied.generation));
     if (this.#waits !== null) return;
     this.#startAfterUndo(applied);
-    this.#runs = applied.generation;
-    this.board.keepOnly(config.servers.map(({ name }) => name));
+    this.#runningGeneration = applied.generation;
+    this.peerConfigs.keepOnly(config.servers.map(({ name }) => name));
     this.#notifyEngine();
     await versions.markLoaded(committed);
   }
@@ -622,6 +633,6 @@ function rejectedWait({ why }: Rejected, state: Rollback): ReloadWait {
  * Returns whether an agent that can't start with a configuration may keep running the previous one, while others run
  * the new one.
  */
-function isBearable(change: Change | null, { edition: revision }: Applied): boolean {
+function canRunMixed(change: Change | null, { edition: revision }: Applied): boolean {
   return change !== null && change.bearable && (!change.timing || revision !== undefined);
 }

@@ -10,7 +10,7 @@
  */
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import type { FileNewsBoard } from "./file_news.ts";
+import type { PeerConfigs } from "./file_news.ts";
 
 /** An edited `cluster.yaml` that changes shared settings. */
 export interface Presented {
@@ -40,18 +40,18 @@ export interface Agreement {
 export function agreementOn(
   { config, shared }: Presented,
   { me, servers }: Pick<View, "me" | "servers">,
-  board: Pick<FileNewsBoard, "of">,
+  peerConfigs: Pick<PeerConfigs, "of">,
 ): Agreement {
   const stays = ({ name }: { name: string }) => config.servers.some((server) => server.name === name);
   const others = servers.filter(({ name }) => name !== me);
   const missing = others.filter(stays).filter(({ name, status }) => {
-    const news = board.of(name);
+    const news = peerConfigs.of(name);
     return status !== "online" || (news?.presents !== shared && news?.running !== config.digest);
   });
   return {
     missing: missing.map(({ name }) => name),
-    isDeclined: missing.some(({ name, status }) => status === "online" && board.of(name) !== undefined),
+    isDeclined: missing.some(({ name, status }) => status === "online" && peerConfigs.of(name) !== undefined),
     without: others.filter((one) => !stays(one) && one.status !== "online").map(({ name }) => name),
-    leads: !others.filter(stays).some(({ name }) => name < me && board.of(name)?.presents === shared),
+    leads: !others.filter(stays).some(({ name }) => name < me && peerConfigs.of(name)?.presents === shared),
   };
 }

@@ -10,7 +10,7 @@ import { changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import { dropInsOf } from "./drop_in_files.ts";
-import type { FileNewsBoard } from "./file_news.ts";
+import type { PeerConfigs } from "./file_news.ts";
 import { firstLineOf } from "./first_line.ts";
 import { agreementOn, type Presented } from "./presented.ts";
 
@@ -18,11 +18,11 @@ import { agreementOn, type Presented } from "./presented.ts";
  * Groups that the edit changes are held back this long after the agent starts, so that they don't start only to be
  * stopped.
  */
-const HOLD_MS = 5_000;
+const HOLD_AFTER_START_MS = 5_000;
 /** After the commit they are held back up to this long, for the agent to load the configuration. */
 const HOLD_AFTER_COMMIT_MS = 15_000;
 /** The first and the maximum retry delay after a refusal. */
-const AGAIN_MS = { first: 250, longest: 10_000 };
+const RETRY_DELAY_MS = { first: 250, longest: 10_000 };
 
 /** What the presenter needs from the agent. */
 export interface PresenterHost {
@@ -44,7 +44,7 @@ export class Presenter {
 
   constructor(
     private readonly host: PresenterHost,
-    private readonly board: FileNewsBoard,
+    private readonly peerConfigs: PeerConfigs,
     /** The presented configuration; undefined if there is none, or none any more. */
     public file: Presented | undefined,
   ) {}
@@ -55,7 +55,7 @@ export class Presenter {
     const { server, running, inherits, holdBack } = this.host;
     const { restarts, movesOn } = changeOf(running(), this.file.config);
     const changing = restarts.includes(server) ? running().groups.map(({ name }) => name) : movesOn[server] ?? [];
-    this.#holdsUntilMs = performance.now() + HOLD_MS;
+    this.#holdsUntilMs = performance.now() + HOLD_AFTER_START_MS;
     holdBack(changing.filter((group) => !inherits(group)));
   }
 
@@ -66,7 +66,7 @@ export class Presenter {
   }
 
   /** Releases the held groups after the timeout, or when no configuration remains to be loaded. */
-  watch(isRunning: boolean): void {
+  releaseIfDue(isRunning: boolean): void {
     if (performance.now() >= (this.#holdsUntilMs ?? Infinity) || (isRunning && !this.file)) this.#release();
   }
 
@@ -74,7 +74,7 @@ export class Presenter {
   async next(): Promise<ReloadWait | null> {
     const { file, host } = this;
     if (file === undefined) return null;
-    const { missing, isDeclined, without, leads } = agreementOn(file, host.view(), this.board);
+    const { missing, isDeclined, without, leads } = agreementOn(file, host.view(), this.peerConfigs);
     if (isDeclined) this.#release();
     if (missing.length > 0 || !leads) this.#refusal = undefined;
     else if (performance.now() >= (this.#refusal?.untilMs ?? 0)) await this.#apply(file, without);
@@ -96,7 +96,10 @@ export class Presenter {
         by: "a restart of all servers",
       });
     } catch (thrown) {
-      const delayMs = Math.min(AGAIN_MS.longest, this.#refusal ? 2 * this.#refusal.delayMs : AGAIN_MS.first);
+      const delayMs = Math.min(
+        RETRY_DELAY_MS.longest,
+        this.#refusal ? 2 * this.#refusal.delayMs : RETRY_DELAY_MS.first,
+      );
       this.#refusal = { message: firstLineOf(thrown), delayMs, untilMs: performance.now() + delayMs };
     }
   }

@@ -28,8 +28,8 @@ import { syntaxErrors } from "../../cli/script_syntax.ts";
 import { resourceFindings } from "../preflight/plugins.ts";
 import type { Content } from "./config_store.ts";
 import { differingTypes, type DropInFiles, writeDropIns } from "./drop_in_files.ts";
-import { PRETEST_MS, type PretestResult } from "./questions.ts";
-import { namesakeIn } from "./watch_plan.ts";
+import { PRETEST_TIMEOUT_MS, type PretestResult } from "./questions.ts";
+import { sameNamedResource } from "./watch_plan.ts";
 
 /** A check must fail this many times in a row, with this delay between the attempts. */
 const [TRIES, RETRY_DELAY_MS] = [2, 250];
@@ -61,7 +61,7 @@ export async function pretest(
   const dropIns = new DropInsOnDemand({ log: () => SILENT, trust: trustDropIn });
   stack.defer(() => dropIns.close());
   const after = await openConfig(path, dropIns, { text: next.text, staged: { dir, types } });
-  const within = AbortSignal.any([signal, AbortSignal.timeout(PRETEST_MS)]);
+  const within = AbortSignal.any([signal, AbortSignal.timeout(PRETEST_TIMEOUT_MS)]);
   const unfit = types.length > 0 && await hasOtherFiles(path, next.dropIns) ? types : [];
   const test = new Pretest(host, after, types, unfit, within);
   stack.defer(() => test.close());
@@ -128,7 +128,7 @@ class Pretest {
   async #testResource(group: GroupConfig, resource: ResourceConfig): Promise<Found | undefined> {
     const { server } = this.host;
     const former = this.#formerOf(group);
-    const old = namesakeIn(former, resource);
+    const old = sameNamedResource(former, resource);
     if (isSameResource(old, resource, server) && former?.servers.includes(server)) return undefined;
     // The running group can stand in for the resources that start before this one only if they are unchanged.
     const isBelowSame = former && unchangedCount(former, group, server) >= group.resources.indexOf(resource);

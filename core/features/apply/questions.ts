@@ -12,7 +12,7 @@ import { appliedSchema } from "./config_store.ts";
 import { dropInFilesSchema } from "./drop_in_files.ts";
 
 /** The longest `cluster.yaml`, in characters. */
-const MAX_TEXT = 256 * 1024;
+const MAX_TEXT_LENGTH = 256 * 1024;
 
 /** A configuration's text and drop-in plugins, with its version metadata. */
 export type FileVersion = z.output<typeof versionSchema>;
@@ -20,7 +20,7 @@ export type FileVersion = z.output<typeof versionSchema>;
 /** The schema of a {@linkcode FileVersion}. */
 export const versionSchema = z.object({
   applied: appliedSchema,
-  text: z.string().check(z.maxLength(MAX_TEXT)),
+  text: z.string().check(z.maxLength(MAX_TEXT_LENGTH)),
   /** Absent if no drop-ins came with the configuration. */
   dropIns: z.optional(dropInFilesSchema),
 });
@@ -49,7 +49,7 @@ export const abortFile = {
 export const fetchFile = { name: "fetch file", asked: done, answered: versionSchema } satisfies AnyRpc;
 
 /** The time for the test of a configuration on one server, in milliseconds. */
-export const PRETEST_MS = 15_000;
+export const PRETEST_TIMEOUT_MS = 15_000;
 
 export type PretestResult = z.output<typeof pretestFile.answered>;
 

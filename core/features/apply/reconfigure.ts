@@ -37,18 +37,18 @@ export async function reconfigure(
 ): Promise<ClusterConfig> {
   const next = await parts.load(text);
   const change = changeOf(before, next);
-  const others = change.tieBreakers ? await parts.tieBreakers.stage(next, parts.signal) : undefined;
+  const newTieBreakers = change.tieBreakers ? await parts.tieBreakers.stage(next, parts.signal) : undefined;
   const down = parts.down();
   const { server, groups } = parts;
   const moves = change.movesOn[server]!;
   const up = moves.find((group) => !down.includes(group));
   if (up !== undefined) {
-    await others?.drop();
+    await newTieBreakers?.drop();
     throw new Error(`the change requires group ${up} to be stopped on ${server}, but the group has just started there`);
   }
   // Everything from here on happens in one step, because the checks above must still hold.
-  const were = new Map(before.monitors.map((monitor) => [monitor.name, monitor]));
-  const are = new Map(next.monitors.map((monitor) => [monitor.name, monitor]));
+  const oldMonitors = new Map(before.monitors.map((monitor) => [monitor.name, monitor]));
+  const newMonitors = new Map(next.monitors.map((monitor) => [monitor.name, monitor]));
   const partsOf = ({ groups }: ClusterConfig, name: string) => {
     const group = groups.find((one) => one.name === name);
     return JSON.stringify([group?.servers.includes(server), group?.resources.map(({ name, type }) => [name, type])]);
@@ -59,15 +59,15 @@ export async function reconfigure(
   for (const name of rebuilt) groups.remove(name);
   for (const group of added) groups.add(group);
   for (const group of next.groups) if (moves.includes(group.name) && !isRebuilt(group)) groups.change(group);
-  for (const monitor of next.monitors) if (!were.has(monitor.name)) parts.monitors.add(monitor);
+  for (const monitor of next.monitors) if (!oldMonitors.has(monitor.name)) parts.monitors.add(monitor);
   parts.handle({
     type: "file",
     spec: toSpec(next),
     rebuilt,
     redefined: moves,
-    ...(others ? { tieBreakers: true } : {}),
+    ...(newTieBreakers ? { tieBreakers: true } : {}),
   });
-  others?.commit();
+  newTieBreakers?.commit();
   for (const { name } of added) groups.startUp(name);
   const peersOf = ({ servers, groups }: ClusterConfig, group: GroupConfig) =>
     JSON.stringify([servers, groups.find(({ name }) => name === group.name)?.servers]);
@@ -77,19 +77,19 @@ export async function reconfigure(
     }
   }
   for (const name of change.monitors) {
-    const monitor = are.get(name);
+    const monitor = newMonitors.get(name);
     if (monitor === undefined) await parts.monitors.remove(name);
-    else if (checksOtherwise(were.get(name), monitor, server)) await parts.monitors.change(monitor);
+    else if (hasDifferentCheck(oldMonitors.get(name), monitor, server)) await parts.monitors.change(monitor);
   }
   return next;
 }
 
 /** Returns true if the check of the monitor itself differs, and not only its consequences. */
-function checksOtherwise(before: MonitorConfig | undefined, after: MonitorConfig, server: string): boolean {
-  return before !== undefined && checked(before, server) !== checked(after, server);
+function hasDifferentCheck(before: MonitorConfig | undefined, after: MonitorConfig, server: string): boolean {
+  return before !== undefined && checkFingerprint(before, server) !== checkFingerprint(after, server);
 }
 
-function checked(
+function checkFingerprint(
   { type, options, intervalMs, timeoutMs, startDelayMs, recovery: { target } }: MonitorConfig,
   server: string,
 ): string {

@@ -16,22 +16,22 @@ import { ConfigStore } from "./config_store.ts";
 import {
   agentOf,
   committedVersion,
-  follow,
+  followRollout,
   OPTIONS,
   OPTIONS_HELP,
   type Plan,
   planOf,
+  printDryRun,
   printPlan,
-  printRehearsal,
   refusalIn,
   send,
   type Sent,
   waitOf,
 } from "./sending.ts";
-import { find } from "./startup.ts";
+import { readServerFiles } from "./startup.ts";
 
-/** A reload retries for `inAll` while another apply is in progress, with random delays of up to `maxDelay`. */
-const CONTENTION_MS = { inAll: 90_000, maxDelay: 1_000 };
+/** A reload retries for `total` while another apply is in progress, with random delays of up to `maxDelay`. */
+const CONTENTION_MS = { total: 90_000, maxDelay: 1_000 };
 
 /** `baton reload`. */
 export const reload: Command = {
@@ -59,10 +59,10 @@ ${OPTIONS_HELP}`,
     if (!changed && !isDry) await refuseReplacedEdit(path, sent);
     if (changed) printPlan(options, plan);
     else printStep(options, "Nothing has changed.");
-    if (isDry && changed) printRehearsal(options, plan, sent.applied);
+    if (isDry && changed) printDryRun(options, plan, sent.applied);
     const outcome = isDry
       ? { applied: null, stops, raisesVersion }
-      : { applied: sent.applied, results: await follow(options, plan, sent, waitMs) };
+      : { applied: sent.applied, results: await followRollout(options, plan, sent, waitMs) };
     printWhole(options, {
       ...plan.description?.data,
       file: resolve(path),
@@ -78,7 +78,7 @@ ${OPTIONS_HELP}`,
  * Throws if the `cluster.yaml` found in the current directory would overwrite an unapplied edit of the agent's own one.
  */
 async function refuseStaleCopy(path: string): Promise<void> {
-  const { store, text = "" } = await find(path);
+  const { store, text = "" } = await readServerFiles(path);
   const committed = await store.committed();
   if (committed === undefined || committed.path === store.path) return;
   if (!await new ConfigStore(committed.path, store.stateDir).hasEditBesides(committed.text, text)) return;
@@ -90,11 +90,11 @@ async function refuseStaleCopy(path: string): Promise<void> {
 
 /** Throws if `cluster.yaml` is unchanged only because another server's apply has overwritten the edit. */
 async function refuseReplacedEdit(path: string, { status }: Sent): Promise<void> {
-  const { store } = await find(path);
-  if (await store.takeUnseen()) throw overtaken(status.file?.by, store.setAsidePath, store.path);
+  const { store } = await readServerFiles(path);
+  if (await store.takeUnseen()) throw supersededError(status.file?.by, store.setAsidePath, store.path);
 }
 
-function overtaken(by: string | undefined, kept: string, own: string): WorkError {
+function supersededError(by: string | undefined, kept: string, own: string): WorkError {
   return new WorkError(
     `your edit was not applied, because ${by || "another operator"} changed the configuration first. Your version is ` +
       `in ${kept}. Make your change again in ${own}, and reload`,
@@ -109,7 +109,7 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
   const committed = (await committedVersion(options))?.config;
   const waiting = new Waiting(options.boolean("json"));
   let base: string | undefined;
-  for (const untilMs = performance.now() + CONTENTION_MS.inAll;;) {
+  for (const untilMs = performance.now() + CONTENTION_MS.total;;) {
     try {
       const { client, status } = await agentOf(options, committed);
       if (!status.file || lacksCommittedConfiguration(status.version)) {
@@ -118,11 +118,11 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
       const { digest, generation, by } = status.file;
       base ??= digest;
       const plan = await planOf(options, path);
-      const { store } = await find(path);
+      const { store } = await readServerFiles(path);
       const own = (await store.committed())?.path ?? store.path;
       // A copy in another directory is not replaced, and would undo the other change.
       if (own !== store.path && ![base, plan.after.config.digest].includes(digest)) {
-        throw overtaken(by, store.path, own);
+        throw supersededError(by, store.path, own);
       }
       return {
         client,

@@ -16,17 +16,17 @@ import type { Content } from "./config_store.ts";
 import { writeDropIns } from "./drop_in_files.ts";
 import {
   agentOf,
-  compared,
-  follow,
+  compareWithCommitted,
+  dryRunApply,
+  followRollout,
   OPTIONS,
   OPTIONS_HELP,
   type Plan,
   printPlan,
-  rehearse,
   send,
   waitOf,
 } from "./sending.ts";
-import { find } from "./startup.ts";
+import { readServerFiles } from "./startup.ts";
 
 export const rollback: Command = {
   help: `baton rollback [GENERATION] [-c FILE [--url URL]] [--without SERVER,...]
@@ -48,15 +48,18 @@ ${OPTIONS_HELP}`,
     const path = await configPath(options.string("config"));
     const entries = await entriesOf(path);
     if (options.boolean("list")) return await printList(options, path, entries);
-    const entry = chosen(entries, options.args[0]);
+    const entry = chooseEntry(entries, options.args[0]);
     const after = { config: await load(path, entry), text: entry.text };
-    const plan: Plan = { ...await compared(options, after, { files: entry.dropIns, left: [] }), warnings: [] };
+    const plan: Plan = {
+      ...await compareWithCommitted(options, after, { files: entry.dropIns, left: [] }),
+      warnings: [],
+    };
     const { before, description } = plan;
     printStep(options, `Rolling back to ${titleOf(entry)}`);
     printPlan(options, plan);
     const data = { ...description?.data, restores: entry.generation };
     if (options.boolean("dry-run")) {
-      printWhole(options, { ...data, applied: null, ...await rehearse(options, plan) });
+      printWhole(options, { ...data, applied: null, ...await dryRunApply(options, plan) });
       return 0;
     }
     const { client, status } = await agentOf(options, before?.config);
@@ -64,7 +67,7 @@ ${OPTIONS_HELP}`,
     printWhole(options, {
       ...data,
       applied,
-      results: await follow(options, plan, { client, status, applied }, waitMs),
+      results: await followRollout(options, plan, { client, status, applied }, waitMs),
     });
     return 0;
   },
@@ -72,20 +75,20 @@ ${OPTIONS_HELP}`,
 
 /** Returns the configurations of this server. The last one is the committed one. */
 async function entriesOf(path: string): Promise<LogEntry[]> {
-  const { store, committed } = await find(path);
+  const { store, committed } = await readServerFiles(path);
   if (committed === undefined) {
     throw new WorkError(
       `${store.committedPath} is missing or can't be read. Run the command as the agent's user, on a server of the cluster`,
     );
   }
-  const [logged, applied] = [await readLog(store.stateDir), await store.recall()];
+  const [logged, applied] = [await readLog(store.stateDir), await store.readApplied()];
   // Release 0.3.0 kept only the previous configuration.
   const previous = logged.length === 0 && committed.previous && applied.generation > 0 &&
     { ...committed.previous, generation: applied.plan?.after ?? applied.generation - 1, at: null, by: "" };
   return endingWith(previous ? [{ ...previous, undone: applied.back }] : logged, applied, committed);
 }
 
-function chosen(entries: readonly LogEntry[], named: string | undefined): LogEntry {
+function chooseEntry(entries: readonly LogEntry[], named: string | undefined): LogEntry {
   const contentOf = ({ text, dropIns }: Content): string => JSON.stringify([text, Object.entries(dropIns).sort()]);
   const entry = named === undefined
     ? entries.findLast((one) => !one.undone && contentOf(one) !== contentOf(entries.at(-1)!))

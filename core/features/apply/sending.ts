@@ -19,8 +19,8 @@ import { describeChange } from "./change_text.ts";
 import { ConfigStore, type Content } from "./config_store.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 import { dropInDigests, type DropInFiles, dropInsOf } from "./drop_in_files.ts";
-import { find } from "./startup.ts";
-import { answering, taken } from "./taken.ts";
+import { readServerFiles } from "./startup.ts";
+import { firstResponding, waitForRollout } from "./taken.ts";
 
 export const OPTIONS = {
   string: ["config", "without", "gone", "wait", "url"],
@@ -78,10 +78,10 @@ export async function planOf(options: Options, path: string): Promise<Plan> {
   const text = await readText(path);
   const config = await openConfig(path);
   const warnings = warningLines(config.path, text, config.warnings);
-  return { ...await compared(options, { config, text }, await dropInsOf(config)), warnings };
+  return { ...await compareWithCommitted(options, { config, text }, await dropInsOf(config)), warnings };
 }
 
-export async function compared(
+export async function compareWithCommitted(
   options: Options,
   after: Version,
   { files, left }: Omit<Plan["dropIns"], "changed">,
@@ -89,7 +89,9 @@ export async function compared(
   const before = await committedVersion(options);
   const digests = await dropInDigests(files), paths = Object.keys(digests);
   // This server commits edits of its own drop-ins automatically, so only the other servers show what is new.
-  const agent = before && paths.length > 0 ? await answering([AgentClient.of(before.config, options)]) : undefined;
+  const agent = before && paths.length > 0
+    ? await firstResponding([AgentClient.of(before.config, options)])
+    : undefined;
   const changed = paths.filter((path) =>
     before?.dropIns?.[path] !== files[path] ||
     agent?.status.file?.others.some(({ dropIns }) => dropIns?.[path] !== digests[path])
@@ -103,7 +105,7 @@ export async function compared(
  */
 export async function committedVersion(options: Options): Promise<Version | undefined> {
   const path = await configPath(options.string("config"));
-  const { committed, provisional, store: { dropInsDir: dir } } = await find(path);
+  const { committed, provisional, store: { dropInsDir: dir } } = await readServerFiles(path);
   const open = ({ text, dropIns }: Content): Promise<Version | undefined> => {
     const source = { text, staged: existsSync(dir) ? { dir } : undefined };
     return openConfig(path, undefined, source).then((config) => ({ config, text, dropIns }), () => undefined);
@@ -115,7 +117,7 @@ export async function committedVersion(options: Options): Promise<Version | unde
 
 /** Returns whether the agent is running, and treats this version as its committed one. */
 async function agentHas({ config }: Version, options: Options): Promise<boolean> {
-  return (await answering([AgentClient.of(config, options)]))?.status.file?.digest === config.digest;
+  return (await firstResponding([AgentClient.of(config, options)]))?.status.file?.digest === config.digest;
 }
 
 /** Prints what differs. Throws if that is not possible in a running cluster. */
@@ -138,7 +140,7 @@ export function printPlan(options: Options, { description, warnings, dropIns }: 
  */
 export async function agentOf(options: Options, committed?: ClusterConfig): Promise<Omit<Sent, "applied">> {
   const found = committed && options.string("url") === undefined &&
-    await answering([AgentClient.of(committed, options)]);
+    await firstResponding([AgentClient.of(committed, options)]);
   if (found) return found;
   const client = await AgentClient.find(options);
   return { client, status: await client.status() };
@@ -155,20 +157,20 @@ export async function send(
   if (view.version === undefined && gone!.length > 0) {
     throw new WorkError("the local agent is too old to support --gone; upgrade it first");
   }
-  const later = view.version === undefined
+  const newerFields = view.version === undefined
     ? {}
     : { gone, dropIns: plan.dropIns.files, dryRun: options.boolean("dry-run") };
   // An agent of an earlier release tests nothing, and does not know the field.
   const force = options.boolean("force") && testsChanges(version) && { force: true };
-  const asked = {
+  const body = {
     file: plan.after.text,
     without,
     mayMove: options.boolean("allow-restart"),
-    ...later,
+    ...newerFields,
     ...force,
     ...more,
   };
-  const answer = await client.post("apply", asked, {
+  const answer = await client.post("apply", body, {
     timeoutMs: 90_000,
     what: "all servers to validate the configuration",
   });
@@ -176,14 +178,14 @@ export async function send(
 }
 
 /** Prints what was applied, and waits until the cluster runs it. */
-export async function follow(
+export async function followRollout(
   options: Options,
   { description, after }: Plan,
   { client, status, applied }: Sent,
   waitMs: number,
 ): Promise<Result[] | undefined> {
   if (applied.changed !== false) {
-    printStep(options, `All servers have configuration generation ${applied.generation}${notYet(applied)}.`);
+    printStep(options, `All servers have configuration generation ${applied.generation}${lateServersText(applied)}.`);
   }
   if (applied.raisesVersion) printStep(options, raiseText(applied.raisesVersion));
   printWarnings({ description }, applied);
@@ -192,7 +194,7 @@ export async function follow(
   const report = (text: string) => applied.changed === false ? undefined : printStep(options, text);
   const { setAsidePath } = new ConfigStore(after.config.path, after.config.stateDir);
   const verbose = options.boolean("verbose");
-  return await taken(clients, applied, { before: status, waitMs, report, verbose, setAsidePath });
+  return await waitForRollout(clients, applied, { before: status, waitMs, report, verbose, setAsidePath });
 }
 
 /** Prints the warnings that only the agents have found. */
@@ -203,7 +205,7 @@ function printWarnings({ description }: Pick<Plan, "description">, { warnings }:
 }
 
 /** Runs the apply as a dry run on the agent, and prints the decision. Prints nothing if no agent supports that. */
-export async function rehearse(
+export async function dryRunApply(
   options: Options,
   plan: Plan,
 ): Promise<Partial<Pick<ApplyOutcome, "stops" | "raisesVersion">> & { refused?: string }> {
@@ -212,7 +214,7 @@ export async function rehearse(
   if (agent?.status.view.version === undefined) return {};
   try {
     const outcome = await send(options, plan, agent.client, agent.status);
-    printRehearsal(options, plan, outcome);
+    printDryRun(options, plan, outcome);
     return { stops: outcome.stops, raisesVersion: outcome.raisesVersion ?? null };
   } catch (error) {
     if (!(error instanceof WorkError) || refusalIn(error)?.kind === "mistakes") throw error;
@@ -221,7 +223,7 @@ export async function rehearse(
   }
 }
 
-export function printRehearsal(options: Options, plan: Plan, outcome: ApplyOutcome): void {
+export function printDryRun(options: Options, plan: Plan, outcome: ApplyOutcome): void {
   const { stops, raisesVersion } = outcome;
   printWarnings(plan, outcome);
   const named = stops.map(({ group, server }) => `${group} on ${server}`).join(", ");
@@ -244,12 +246,12 @@ function raiseText(version: number): string {
 export function changeDescription(before: Version, after: Version, hasNewDropIns = false) {
   const keys = keyChanges(before.text, after.text, secretOptions(before.config, after.config));
   const change = changeOf(before.config, after.config);
-  const words = [...keys.map(keyChangeLine), describeChange(before.config, after.config, hasNewDropIns)].join("\n");
-  return { change, words, data: { keys, change } };
+  const summary = [...keys.map(keyChangeLine), describeChange(before.config, after.config, hasNewDropIns)].join("\n");
+  return { change, words: summary, data: { keys, change } };
 }
 
 /** Lists the servers that have not confirmed the commit, with the reasons. */
-function notYet({ late }: Pick<ApplyOutcome, "late">): string {
+function lateServersText({ late }: Pick<ApplyOutcome, "late">): string {
   if (late.length === 0) return "";
   return `, except ${late.map(({ server, why }) => `${server} (${why})`).join(", ")}. ` +
     "If a server has an older configuration, it will catch up automatically";

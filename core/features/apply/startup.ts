@@ -42,7 +42,7 @@ declare module "../../agent/extension.ts" {
 }
 
 /** The configuration files of a server. */
-export interface Found {
+export interface ServerFiles {
   store: ConfigStore;
   /** The text of `cluster.yaml`; undefined if it can't be read or trusted, for the reason in `error`. */
   text: string | undefined;
@@ -57,7 +57,7 @@ export interface Found {
 }
 
 /** Reads the files of the server whose `cluster.yaml` is at `path`. Changes nothing. */
-export async function find(path: string): Promise<Found> {
+export async function readServerFiles(path: string): Promise<ServerFiles> {
   let [readable, error]: [string | undefined, unknown] = [undefined, undefined];
   try {
     readable = await readConfigText(path);
@@ -114,7 +114,7 @@ async function wasLastRunByThisRelease(stateDir: string): Promise<boolean> {
 /**
  * Takes over a trial (`trial.ts`) from 0.2.0 or 0.1.0, which stored it and the previous text next to `cluster.yaml`.
  */
-async function earlierTrial({ path, stateDir }: ConfigStore, text: string): Promise<Partial<Found>> {
+async function earlierTrial({ path, stateDir }: ConfigStore, text: string): Promise<Partial<ServerFiles>> {
   const trial = await Trial.open(stateDir, await digestOf(text), `${path}.trial`);
   if (trial === null) return {};
   const previous = await trustFile(`${path}.before`).then(() => readConfigText(`${path}.before`)).catch(() =>

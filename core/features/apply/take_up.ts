@@ -20,7 +20,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { clause } from "../../sentences/why.ts";
 import type { Applied } from "./config_store.ts";
-import type { FileNewsBoard } from "./file_news.ts";
+import type { PeerConfigs } from "./file_news.ts";
 
 /** What the rollout needs from the agent. */
 export interface RolloutHost {
@@ -44,7 +44,7 @@ export interface RolloutHost {
 }
 
 /** A group has begun to stop within this time after its move was requested. */
-const LEAVE_MS = 1_000;
+const MOVE_START_MS = 1_000;
 
 /** Rolls out committed configurations on one agent. */
 export class Rollout {
@@ -64,11 +64,11 @@ export class Rollout {
 
   constructor(
     private readonly host: RolloutHost,
-    private readonly board: FileNewsBoard,
+    private readonly peerConfigs: PeerConfigs,
   ) {}
 
   /** Resets the progress, because another configuration has been committed. */
-  replaced(): void {
+  reset(): void {
     this.#waitingSinceMs = null;
     this.#moved.clear();
     this.#returned.clear();
@@ -87,8 +87,8 @@ export class Rollout {
     const restarts = change.restarts.includes(me);
     // Servers with the old and the new votes can't confirm each other's leases, so all groups stop gracefully first.
     const stopsAll = !change.bearable && applied.edition !== undefined;
-    const leave = restarts || stopsAll ? view.groups.map(({ name }) => name) : change.movesOn[me]!;
-    const up = leave.filter((name) => !down.includes(name));
+    const toStop = restarts || stopsAll ? view.groups.map(({ name }) => name) : change.movesOn[me]!;
+    const up = toStop.filter((name) => !down.includes(name));
     if (change.gone.includes(me)) return this.#retire(up, applied);
     // Only the old configuration can stop what is left of a blocked group, and a restart would move the other groups.
     const blocked = view.groups.filter(({ name, blocked }) => up.includes(name) && blocked?.server === me);
@@ -96,21 +96,25 @@ export class Rollout {
     // These groups stop instead of moving. Either no server may start them with the old definition, and other groups
     // wait for their stop (`givers` pass a resource to `heirs`); or the old definition does not work.
     const { givers = [], heirs = [], removed = [] } = applied.edition ?? {};
-    const passing = up.filter((name) =>
+    const mustStop = up.filter((name) =>
       stopsAll ||
       (change.movesOn[me]!.includes(name) && [...givers, ...heirs, ...removed, applied.undoes?.group].includes(name))
     );
-    if (passing.length > 0 && canStop(view, passing)) return this.#vacate(passing);
+    if (mustStop.length > 0 && canStop(view, mustStop)) return this.#vacate(mustStop);
     const elsewhere = view.groups.filter(({ servers }) =>
       stopsAll && servers.some(({ name, status }) => name !== me && status !== "unknown" && mayBeActive(status))
     );
     if (elsewhere.length > 0) return { kind: "stop-elsewhere", groups: elsewhere.map(({ name }) => name) };
-    const behind = view.servers.map(({ name }) => name).filter((server) => !runs(this.board.of(server), applied));
+    const behind = view.servers.map(({ name }) => name).filter((server) =>
+      !runsVersion(this.peerConfigs.of(server), applied)
+    );
     const giving = applied.edition === undefined ? waitsForGivers(view, change.givers, behind) : undefined;
     if (giving) return giving;
-    if (leave.length > 0 && up.length === 0) {
+    if (toStop.length > 0 && up.length === 0) {
       const pending = [...this.#moved].find(([name]) => !this.#returned.has(name) && !isSettled(view, name, me));
-      if (pending && performance.now() - this.#movedMs < READY_MS) return { kind: "settles", group: pending[0] };
+      if (pending && performance.now() - this.#movedMs < STANDBY_READY_TIMEOUT_MS) {
+        return { kind: "settles", group: pending[0] };
+      }
     }
     if (!restarts && up.length === 0) return await this.#reconfigure(config, text, change, view);
     if (!restarts && up.every((name) => this.#vacated.includes(name)) && canStop(view, up)) return this.#vacate(up);
@@ -122,16 +126,18 @@ export class Rollout {
       me,
       applied,
       view,
-      board: this.board,
+      peerConfigs: this.peerConfigs,
       waitedMs: this.#waitingSinceMs === null ? 0 : nowMs - this.#waitingSinceMs,
       ...(restarts ? {} : { groups: up }),
-      still: !change.bearable || (change.timing && applied.edition === undefined),
+      allGroupsStopped: !change.bearable || (change.timing && applied.edition === undefined),
     };
     const waiting = up.length > 0 && leaving.length === 0 ? null : waitsFor(facts);
-    this.#waitingSinceMs = waiting?.patient ? this.#waitingSinceMs ?? nowMs : null;
+    this.#waitingSinceMs = waiting?.canTimeOut ? this.#waitingSinceMs ?? nowMs : null;
     if (waiting) return waiting.why;
     // Move a group first, while this server can still vote for the target, and the group can come back.
-    if (leaving.length > 0 && leaving.every((name) => this.#moved.has(name) || takerOf(name, facts) !== undefined)) {
+    if (
+      leaving.length > 0 && leaving.every((name) => this.#moved.has(name) || moveTargetOf(name, facts) !== undefined)
+    ) {
       if (this.#moveAway(leaving, facts)) {
         return { kind: "moves", groups: leaving.map((group) => ({ group, to: this.#moved.get(group)! })) };
       }
@@ -148,10 +154,10 @@ export class Rollout {
    * Baton can then roll the change back. Otherwise it keeps running unchanged, and its failure is returned.
    */
   #noteReturns(view: View, up: readonly string[], watch: Watch | undefined): FailedChange | undefined {
-    if (performance.now() - this.#movedMs < LEAVE_MS) return undefined;
+    if (performance.now() - this.#movedMs < MOVE_START_MS) return undefined;
     for (const { name: group, status, waiting, intent } of view.groups) {
-      const isOnItsWay = waiting !== null && intent.to === this.#moved.get(group);
-      if (!up.includes(group) || !this.#moved.has(group) || status !== "online" || isOnItsWay) continue;
+      const isMoving = waiting !== null && intent.to === this.#moved.get(group);
+      if (!up.includes(group) || !this.#moved.has(group) || status !== "online" || isMoving) continue;
       const failure = failedStartOf(view, group);
       const isUndoable = watch?.groups.some((one) => one.group === group) && !watch.bar && !watch.failure;
       if (failure && !isUndoable && !this.#returned.has(group)) return failure;
@@ -180,7 +186,7 @@ export class Rollout {
   async #reconfigure(config: ClusterConfig, text: string, change: Change, view: View): Promise<ReloadWait | null> {
     const before = this.host.running();
     this.host.expect(config);
-    const waits = waitsForServers(view, toSpec(config), this.board.all().map(({ server }) => server));
+    const waits = waitsForServers(view, toSpec(config), this.peerConfigs.all().map(({ server }) => server));
     if (waits) return waits;
     await this.host.swap(text);
     this.#vacated = [];
@@ -200,7 +206,7 @@ export class Rollout {
   #moveAway(groups: readonly string[], facts: RestartOrderFacts): boolean {
     for (const name of groups) {
       if (this.#moved.has(name)) continue;
-      const to = takerOf(name, facts)!;
+      const to = moveTargetOf(name, facts)!;
       const refusal = this.host.move(name, to, `baton apply (${facts.applied.by})`);
       if (refusal?.kind === "move-held") return false;
       if (refusal !== undefined) throw new Error(clause(refusal));
@@ -255,7 +261,7 @@ interface RestartOrderFacts {
   me: string;
   applied: Applied;
   view: View;
-  board: FileNewsBoard;
+  peerConfigs: PeerConfigs;
   /** How long this server has been waiting only for a standby to become ready for its groups. */
   waitedMs: number;
   /** The groups that must be stopped here. If absent, all of them, because the agent restarts. */
@@ -264,18 +270,18 @@ interface RestartOrderFacts {
    * True if no server may run a group until all run the new configuration. A missing vote then does no harm, and no
    * server waits for one: servers with different timing settings don't count each other's votes.
    */
-  still?: boolean;
+  allGroupsStopped?: boolean;
 }
 
 /** An active server waits this long for a standby to become ready for its groups, then stops them anyway. */
-export const READY_MS = 30_000;
+export const STANDBY_READY_TIMEOUT_MS = 30_000;
 
 /**
  * Returns what this server waits for before it restarts, or null if it is its turn. `canTimeOut`: the wait ends after a
  * timeout.
  */
-export function waitsFor(facts: RestartOrderFacts): { why: ReloadWait; patient?: true } | null {
-  const { me, applied, view, board, still = false } = facts;
+export function waitsFor(facts: RestartOrderFacts): { why: ReloadWait; canTimeOut?: true } | null {
+  const { me, applied, view, peerConfigs, allGroupsStopped = false } = facts;
   const before = applied.order.slice(0, Math.max(0, applied.order.indexOf(me)));
   for (const server of before) {
     const seen = view.servers.find(({ name }) => name === server);
@@ -287,24 +293,24 @@ export function waitsFor(facts: RestartOrderFacts): { why: ReloadWait; patient?:
     // A stopped group may be waiting for this server to load the new configuration.
     if (seen.status !== "online" && isAwaited(view)) continue;
     if (seen.status !== "online") return waits("unheard");
-    if (!runs(board.of(server), applied)) return waits("behind");
-    if (!still && !seen.votes.includes(server)) return waits("without-vote");
+    if (!runsVersion(peerConfigs.of(server), applied)) return waits("behind");
+    if (!allGroupsStopped && !seen.votes.includes(server)) return waits("without-vote");
   }
-  if (!still && !view.votes.quorum) return { why: { kind: "no-majority" } };
+  if (!allGroupsStopped && !view.votes.quorum) return { why: { kind: "no-majority" } };
   const activeGroups = view.groups.filter(({ name, carrier: activeServer, status, blocked }) =>
     !blocked?.settled && (activeServer === me || status !== "offline") && (facts.groups?.includes(name) ?? true)
   );
   if (activeGroups.length === 0) return null;
   if (!applied.mayMove) return { why: { kind: "may-not-move", groups: activeGroups.map(({ name }) => name) } };
   const unready = activeGroups.find(({ servers }) => !servers.some(({ name, ready }) => name !== me && ready));
-  if (unready && facts.waitedMs < READY_MS) {
-    return { why: { kind: "no-taker", group: unready.name }, patient: true };
+  if (unready && facts.waitedMs < STANDBY_READY_TIMEOUT_MS) {
+    return { why: { kind: "no-taker", group: unready.name }, canTimeOut: true };
   }
   return null;
 }
 
 /** Returns whether a server runs the version, perhaps with its own local settings. */
-function runs(news: HeartbeatConfig | undefined, { digest, generation }: Applied): boolean {
+function runsVersion(news: HeartbeatConfig | undefined, { digest, generation }: Applied): boolean {
   return news !== undefined &&
     (news.running === digest || (news.generation === generation && news.running === news.digest));
 }
@@ -316,12 +322,12 @@ function isAwaited({ groups, me }: View): boolean {
 }
 
 /** Returns the target for a group while this server reloads, preferring one that already runs the new configuration. */
-export function takerOf(name: string, { me, applied, view, board }: RestartOrderFacts): string | undefined {
+export function moveTargetOf(name: string, { me, applied, view, peerConfigs }: RestartOrderFacts): string | undefined {
   const ready = view.groups.find((group) => group.name === name)?.servers.filter((one) => one.name !== me && one.ready);
   const unfit = view.servers.filter(({ obstacles }) => blockingObstacle(obstacles, name)).map((one) => one.name);
   const fit = ready?.filter((one) => !unfit.includes(one.name));
   const best = fit?.length ? fit : ready;
-  return (best?.find((one) => runs(board.of(one.name), applied)) ?? best?.[0])?.name;
+  return (best?.find((one) => runsVersion(peerConfigs.of(one.name), applied)) ?? best?.[0])?.name;
 }
 
 /** Returns true if a group that has left this server is online on another one, is wanted back, or is stopped. */

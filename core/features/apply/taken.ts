@@ -13,7 +13,7 @@ import type { FailedChange, Rollback } from "../../cluster/reasons/file.ts";
 import { briefFileWait, failedChangeText } from "../../sentences/file.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 
-const POLL_MS = 200;
+const POLL_INTERVAL_MS = 200;
 /** The minimum time before the command prints what it waits for, and between two such lines. */
 const PROGRESS_INTERVAL_MS = 3_000;
 
@@ -21,7 +21,7 @@ const PROGRESS_INTERVAL_MS = 3_000;
 const UNDOING: readonly (Rollback["kind"] | undefined)[] = ["begun", "storage-pending"];
 
 /** Returns the first client whose agent responds, with its status. */
-export async function answering(
+export async function firstResponding(
   clients: readonly AgentClient[],
 ): Promise<{ client: AgentClient; status: Status } | undefined> {
   for (const client of clients.filter(({ url }, at) => clients.findIndex((one) => one.url === url) === at)) {
@@ -38,7 +38,7 @@ function activeServersIn({ view }: Pick<Status, "view">): Map<string, string | u
 }
 
 /** The options of {@linkcode waitForRollout}. */
-export interface Following {
+export interface RolloutWaitOptions {
   /** The status before the change. */
   before: Pick<Status, "view">;
   waitMs: number;
@@ -55,16 +55,16 @@ export interface Following {
  * before are online. Throws as soon as that can't happen any more. `clients`: the addresses that the agent has before
  * and after the change.
  */
-export async function taken(
+export async function waitForRollout(
   clients: readonly AgentClient[],
   { digest, generation, order, cannotStart = [] }: Pick<
     ApplyOutcome,
     "digest" | "generation" | "order" | "cannotStart"
   >,
-  { waitMs, report, verbose, setAsidePath, ...following }: Following,
+  { waitMs, report, verbose, setAsidePath, ...rest }: RolloutWaitOptions,
 ): Promise<Result[]> {
-  const before = activeServersIn(following.before);
-  const reported = new Set(failedStartsIn(following.before).map(failedChangeText));
+  const before = activeServersIn(rest.before);
+  const reported = new Set(failedStartsIn(rest.before).map(failedChangeText));
   const failed: FailedChange[] = [];
   const startedMs = performance.now();
   const done = new Set<string>();
@@ -81,7 +81,7 @@ export async function taken(
   let down: string[] = [];
   while (performance.now() - startedMs < waitMs) {
     // The local agent may be restarting, and does not respond then.
-    const seen = (await answering(clients))?.status;
+    const seen = (await firstResponding(clients))?.status;
     if (seen?.file) {
       const { undoes, watch, waits, by } = seen.file;
       if (seen.file.digest !== digest && seen.file.generation > generation) {
@@ -139,18 +139,18 @@ export async function taken(
       lastProgress = { wait, atMs: performance.now() };
       report(wait);
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
-  const open = order.filter((server) => !done.has(server));
+  const pending = order.filter((server) => !done.has(server));
   const waited = duration(waitMs);
-  if (open.length === 0 && down.length === 0) {
+  if (pending.length === 0 && down.length === 0) {
     throw failure(
       `all servers have received the new configuration, but the change is still not complete after ${waited}.${last}`,
     );
   }
-  if (open.length > 0) {
+  if (pending.length > 0) {
     const message = `all servers have received the new configuration, but after ${waited} it is still not in use on ` +
-      `${open.join(", ")}.${last}`;
+      `${pending.join(", ")}.${last}`;
     throw failure(message);
   }
   throw failure(

@@ -20,17 +20,17 @@ export interface Rejected {
   why: StartFailure;
 }
 
-type Remembered = z.output<typeof schema>;
+type TrialRecord = z.output<typeof schema>;
 
 /** An agent that has run for this long has started successfully. */
-const SETTLED_MS = 10_000;
+const TRIAL_DURATION_MS = 10_000;
 /**
  * An agent that dies without an error (power loss, out of memory) may have died for a reason other than the
  * configuration, so it gets this many starts.
  */
 const MAX_STARTS = 3;
 /** The maximum length of a stored error. Longer ones are truncated. */
-const MAX_WHY = 1_000;
+const MAX_REASON_LENGTH = 1_000;
 
 const schema = z.object({
   digest: z.string(),
@@ -46,10 +46,10 @@ function trialPath(stateDir: string): string {
 
 /** The trial of one configuration on one server. */
 export class Trial {
-  private constructor(private readonly stateDir: string, private remembered: Remembered) {}
+  private constructor(private readonly stateDir: string, private record: TrialRecord) {}
 
   /** Puts a version on trial before it is committed. Resolves once the record is durable. */
-  static async announce(stateDir: string, digest: string): Promise<void> {
+  static async create(stateDir: string, digest: string): Promise<void> {
     await replaceSynced(trialPath(stateDir), JSON.stringify({ format: 1, digest, why: "", starts: 0 }));
   }
 
@@ -66,22 +66,24 @@ export class Trial {
 
   /** Counts a start. Resolves with the reason if no agent should start with this configuration, otherwise with null. */
   async begin(): Promise<Rejected | null> {
-    const { digest, why, starts } = this.remembered;
+    const { digest, why, starts } = this.record;
     if (starts >= MAX_STARTS) {
       return {
         digest,
-        why: why === "" ? { kind: "ended-early", starts, withinMs: SETTLED_MS } : { kind: "failed", message: why },
+        why: why === ""
+          ? { kind: "ended-early", starts, withinMs: TRIAL_DURATION_MS }
+          : { kind: "failed", message: why },
       };
     }
-    await this.#remember({ digest, why, starts: starts + 1 });
+    await this.#save({ digest, why, starts: starts + 1 });
     return null;
   }
 
   /** Records that the agent could not start with the configuration. */
   async failed(why: string): Promise<Rejected> {
-    const { digest, starts } = this.remembered;
-    const truncated = why.slice(0, MAX_WHY);
-    await this.#remember({ digest, starts, why: truncated });
+    const { digest, starts } = this.record;
+    const truncated = why.slice(0, MAX_REASON_LENGTH);
+    await this.#save({ digest, starts, why: truncated });
     return { digest, why: { kind: "failed", message: truncated } };
   }
 
@@ -91,7 +93,7 @@ export class Trial {
    */
   async settle(ended: Promise<{ status: number }>): Promise<void> {
     let forced = false;
-    await atMost(SETTLED_MS, ended.then(({ status }) => void (forced = status === EXIT_STATUS.forced)));
+    await atMost(TRIAL_DURATION_MS, ended.then(({ status }) => void (forced = status === EXIT_STATUS.forced)));
     if (!forced) await Trial.pass(this.stateDir);
   }
 
@@ -101,8 +103,8 @@ export class Trial {
   }
 
   /** Writes the record. If the write fails, the agent starts anyway: only the record is lost. */
-  async #remember(remembered: Remembered): Promise<void> {
-    this.remembered = remembered;
-    await replaceSynced(trialPath(this.stateDir), JSON.stringify({ format: 1, ...remembered })).catch(() => {});
+  async #save(record: TrialRecord): Promise<void> {
+    this.record = record;
+    await replaceSynced(trialPath(this.stateDir), JSON.stringify({ format: 1, ...record })).catch(() => {});
   }
 }

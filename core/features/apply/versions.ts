@@ -34,7 +34,7 @@ export class Versions {
   /** Set while no agent can start here with the committed version. */
   rejected: Rejected | undefined;
   /** The content of the running version. */
-  runs: Content;
+  runningContent: Content;
   /** False until the state directory has the committed version. */
   isStored: boolean;
 
@@ -43,15 +43,15 @@ export class Versions {
     const { path, stateDir } = host.running();
     this.store = new ConfigStore(path, stateDir);
     [this.committed, this.rejected, this.isStored] = [committed, rejected, origin === "stored"];
-    this.runs = rejected ? committed.previous! : committed;
+    this.runningContent = rejected ? committed.previous! : committed;
   }
 
   static async open(host: VersionsHost): Promise<Versions> {
     const versions = new Versions(host);
     const { store, committed } = versions;
-    if (host.startup.origin === "first") await store.forget();
+    if (host.startup.origin === "first") await store.removeCommitted();
     if (!host.startup.isUnpacked) await store.removeUnpacked();
-    [versions.applied, versions.prepared] = [await store.recall(), await store.prepared()];
+    [versions.applied, versions.prepared] = [await store.readApplied(), await store.prepared()];
     const isNew = !versions.isStored && !versions.rejected && !host.startup.isUnpacked;
     await versions.#set(isNew ? { ...committed, dropIns: (await dropInsOf(host.running())).files } : committed);
     // It only improves the output of CLI commands, so a failure must not keep the server down.
@@ -76,9 +76,9 @@ export class Versions {
   }
 
   /** Writes the committed version into the state directory, with later versions of its drop-ins if there are any. */
-  async keep(dropIns: DropInFiles = this.committed.dropIns): Promise<void> {
+  async saveCommitted(dropIns: DropInFiles = this.committed.dropIns): Promise<void> {
     const committed = { ...this.committed, dropIns };
-    await this.store.keep(committed);
+    await this.store.saveCommitted(committed);
     this.isStored = true;
     await this.#set(committed);
   }
@@ -92,7 +92,7 @@ export class Versions {
   /** Prepares a version that was checked as `config`. `keepsFile`: its commit leaves `cluster.yaml` alone. */
   async prepare({ applied, text, dropIns }: FileVersion, config: ClusterConfig, keepsFile = false): Promise<void> {
     const files = dropIns ?? (await dropInsOf(config)).files;
-    await this.store.prepare(applied, { text, dropIns: files, previous: this.runs }, keepsFile);
+    await this.store.prepare(applied, { text, dropIns: files, previous: this.runningContent }, keepsFile);
     this.prepared = applied;
   }
 
@@ -108,7 +108,7 @@ export class Versions {
   async commit(applied: Applied, onTrial: boolean, isAnnounced = true): Promise<boolean> {
     const before = [this.applied, this.committed] as const;
     // The operator may want to correct a text that was rejected or is undone.
-    const unedited = applied.back ? "" : (this.rejected ? this.runs : this.committed).text;
+    const unedited = applied.back ? "" : (this.rejected ? this.runningContent : this.committed).text;
     const { committed, isSetAside } = await this.store.commit(applied, onTrial, unedited, { isAnnounced });
     await logCommit(this.store.stateDir, before, [applied, committed]).catch(() => {});
     await this.#set(committed, () => {
@@ -119,7 +119,7 @@ export class Versions {
 
   /** Records that the running agent has loaded this content. */
   async markLoaded(content: Content): Promise<void> {
-    this.runs = content;
+    this.runningContent = content;
     if (this.isRunning) await Trial.pass(this.store.stateDir);
   }
 
@@ -131,7 +131,7 @@ export class Versions {
     const digests = [await digestOf(committed.text), await dropInDigests(committed.dropIns)] as const;
     [this.digest, this.dropInDigests] = digests;
     this.committed = committed;
-    if (this.isRunning) this.runs = committed;
+    if (this.isRunning) this.runningContent = committed;
     more();
   }
 }

@@ -31,7 +31,7 @@ export function watchOf(
     const former = before.groups.find(({ name }) => name === group.name);
     const isChangedStorage = (resource: ResourceConfig): boolean =>
       group.servers.some((server) =>
-        traitsOf(resource, server).storage && !isSameResource(namesakeIn(former, resource), resource, server)
+        traitsOf(resource, server).storage && !isSameResource(sameNamedResource(former, resource), resource, server)
       );
     const index = group.resources.findIndex(isChangedStorage);
     return index === -1 ? [] : [{ group: group.name, index }];
@@ -39,7 +39,10 @@ export function watchOf(
   return { groups, storage, ...changesVotes(before, after, change) && { bar: "servers" } };
 }
 
-export function namesakeIn(group: GroupConfig | undefined, { name }: ResourceConfig): ResourceConfig | undefined {
+export function sameNamedResource(
+  group: GroupConfig | undefined,
+  { name }: ResourceConfig,
+): ResourceConfig | undefined {
   return group?.resources.find((one) => one.name === name);
 }
 
@@ -54,7 +57,7 @@ function watched(
   const isChanged = (monitor: MonitorConfig): boolean =>
     !monitor.companion && !isSameCheck(monitorsBefore!.find(({ name }) => name === monitor.name), monitor, server);
   const added = [
-    ...later.filter((one) => namesakeIn(former, one)?.type !== one.type).map(({ name }) => name),
+    ...later.filter((one) => sameNamedResource(former, one)?.type !== one.type).map(({ name }) => name),
     ...own.filter(isChanged).flatMap(({ name, checks }) => checks ? [name, checks.resource] : name),
   ];
   const follows = ({ checks, companionOf, recovery: { target } }: MonitorConfig): boolean => {

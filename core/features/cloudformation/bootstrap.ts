@@ -28,7 +28,7 @@ export interface Bootstrap {
 }
 
 /** A placeholder that makes the witness prefix unique to a stack. The ID of the servers' security group replaces it. */
-export const STACK_WORD = "sg-ofstack";
+export const STACK_PLACEHOLDER = "sg-ofstack";
 
 /** Returns the bucket and the key of an `s3://` address; undefined for any other. */
 export function objectOf(url: string): { bucket: string; key: string } | undefined {
@@ -40,11 +40,11 @@ export function objectOf(url: string): { bucket: string; key: string } | undefin
  * Adds a stack-specific prefix to a witness in S3 or DynamoDB. Each stack generates a new cluster key, so without the
  * prefix it would treat the records of an earlier attempt as those of another cluster, and never fail over.
  */
-export function withOwnPrefix(text: string, { witness }: ClusterConfig): string {
+export function withStackPrefix(text: string, { witness }: ClusterConfig): string {
   if (witness?.type !== "s3" && witness?.type !== "dynamodb") return text;
   const values = valuesIn(text) as { quorum: Record<string, object> };
   const [{ prefix = "" } = {}] = [...witness.options.values()];
-  const own = { ...values.quorum[witness.name], prefix: `${prefix}${STACK_WORD}/` };
+  const own = { ...values.quorum[witness.name], prefix: `${prefix}${STACK_PLACEHOLDER}/` };
   return editedText(text, { ...values, quorum: { ...values.quorum, [witness.name]: own } });
 }
 
@@ -123,11 +123,15 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
         "Secrets Manager, and refer to them as aws:NAME in cluster.yaml",
     );
   }
-  const other = [join(dirname(path), "plugins")].find(existsSync) ?? await neighbourOf(config) ??
+  const extraFile = [join(dirname(path), "plugins")].find(existsSync) ?? await neighbourOf(config) ??
     (dirname(keyFile) !== dirname(path) || basename(keyFile) !== "baton.key" ? keyFile : undefined);
-  if (other !== undefined) refuse(`the configuration needs ${other}, which would not be copied to the instances`);
-  const odd = config.servers.flatMap(({ name }) => servicesOn(config, name)).find((name) => /[<>\p{C}]/u.test(name));
-  if (odd !== undefined) refuse(`${JSON.stringify(odd)} is not a valid service name`);
+  if (extraFile !== undefined) {
+    refuse(`the configuration needs ${extraFile}, which would not be copied to the instances`);
+  }
+  const invalidService = config.servers.flatMap(({ name }) => servicesOn(config, name)).find((name) =>
+    /[<>\p{C}]/u.test(name)
+  );
+  if (invalidService !== undefined) refuse(`${JSON.stringify(invalidService)} is not a valid service name`);
   if (layout.dataVolumes.length > 0) {
     refuse(
       "a mirror disk must be set up manually (install DRBD, run `baton mirror create`); use --instances " +

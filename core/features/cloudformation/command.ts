@@ -10,7 +10,7 @@ import { CONFIG_HELP, type Options, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText } from "../../config/load.ts";
-import { type Bootstrap, refuseUnbootable, withOwnPrefix } from "./bootstrap.ts";
+import { type Bootstrap, refuseUnbootable, withStackPrefix } from "./bootstrap.ts";
 import { layoutOf } from "./layout.ts";
 import { likelySystem, type System, SYSTEMS } from "./systems.ts";
 import { networkTemplate } from "./template.ts";
@@ -18,7 +18,7 @@ import { witnessTemplate } from "./witness.ts";
 import { type Template, templateData, templateText } from "./yaml.ts";
 
 /** The default for `--tables`: the number of route tables in the example VPC of NEC's guide (docs/guide.md). */
-const TABLES = 3;
+const DEFAULT_TABLES = 3;
 const MAX_TABLES = 50;
 
 /** The command. */
@@ -43,7 +43,7 @@ ${CONFIG_HELP}
   --network HOW      new (default): create the whole network; existing: take the
                      VPC, subnets and route tables as stack parameters
   --tables N         with --network existing: number of route tables that get
-                     the route for the virtual IP; default ${TABLES}
+                     the route for the virtual IP; default ${DEFAULT_TABLES}
   --instances        also create the EC2 instances, with shell access through
                      Session Manager
   --os SYSTEM        operating system of the instances: amazon-linux, debian or
@@ -68,10 +68,12 @@ Exit status: 0 success, 1 the configuration needs nothing in AWS, 2 usage error.
   async run(argv) {
     const options = readOptions("cloudformation", argv, cloudformation.options);
     if (options.boolean("witness")) {
-      const odd = ["network", "tables", "install", "sha256", "os"].find((name) => options.string(name) !== undefined) ??
+      const conflicting = ["network", "tables", "install", "sha256", "os"].find((name) =>
+        options.string(name) !== undefined
+      ) ??
         (options.boolean("instances") ? "instances" : undefined);
-      if (odd !== undefined) {
-        throw new UsageError(`--${odd} can't be used with --witness, which creates only the witness`);
+      if (conflicting !== undefined) {
+        throw new UsageError(`--${conflicting} can't be used with --witness, which creates only the witness`);
       }
       printTemplate(options, witnessTemplate(await openConfig(options.string("config"))));
       return 0;
@@ -80,7 +82,7 @@ Exit status: 0 success, 1 the configuration needs nothing in AWS, 2 usage error.
     if (network !== "new" && network !== "existing") {
       throw new UsageError(`--network ${network}: must be new or existing`);
     }
-    const tables = Number(options.string("tables") ?? TABLES);
+    const tables = Number(options.string("tables") ?? DEFAULT_TABLES);
     if (!Number.isInteger(tables) || tables < 1 || tables > MAX_TABLES) {
       throw new UsageError(`--tables ${options.string("tables")}: must be a number from 1 to ${MAX_TABLES}`);
     }
@@ -111,7 +113,7 @@ async function bootstrapOf(options: Options, config: ClusterConfig): Promise<Boo
   if (!/^[0-9a-f]{64}$/.test(sha256 ?? "")) {
     throw new UsageError("--sha256: specify the SHA-256 checksum of the executable, as printed by sha256sum");
   }
-  return { url: url!, sha256: sha256!, file: withOwnPrefix(await readConfigText(config.path), config) };
+  return { url: url!, sha256: sha256!, file: withStackPrefix(await readConfigText(config.path), config) };
 }
 
 function systemOf(options: Options, config: ClusterConfig, hasInstances: boolean): System {

@@ -13,7 +13,7 @@ import { isLoopback } from "../../base/ip_address.ts";
 import { allPermissions } from "../preflight/plugins.ts";
 
 /** The region and account for the ARNs. Missing values remain placeholders. */
-export interface PolicyPlace {
+export interface ArnScope {
   region?: string;
   /** The account id, twelve digits. */
   account?: string;
@@ -42,7 +42,7 @@ export interface ExplainedPolicy {
 }
 
 /** Returns the policy. It has no statements when the configuration uses no AWS types. */
-export function iamPolicy(config: ClusterConfig, place: PolicyPlace): ExplainedPolicy {
+export function iamPolicy(config: ClusterConfig, scope: ArnScope): ExplainedPolicy {
   const permissions = [
     ...allPermissions(config),
     ...clusterPermissions(config),
@@ -57,7 +57,7 @@ export function iamPolicy(config: ClusterConfig, place: PolicyPlace): ExplainedP
     // The same action with another condition is another permission.
     const key = `${action} ${JSON.stringify(condition ?? null)}`;
     const known = actions.get(key) ?? { resources: new Set(), purposes: new Set(), condition };
-    for (const resource of resources) known.resources.add(filled(resource, place));
+    for (const resource of resources) known.resources.add(fillArn(resource, scope));
     known.purposes.add(purpose);
     actions.set(key, known);
   }
@@ -75,7 +75,7 @@ export function iamPolicy(config: ClusterConfig, place: PolicyPlace): ExplainedP
     Effect: "Allow",
     Action: actions,
     Resource: resources.length === 1 ? resources[0]! : resources,
-    ...(condition === undefined ? {} : { Condition: filledCondition(condition, place) }),
+    ...(condition === undefined ? {} : { Condition: fillCondition(condition, scope) }),
   }));
   return {
     document: { Version: "2012-10-17", Statement: statements },
@@ -92,9 +92,9 @@ export function iamPolicy(config: ClusterConfig, place: PolicyPlace): ExplainedP
 /** Returns the permissions that preflights need besides those of the types; see `core/features/preflight/cloud.ts`. */
 function clusterPermissions({ servers, ...config }: ClusterConfig): Permission[] {
   const uses = allPermissions({ servers, ...config }).some(({ action }) => action.startsWith("ec2:"));
-  const apart = servers.length > 1 &&
+  const spansMachines = servers.length > 1 &&
     servers.some(({ interconnect }) => interconnect.some(({ host }) => !isLoopback(host)));
-  if (!uses || !apart) return [];
+  if (!uses || !spansMachines) return [];
   return [
     everywhere("ec2:DescribeNetworkInterfaces", "preflight: finding the interface of each interconnect address"),
     everywhere("ec2:DescribeSecurityGroups", "preflight: detecting blocked traffic between the servers"),
@@ -128,11 +128,11 @@ function notifyPermissions({ notify }: ClusterConfig): Permission[] {
   });
 }
 
-function filledCondition(condition: NonNullable<Permission["condition"]>, place: PolicyPlace) {
+function fillCondition(condition: NonNullable<Permission["condition"]>, scope: ArnScope) {
   return Object.fromEntries(
     Object.entries(condition).map(([operator, keys]) => [
       operator,
-      Object.fromEntries(Object.entries(keys).map(([key, value]) => [key, filled(value, place)])),
+      Object.fromEntries(Object.entries(keys).map(([key, value]) => [key, fillArn(value, scope)])),
     ]),
   );
 }
@@ -141,7 +141,7 @@ function filledCondition(condition: NonNullable<Permission["condition"]>, place:
  * Fills in the placeholders of an ARN. An unknown value becomes a placeholder that IAM rejects, so that an incomplete
  * policy can't be used.
  */
-function filled(arn: string, { region, account }: PolicyPlace): string {
+function fillArn(arn: string, { region, account }: ArnScope): string {
   return arn
     // IAM has a policy variable for the calling instance's VPC, but none for its network interfaces.
     .replace(`/${AUTO_VPC}`, () => "/${aws:Ec2InstanceSourceVpc}")

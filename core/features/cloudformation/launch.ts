@@ -47,7 +47,7 @@ export function imageCondition({ image }: LaunchSettings): Section["entries"] {
 }
 
 /** Returns an instance and its launch template. */
-export function launched(
+export function instanceWithLaunchTemplate(
   id: string,
   { image, type, userData }: LaunchSettings,
   { Properties, ...attributes }: { Properties: Record<string, Value>; [attribute: string]: Value },

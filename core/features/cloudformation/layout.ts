@@ -10,7 +10,7 @@ import { type ClusterConfig, type PerServer, volumesOn } from "../../config/conf
 import { iamPolicy } from "./iam_policy.ts";
 import { WorkError } from "../../cli/command.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { type LaidRouteServer, routeServersOf } from "./route_servers.ts";
+import { type RouteServerLayout, routeServersOf } from "./route_servers.ts";
 import { witnessBucket, witnessTable } from "./witness.ts";
 
 /** The AWS services that can get an interface VPC endpoint. */
@@ -30,7 +30,7 @@ export interface Subnet {
 }
 
 /** A server. */
-export interface LaidServer {
+export interface ServerLayout {
   name: string;
   /** The prefix of its resources in the template: `Server1`. */
   id: string;
@@ -50,7 +50,7 @@ export interface LaidServer {
 export interface DataVolume {
   /** The name of the mirror disk resource. */
   mirror: string;
-  server: LaidServer;
+  server: ServerLayout;
   /** The prefix of its resources in the template: `Server1Data1`. */
   id: string;
   /** The number of the volume on its server, starting at 1. */
@@ -61,13 +61,13 @@ export interface DataVolume {
 export interface Layout {
   cluster: string;
   block: string;
-  servers: LaidServer[];
+  servers: ServerLayout[];
   serverSubnets: Subnet[];
   /** The zones named in the configuration; Zone1 is the first. */
   zones: string[];
   /** The virtual IPs whose routes Baton changes. */
   vips: string[];
-  routeServers: LaidRouteServer[];
+  routeServers: RouteServerLayout[];
   /** True if route tables direct a virtual IP to the servers, whether through `aws-vip` or through a route server. */
   isRouted: boolean;
   /** The allocation IDs of the Elastic IPs in the configuration. */
@@ -83,7 +83,7 @@ export interface Layout {
   dataVolumes: DataVolume[];
   mirrorPorts: number[];
   /** The TCP ports that the servers connect to, besides 443. */
-  askedPorts: number[];
+  outboundPorts: number[];
   /** The port of the first check of a resource, which is probably that of the service. */
   checkedPort: number | undefined;
   /** True if a tie-breaker or a monitor pings. */
@@ -102,7 +102,7 @@ export interface Layout {
   /**
    * The destinations in the configuration that are outside the VPC and not among `services`, formatted for messages.
    */
-  beyond: string[];
+  externalHosts: string[];
 }
 
 /**
@@ -122,10 +122,12 @@ export function layoutOf(config: ClusterConfig): Layout {
     );
   }
   const block = `${addresses[0]!.split(".").slice(0, 2).join(".")}.0.0/16`;
-  const odd = addresses.find((ip) => !cidrContains(block, ip));
-  if (odd !== undefined) {
+  const strayAddress = addresses.find((ip) => !cidrContains(block, ip));
+  if (strayAddress !== undefined) {
     throw new WorkError(
-      `the server address ${odd} is not in ${block}, the network of ${addresses[0]}; the template creates one VPC, ` +
+      `the server address ${strayAddress} is not in ${block}, the network of ${
+        addresses[0]
+      }; the template creates one VPC, ` +
         "so all servers need IPv4 addresses in the same /16",
       FAULT_CODES.output,
     );
@@ -142,7 +144,7 @@ export function layoutOf(config: ClusterConfig): Layout {
   }
   const zones = config.monitors.find(({ type }) => type === "aws-az")?.options;
   const [serverSubnets, pathSubnets]: [Subnet[], Subnet[]] = [[], []];
-  const servers = config.servers.map(({ name }, at): LaidServer => {
+  const servers = config.servers.map(({ name }, at): ServerLayout => {
     const ip = addresses[at]!;
     const zone = zones?.get(name)?.zone;
     const subnet = subnetOf(serverSubnets, "ServerSubnet", ip, typeof zone === "string" ? zone : undefined);
@@ -157,14 +159,14 @@ export function layoutOf(config: ClusterConfig): Layout {
           FAULT_CODES.output,
         );
       }
-      const beside = cidrContains(subnet.block, ip) ? subnet : subnetOf(pathSubnets, "PathSubnet", ip, subnet.zone);
-      if (beside !== subnet) beside.number = subnet.number;
-      return { ip, subnet: beside };
+      const pathSubnet = cidrContains(subnet.block, ip) ? subnet : subnetOf(pathSubnets, "PathSubnet", ip, subnet.zone);
+      if (pathSubnet !== subnet) pathSubnet.number = subnet.number;
+      return { ip, subnet: pathSubnet };
     });
     const secondaries = eips.map(({ options }) => String(options.get(name)?.privateIp ?? ip)).filter((one) =>
       one !== ip
     );
-    const ids = defined({ eni, instance }) as Pick<LaidServer, "eni" | "instance">;
+    const ids = defined({ eni, instance }) as Pick<ServerLayout, "eni" | "instance">;
     return { name, id: `Server${at + 1}`, ip, subnet, paths, secondaries: [...new Set(secondaries)], ...ids };
   });
   const natSubnets: Subnet[] = [];
@@ -204,7 +206,7 @@ export function layoutOf(config: ClusterConfig): Layout {
     gatewaySubnets: eips.length > 0 || nats.length > 0 ? [] : freeSubnets(block, serverSubnets, pathSubnets),
     interconnectPorts: [...new Set(config.servers.flatMap(({ interconnect }) => interconnect.map(({ port }) => port)))],
     ...mirrorsOf(config, servers),
-    askedPorts: askedPorts(config),
+    outboundPorts: outboundPorts(config),
     checkedPort: config.monitors.filter(({ checks }) => checks).map(({ options }) => first(options))
       .map(({ port, url }) => port ?? portOf(String(url))).find((port) => typeof port === "number"),
     isPinging: pingers.length > 0,
@@ -216,7 +218,7 @@ export function layoutOf(config: ClusterConfig): Layout {
 }
 
 /** Returns the destinations that the servers must reach, besides each other and the witness. */
-function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "services" | "beyond"> {
+function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "services" | "externalHosts"> {
   const prefixes = new Set(iamPolicy(config, {}).actions.map(({ action }) => action.split(":")[0]!));
   const hosts = [...config.quorum, ...config.witness ? [config.witness] : [], ...config.monitors]
     .flatMap(({ options }) => [...options.values()])
@@ -234,15 +236,15 @@ function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "ser
     ENDPOINT_SERVICES.find((one) =>
       new RegExp(`^${one}\\.${config.aws.region ?? "[a-z\\d-]+"}\\.amazonaws\\.com$`).test(host)
     );
-  const beyond = named.filter((host) => serviceAt(host) === undefined);
+  const externalHosts = named.filter((host) => serviceAt(host) === undefined);
   return {
     services: ENDPOINT_SERVICES.filter((one) => prefixes.has(one) || named.some((host) => serviceAt(host) === one)),
-    beyond: [...new Set([...beyond, ...prefixes.has("route53") ? ["Route 53"] : []])],
+    externalHosts: [...new Set([...externalHosts, ...prefixes.has("route53") ? ["Route 53"] : []])],
   };
 }
 
 /** Throws a {@linkcode WorkError} if a new network could not be created, or would not support the configuration. */
-export function refuseImpossible({ servers, nats, serverSubnets, allocations, beyond }: Layout): void {
+export function refuseImpossible({ servers, nats, serverSubnets, allocations, externalHosts }: Layout): void {
   const fourth = serverSubnets.find(({ zone, number }) => zone === undefined && number > 2);
   if (fourth !== undefined) {
     throw new WorkError(
@@ -252,11 +254,13 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
       FAULT_CODES.output,
     );
   }
-  const shut = allocations.length > 0 && beyond.length > 0 &&
+  const cutOffServer = allocations.length > 0 && externalHosts.length > 0 &&
     servers.find(({ secondaries }) => secondaries.length === 0);
-  if (shut) {
+  if (cutOffServer) {
     throw new WorkError(
-      `while ${shut.name} does not hold the Elastic IP, it has no public IP and can't reach ${beyond.join(", ")}. ` +
+      `while ${cutOffServer.name} does not hold the Elastic IP, it has no public IP and can't reach ${
+        externalHosts.join(", ")
+      }. ` +
         "In the aws-eip resource, set `privateIp` to a secondary private address of each server. The " +
         "Elastic IP then uses that address, and the template attaches a permanent public IP to each server's " +
         "primary address. Alternatively, use --network existing",
@@ -274,7 +278,7 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
 }
 
 /** Returns the volumes that the mirror disks need, and the TCP ports between their servers. */
-function mirrorsOf(config: ClusterConfig, servers: readonly LaidServer[]) {
+function mirrorsOf(config: ClusterConfig, servers: readonly ServerLayout[]) {
   const mirrors = config.groups.flatMap((group) =>
     group.resources.filter(({ type }) => type === "mirror-disk").map((resource) => ({ ...resource, on: group.servers }))
   );
@@ -316,8 +320,8 @@ function freeSubnets(block: string, taken: readonly Subnet[], others: readonly S
   }));
 }
 
-function askedPorts(config: ClusterConfig): number[] {
-  const asked = [...config.quorum, ...(config.witness ? [config.witness] : []), ...config.monitors].flatMap(
+function outboundPorts(config: ClusterConfig): number[] {
+  const probedPorts = [...config.quorum, ...(config.witness ? [config.witness] : []), ...config.monitors].flatMap(
     ({ options }) => [...options.values()],
   ).flatMap(({ host, port, url, endpoint, endpoints }): unknown[] => {
     const urls = [url, endpoint, endpoints].flat().filter((one) => typeof one === "string");
@@ -326,7 +330,7 @@ function askedPorts(config: ClusterConfig): number[] {
   const notifyTargets = config.notify.map(({ to }) =>
     to.kind === "smtp" ? to.server.port : to.kind === "webhook" && typeof to.url === "string" && portOf(to.url)
   );
-  return [...new Set([...asked, ...notifyTargets])].filter((port): port is number =>
+  return [...new Set([...probedPorts, ...notifyTargets])].filter((port): port is number =>
     typeof port === "number" && port > 0 && port !== 443
   );
 }

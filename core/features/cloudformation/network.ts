@@ -5,7 +5,7 @@
  * @module
  */
 import { attribute, ref, type Section, sub, type Value } from "./yaml.ts";
-import { launched } from "./launch.ts";
+import { instanceWithLaunchTemplate } from "./launch.ts";
 import type { Layout, Subnet } from "./layout.ts";
 import { gatewayEndpoint } from "./witness.ts";
 
@@ -35,17 +35,17 @@ export function newNetwork(layout: Layout): Section[] {
 }
 
 /** Returns the routes for the virtual IPs in existing route tables, which are the parameters RouteTable1 and so on. */
-export function rowsInParameters(layout: Layout, tables: number): Section {
-  const entries = Array.from({ length: tables }, (_, at) => rows(layout, `RouteTable${at + 1}`));
-  return { comment: ROWS_COMMENT, entries: Object.assign({}, ...entries) };
+export function routesInExistingTables(layout: Layout, tables: number): Section {
+  const entries = Array.from({ length: tables }, (_, at) => vipRoutes(layout, `RouteTable${at + 1}`));
+  return { comment: ROUTES_COMMENT, entries: Object.assign({}, ...entries) };
 }
 
 const NAT_COMMENT = `NAT instances, through which the servers reach the EC2 API.
 The IP addresses of these instances are the ping targets in cluster.yaml.`;
-const ROWS_COMMENT =
+const ROUTES_COMMENT =
   `The route for each virtual IP points to the first server until Baton starts. From then on Baton manages it, so
 never change these routes through CloudFormation while the cluster is running.`;
-const TABLES_COMMENT = `Route tables. ${ROWS_COMMENT}`;
+const TABLES_COMMENT = `Route tables. ${ROUTES_COMMENT}`;
 const ENDPOINT_COMMENT =
   `VPC endpoints. They let a server reach the AWS APIs while it has no Elastic IP, and thus no public address.
 If the cluster uses S3 or DynamoDB as a quorum vote (the witness), they also make that store reachable without a NAT.`;
@@ -114,7 +114,10 @@ export const NAT_LAUNCH = { image: "NatImageId", type: "NatInstanceType" } as co
 
 function natInstances(layout: Layout): Section["entries"] {
   const all = layout.nats.map(({ id, ip, subnet }) =>
-    launched(id, { ...NAT_LAUNCH, userData: NAT_SCRIPT.replace("BLOCK", layout.block).replace("SELF", id) }, {
+    instanceWithLaunchTemplate(id, {
+      ...NAT_LAUNCH,
+      userData: NAT_SCRIPT.replace("BLOCK", layout.block).replace("SELF", id),
+    }, {
       DependsOn: ["PublicDefaultRoute", `${subnet.id}Routes`],
       CreationPolicy: { ResourceSignal: { Timeout: "PT15M" } },
       Properties: {
@@ -161,7 +164,7 @@ function routeTables(layout: Layout, publicSubnets: readonly Subnet[], isPublic:
     },
   };
   for (const { id } of publicSubnets) entries[`${id}Routes`] = association(id, "PublicRoutes");
-  Object.assign(entries, rows(layout, "PublicRoutes"));
+  Object.assign(entries, vipRoutes(layout, "PublicRoutes"));
   if (isPublic) return entries;
   for (const { id, number } of layout.serverSubnets) {
     const name = privateRoutes(number);
@@ -177,7 +180,7 @@ function routeTables(layout: Layout, publicSubnets: readonly Subnet[], isPublic:
       },
     };
     entries[`${id}Routes`] = association(id, name);
-    Object.assign(entries, rows(layout, name));
+    Object.assign(entries, vipRoutes(layout, name));
   }
   return entries;
 }
@@ -194,7 +197,7 @@ function association(subnet: string, routes: string): Value {
 }
 
 /** Returns the routes for the virtual IPs in the route table named `routes`. */
-function rows({ vips, servers }: Layout, routes: string): Section["entries"] {
+function vipRoutes({ vips, servers }: Layout, routes: string): Section["entries"] {
   return Object.fromEntries(vips.map((ip, at) => [`${routes}Vip${at + 1}`, {
     Type: "AWS::EC2::Route",
     Properties: {

@@ -11,7 +11,7 @@ import { WorkError } from "../../cli/command.ts";
 import { attribute, ref, type Section, type Value } from "./yaml.ts";
 
 /** The facts about a cluster server that a route server needs. */
-interface Neighbour {
+interface BgpNeighbor {
   name: string;
   id: string;
   ip: string;
@@ -19,16 +19,16 @@ interface Neighbour {
 }
 
 /** A route server. Each `id` is a name in the template. */
-export interface LaidRouteServer {
+export interface RouteServerLayout {
   id: string;
   /** Its ID in the configuration. The route server that the template creates replaces it. */
-  written: string;
+  configured: string;
   asn: number;
   /**
    * `configured` is the placeholder address in the configuration; AWS chooses the real one. `subnetServer` is a server
    * in the endpoint's subnet.
    */
-  endpoints: { id: string; written: string; beside: Neighbour }[];
+  endpoints: { id: string; configured: string; subnetServer: BgpNeighbor }[];
   peers: { id: string; endpoint: string; ip: string; asn: number; bfd: boolean; isMultihop: boolean }[];
 }
 
@@ -36,18 +36,21 @@ export interface LaidRouteServer {
  * Returns the route servers that these resources use. Throws a {@linkcode WorkError} if an endpoint is in no server's
  * subnet.
  */
-export function routeServersOf(resources: readonly ResourceConfig[], servers: readonly Neighbour[]): LaidRouteServer[] {
-  const all: LaidRouteServer[] = [];
+export function routeServersOf(
+  resources: readonly ResourceConfig[],
+  servers: readonly BgpNeighbor[],
+): RouteServerLayout[] {
+  const all: RouteServerLayout[] = [];
   const sessions = resources.filter(({ type }) => type === "bgp").flatMap(({ options }) =>
     servers.map((server) => ({ server, options: options.get(server.name) ?? {} }))
   );
-  for (const { server, options: { routeServer: written, peers, asn, peerAsn, bfd, source } } of sessions) {
-    if (typeof written !== "string") continue;
-    const fresh = { id: `RouteServer${all.length + 1}`, written, asn: Number(peerAsn), endpoints: [], peers: [] };
-    const laid = found(all, (one) => one.written === written, fresh);
+  for (const { server, options: { routeServer: configured, peers, asn, peerAsn, bfd, source } } of sessions) {
+    if (typeof configured !== "string") continue;
+    const fresh = { id: `RouteServer${all.length + 1}`, configured, asn: Number(peerAsn), endpoints: [], peers: [] };
+    const routeServer = findOrAdd(all, (one) => one.configured === configured, fresh);
     for (const address of peers as string[]) {
-      const beside = servers.find(({ subnet }) => cidrContains(subnet.block, address));
-      if (beside === undefined) {
+      const subnetServer = servers.find(({ subnet }) => cidrContains(subnet.block, address));
+      if (subnetServer === undefined) {
         throw new WorkError(
           `the BGP peer ${address} is not in any server subnet. The peer will be a route server endpoint ` +
             "that the stack creates, so its real address is not known yet. In cluster.yaml, enter any address in " +
@@ -56,18 +59,22 @@ export function routeServersOf(resources: readonly ResourceConfig[], servers: re
           FAULT_CODES.output,
         );
       }
-      const next = { id: `${laid.id}Endpoint${laid.endpoints.length + 1}`, written: address, beside };
-      const endpoint = found(laid.endpoints, (one) => one.written === address, next).id;
+      const next = {
+        id: `${routeServer.id}Endpoint${routeServer.endpoints.length + 1}`,
+        configured: address,
+        subnetServer,
+      };
+      const endpoint = findOrAdd(routeServer.endpoints, (one) => one.configured === address, next).id;
       const [id, ip] = [`${endpoint}${server.id}`, String(source ?? server.ip)];
       const peer = { id, endpoint, ip, asn: Number(asn), bfd: bfd === true, isMultihop: source !== undefined };
-      found(laid.peers, (one) => one.id === id, peer);
+      findOrAdd(routeServer.peers, (one) => one.id === id, peer);
     }
   }
   return all;
 }
 
 /** Returns the first item that fits, after adding `fresh` if there is none. */
-function found<Item>(items: Item[], fits: (item: Item) => boolean, fresh: Item): Item {
+function findOrAdd<Item>(items: Item[], fits: (item: Item) => boolean, fresh: Item): Item {
   if (!items.some(fits)) items.push(fresh);
   return items.find(fits)!;
 }
@@ -76,11 +83,11 @@ function found<Item>(items: Item[], fits: (item: Item) => boolean, fresh: Item):
 export interface Attachments {
   vpc: string;
   tables: readonly string[];
-  subnetOf(server: Neighbour): string;
+  subnetOf(server: BgpNeighbor): string;
 }
 
 /** Returns the template resources for these route servers. */
-export function routeServerSection(all: readonly LaidRouteServer[], { vpc, tables, subnetOf }: Attachments): Section {
+export function routeServerSection(all: readonly RouteServerLayout[], { vpc, tables, subnetOf }: Attachments): Section {
   const entries: Section["entries"] = {};
   const put = (id: string, kind: string, Properties: Value, after?: string) =>
     entries[id] = { Type: `AWS::EC2::RouteServer${kind}`, ...after && { DependsOn: [after] }, Properties };
@@ -92,7 +99,7 @@ export function routeServerSection(all: readonly LaidRouteServer[], { vpc, table
       put(id + table, "Propagation", { RouteServerId, RouteTableId: ref(table) }, association);
     }
     for (const one of endpoints) {
-      put(one.id, "Endpoint", { RouteServerId, SubnetId: ref(subnetOf(one.beside)) }, association);
+      put(one.id, "Endpoint", { RouteServerId, SubnetId: ref(subnetOf(one.subnetServer)) }, association);
     }
     for (const { id, endpoint, ip, asn, bfd } of peers) {
       put(id, "Peer", {
@@ -106,10 +113,10 @@ export function routeServerSection(all: readonly LaidRouteServer[], { vpc, table
 }
 
 /** Returns the rules of the servers' security group for BGP and BFD, in one direction. */
-export function routeServerRules(all: readonly LaidRouteServer[], direction: "in" | "out"): Value[] {
+export function routeServerRules(all: readonly RouteServerLayout[], direction: "in" | "out"): Value[] {
   const rules = all.flatMap(({ endpoints, peers }) =>
     peers.flatMap(({ endpoint, bfd, isMultihop }) => {
-      const CidrIp = endpoints.find(({ id }) => id === endpoint)!.beside.subnet.block;
+      const CidrIp = endpoints.find(({ id }) => id === endpoint)!.subnetServer.subnet.block;
       const rule = (what: string, IpProtocol: string, port: number) => ({
         Description: `${what} with the route server`,
         IpProtocol,

@@ -14,8 +14,8 @@ const ANYWHERE = "0.0.0.0/0";
  * Returns the security groups. With `isNewNetwork`, the template also creates NAT instances and VPC endpoints, which
  * get their own groups.
  */
-export function securityGroups(layout: Layout, ours: boolean): Section {
-  const vpc = ours ? ref("Vpc") : ref("VpcId");
+export function securityGroups(layout: Layout, isNewNetwork: boolean): Section {
+  const vpc = isNewNetwork ? ref("Vpc") : ref("VpcId");
   const entries: Section["entries"] = {
     ServerSecurityGroup: {
       Type: "AWS::EC2::SecurityGroup",
@@ -31,7 +31,7 @@ export function securityGroups(layout: Layout, ours: boolean): Section {
         }, ...routeServerRules(layout.routeServers, "in")],
         SecurityGroupEgress: [
           tcp(443, "to the endpoints of AWS"),
-          ...layout.askedPorts.map((port) => tcp(port, "to the hosts that the file names")),
+          ...layout.outboundPorts.map((port) => tcp(port, "to the hosts that the file names")),
           ...layout.vips.map((ip) => ({
             Description: "to the service, for a test from the standby",
             IpProtocol: "tcp",
@@ -39,7 +39,7 @@ export function securityGroups(layout: Layout, ours: boolean): Section {
             ToPort: ref("ServicePort"),
             CidrIp: `${ip}/32`,
           })),
-          ...(layout.isPinging || !ours ? [ping(layout, "to the hosts that are pinged")] : []),
+          ...(layout.isPinging || !isNewNetwork ? [ping(layout, "to the hosts that are pinged")] : []),
           ...routeServerRules(layout.routeServers, "out"),
         ],
         Tags: tags(layout, "servers"),
@@ -77,8 +77,8 @@ export function securityGroups(layout: Layout, ours: boolean): Section {
       },
     };
   }
-  if (ours && layout.nats.length > 0) entries.NatSecurityGroup = natGroup(layout);
-  if (ours && layout.allocations.length > 0) {
+  if (isNewNetwork && layout.nats.length > 0) entries.NatSecurityGroup = natGroup(layout);
+  if (isNewNetwork && layout.allocations.length > 0) {
     entries.EndpointSecurityGroup = {
       Type: "AWS::EC2::SecurityGroup",
       Properties: {
@@ -86,7 +86,7 @@ export function securityGroups(layout: Layout, ours: boolean): Section {
         VpcId: vpc,
         SecurityGroupIngress: [{
           Description: "servers",
-          ...from(443),
+          ...tcpPort(443),
           SourceSecurityGroupId: attribute("ServerSecurityGroup", "GroupId"),
         }],
         Tags: tags(layout, "endpoints"),
@@ -98,7 +98,7 @@ export function securityGroups(layout: Layout, ours: boolean): Section {
 
 /** Returns the group of the NAT instances, which forward traffic of the servers and answer their pings. */
 function natGroup(layout: Layout): Value {
-  const ports = [443, ...layout.askedPorts];
+  const ports = [443, ...layout.outboundPorts];
   const servers = { SourceSecurityGroupId: attribute("ServerSecurityGroup", "GroupId") };
   return {
     Type: "AWS::EC2::SecurityGroup",
@@ -106,12 +106,12 @@ function natGroup(layout: Layout): Value {
       GroupDescription: `NAT instances of the cluster ${layout.cluster}`,
       VpcId: ref("Vpc"),
       SecurityGroupIngress: [
-        ...ports.map((port) => ({ Description: "servers, to be forwarded", ...from(port), ...servers })),
+        ...ports.map((port) => ({ Description: "servers, to be forwarded", ...tcpPort(port), ...servers })),
         { Description: "pings of the servers", IpProtocol: "icmp", FromPort: 8, ToPort: -1, ...servers },
       ],
       SecurityGroupEgress: [
         ...[...new Set([80, ...ports])].map((port) => tcp(port, port === 80 ? "packages" : "traffic of the servers")),
-        ...layout.beyond.length > 0 ? [ping(layout, "pings of the servers")] : [],
+        ...layout.externalHosts.length > 0 ? [ping(layout, "pings of the servers")] : [],
       ],
       Tags: tags(layout, "nats"),
     },
@@ -119,14 +119,14 @@ function natGroup(layout: Layout): Value {
 }
 
 function tcp(port: number, description: string): Value {
-  return { Description: description, ...from(port), CidrIp: ANYWHERE };
+  return { Description: description, ...tcpPort(port), CidrIp: ANYWHERE };
 }
 
-function ping({ block, beyond }: Layout, description: string): Value {
-  const CidrIp = beyond.length > 0 ? ANYWHERE : block;
+function ping({ block, externalHosts }: Layout, description: string): Value {
+  const CidrIp = externalHosts.length > 0 ? ANYWHERE : block;
   return { Description: description, IpProtocol: "icmp", FromPort: 8, ToPort: -1, CidrIp };
 }
 
-function from(port: number): { IpProtocol: string; FromPort: number; ToPort: number } {
+function tcpPort(port: number): { IpProtocol: string; FromPort: number; ToPort: number } {
   return { IpProtocol: "tcp", FromPort: port, ToPort: port };
 }

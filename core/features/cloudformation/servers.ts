@@ -5,24 +5,24 @@
  * @module
  */
 import type { ClusterConfig } from "../../config/config.ts";
-import { type Bootstrap, STACK_WORD } from "./bootstrap.ts";
-import { launched } from "./launch.ts";
+import { type Bootstrap, STACK_PLACEHOLDER } from "./bootstrap.ts";
+import { instanceWithLaunchTemplate } from "./launch.ts";
 import { servicesOn, type System } from "./systems.ts";
-import { READY_S, userData } from "./user_data.ts";
+import { READY_TIMEOUT_S, userData } from "./user_data.ts";
 import type { PolicyStatement } from "./iam_policy.ts";
 import { attribute, literal, ref, type Section, sub, type Value } from "./yaml.ts";
 import type { Layout, Subnet } from "./layout.ts";
 import { tags } from "./network.ts";
 
 /** Returns the network interfaces. For a virtual IP, they must accept packets that are not addressed to them. */
-export function interfaces(layout: Layout, ours: boolean): Section {
+export function interfaces(layout: Layout, isNewNetwork: boolean): Section {
   const entries: Section["entries"] = {};
   for (const [at, server] of layout.servers.entries()) {
     entries[`${server.id}Interface`] = {
       Type: "AWS::EC2::NetworkInterface",
       Properties: {
         Description: `${server.name} of ${layout.cluster}`,
-        SubnetId: ref(ours ? server.subnet.id : `Subnet${at + 1}`),
+        SubnetId: ref(isNewNetwork ? server.subnet.id : `Subnet${at + 1}`),
         ...server.secondaries.length === 0 ? { PrivateIpAddress: server.ip } : {
           PrivateIpAddresses: [server.ip, ...server.secondaries].map((ip) => ({
             PrivateIpAddress: ip,
@@ -39,7 +39,7 @@ export function interfaces(layout: Layout, ours: boolean): Section {
         Type: "AWS::EC2::NetworkInterface",
         Properties: {
           Description: `${server.name} of ${layout.cluster}, path ${index + 2}`,
-          SubnetId: ref(ours ? subnet.id : `Subnet${at + 1}Path${index + 2}`),
+          SubnetId: ref(isNewNetwork ? subnet.id : `Subnet${at + 1}Path${index + 2}`),
           PrivateIpAddress: ip,
           GroupSet: [attribute("ServerSecurityGroup", "GroupId")],
         },
@@ -51,13 +51,13 @@ export function interfaces(layout: Layout, ours: boolean): Section {
 }
 
 /** Returns the Elastic IPs without an association, because Baton associates them. */
-export function elasticIps(layout: Layout, ours: boolean): Section {
+export function elasticIps(layout: Layout, isNewNetwork: boolean): Section {
   const entries: Section["entries"] = Object.fromEntries(layout.allocations.map((_, at) => [`ElasticIp${at + 1}`, {
     Type: "AWS::EC2::EIP",
-    ...(ours ? { DependsOn: ["InternetGatewayAttachment"] } : {}),
+    ...(isNewNetwork ? { DependsOn: ["InternetGatewayAttachment"] } : {}),
     Properties: { Domain: "vpc", Tags: tags(layout, `eip${at + 1}`) },
   }]));
-  for (const { id, ip, name } of layout.servers.filter(({ secondaries }) => ours && secondaries.length > 0)) {
+  for (const { id, ip, name } of layout.servers.filter(({ secondaries }) => isNewNetwork && secondaries.length > 0)) {
     entries[`${id}Address`] = {
       Type: "AWS::EC2::EIP",
       DependsOn: ["InternetGatewayAttachment"],
@@ -79,8 +79,8 @@ export function elasticIps(layout: Layout, ours: boolean): Section {
 }
 
 /** Whether the stack creates the network and the instances, and the logical IDs of its route tables. */
-interface Surroundings {
-  ours: boolean;
+interface StackContents {
+  isNewNetwork: boolean;
   instances: boolean;
   tables: readonly string[];
 }
@@ -89,14 +89,16 @@ interface Surroundings {
 export function role(
   layout: Layout,
   all: readonly PolicyStatement[],
-  { ours, tables, instances }: Surroundings,
+  { isNewNetwork, tables, instances }: StackContents,
 ): Section {
-  const known = idsOf(layout, ours);
+  const known = idsOf(layout, isNewNetwork);
   // Replace a route table from the configuration by all tables of the stack. In an existing network it may be a real
   // table, so keep it too.
   const withTables = (arn: string) => {
     const written = layout.tables.find((id) => arn.endsWith(`/${id}`));
-    return written ? [...ours ? [] : [arn], ...tables.map((table) => arn.replace(written, `<${table}>`))] : [arn];
+    return written
+      ? [...isNewNetwork ? [] : [arn], ...tables.map((table) => arn.replace(written, `<${table}>`))]
+      : [arn];
   };
   known.push(...tables.map((table): [string, string] => [`<${table}>`, `\${${table}}`]));
   const complete = all.map((one) => {
@@ -105,15 +107,15 @@ export function role(
   });
   // An instance depends on its role, so the role can't refer to the instance's ID. Such statements go in a separate
   // policy.
-  const later = complete.filter(({ Resource }) => instances && String(Resource).includes(":instance/i-"));
-  const statements = complete.filter((one) => !later.includes(one));
-  const filled = (value: unknown): Value => {
+  const deferred = complete.filter(({ Resource }) => instances && String(Resource).includes(":instance/i-"));
+  const statements = complete.filter((one) => !deferred.includes(one));
+  const withStackIds = (value: unknown): Value => {
     if (typeof value === "string") {
-      return sub(known.reduce((text, [id, now]) => text.replace(whole(id), () => now), literal(value)));
+      return sub(known.reduce((text, [id, replacement]) => text.replace(whole(id), () => replacement), literal(value)));
     }
-    if (Array.isArray(value)) return value.map(filled);
+    if (Array.isArray(value)) return value.map(withStackIds);
     if (typeof value === "object" && value !== null) {
-      return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, filled(inner)]));
+      return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, withStackIds(inner)]));
     }
     return value as Value;
   };
@@ -128,7 +130,7 @@ export function role(
         ...(statements.length === 0 ? {} : {
           Policies: [{
             PolicyName: "baton",
-            PolicyDocument: { Version: "2012-10-17", Statement: statements.map((one) => filled(one)) },
+            PolicyDocument: { Version: "2012-10-17", Statement: statements.map((one) => withStackIds(one)) },
           }],
         }),
         Tags: tags(layout, "role"),
@@ -136,8 +138,8 @@ export function role(
     },
     ServerProfile: { Type: "AWS::IAM::InstanceProfile", Properties: { Roles: [ref("ServerRole")] } },
   };
-  if (later.length > 0) {
-    const PolicyDocument = { Version: "2012-10-17", Statement: later.map((one) => filled(one)) };
+  if (deferred.length > 0) {
+    const PolicyDocument = { Version: "2012-10-17", Statement: deferred.map((one) => withStackIds(one)) };
     const Properties = { PolicyName: "baton-instances", Roles: [ref("ServerRole")], PolicyDocument };
     entries.InstancePolicy = { Type: "AWS::IAM::Policy", Properties };
   }
@@ -150,16 +152,16 @@ function whole(id: string): RegExp {
 }
 
 /** Maps the AWS IDs in the configuration to references to this template's resources or parameters. */
-function idsOf(layout: Layout, ours: boolean): [id: string, now: string][] {
+function idsOf(layout: Layout, isNewNetwork: boolean): [id: string, now: string][] {
   return [
     ["arn:aws:", "arn:${AWS::Partition}:"],
-    [STACK_WORD, "${ServerSecurityGroup.GroupId}"],
-    ...(layout.vpcId === undefined ? [] : [[layout.vpcId, ours ? "${Vpc}" : "${VpcId}"] as [string, string]]),
+    [STACK_PLACEHOLDER, "${ServerSecurityGroup.GroupId}"],
+    ...(layout.vpcId === undefined ? [] : [[layout.vpcId, isNewNetwork ? "${Vpc}" : "${VpcId}"] as [string, string]]),
     ...layout.servers.flatMap(({ eni, id }): [string, string][] =>
       eni === undefined ? [] : [[eni, `\${${id}Interface}`]]
     ),
     ...layout.servers.flatMap(({ instance, id }): [string, string][] => instance ? [[instance, `\${${id}}`]] : []),
-    ...layout.routeServers.map(({ id, written }): [string, string] => [written, `\${${id}.Id}`]),
+    ...layout.routeServers.map(({ id, configured }): [string, string] => [configured, `\${${id}.Id}`]),
     ...layout.allocations.map((id, at): [string, string] => [id, `\${ElasticIp${at + 1}.AllocationId}`]),
   ];
 }
@@ -193,21 +195,21 @@ export function instances(
   layout: Layout,
   { newNetwork, system, bootstrap }: { newNetwork: boolean; system: System; bootstrap?: Bootstrap },
 ): Section {
-  const wayOut = ({ id, number }: Subnet) => [
+  const outboundRoutes = ({ id, number }: Subnet) => [
     `${id}Routes`,
     layout.allocations.length > 0 ? "PublicDefaultRoute" : `PrivateRoutes${number + 1}Default`,
   ];
   const replacements = [
     ...layout.allocations.map((id, at) => [id, `ElasticIp${at + 1}.AllocationId`] as const),
-    [STACK_WORD, "ServerSecurityGroup.GroupId"] as const,
+    [STACK_PLACEHOLDER, "ServerSecurityGroup.GroupId"] as const,
   ];
   const entries: Section["entries"] = { SessionPolicy: SESSION_POLICY };
   for (const { name, id, paths, subnet } of layout.servers) {
     const boot = bootstrap && { ...bootstrap, name, id, services: servicesOn(config, name), replacements };
     Object.assign(
       entries,
-      launched(id, { ...SERVER_LAUNCH, userData: userData(system, boot) }, {
-        DependsOn: ["SessionPolicy", ...bootstrap ? ["KeyPolicy"] : [], ...newNetwork ? wayOut(subnet) : []],
+      instanceWithLaunchTemplate(id, { ...SERVER_LAUNCH, userData: userData(system, boot) }, {
+        DependsOn: ["SessionPolicy", ...bootstrap ? ["KeyPolicy"] : [], ...newNetwork ? outboundRoutes(subnet) : []],
         Properties: {
           IamInstanceProfile: ref("ServerProfile"),
           NetworkInterfaces: ["", ...paths.map((_, index) => index + 2)].map((path, index) => ({
@@ -225,7 +227,10 @@ export function instances(
     entries[`${id}Ready`] = {
       Type: "AWS::CloudFormation::WaitCondition",
       DependsOn: [id],
-      Properties: { Handle: ref(`${id}Signal`), Timeout: String(READY_S[system === "windows" ? "windows" : "linux"]) },
+      Properties: {
+        Handle: ref(`${id}Signal`),
+        Timeout: String(READY_TIMEOUT_S[system === "windows" ? "windows" : "linux"]),
+      },
     };
   }
   return { comment: "The servers. A stack update does not restart or replace them", entries };

@@ -29,7 +29,7 @@ export const SYSTEMS = {
 export type System = keyof typeof SYSTEMS;
 
 /** Matches a Windows path, or a service that only Windows has. */
-const OF_WINDOWS = /^(?:[a-z]:(?:\\|$)|W3SVC$|MSSQL(?:SERVER$|\$))/i;
+const WINDOWS_ONLY = /^(?:[a-z]:(?:\\|$)|W3SVC$|MSSQL(?:SERVER$|\$))/i;
 
 /**
  * Infers the operating system from the configuration and the executable. A mirror needs Debian, because Amazon Linux
@@ -38,7 +38,7 @@ const OF_WINDOWS = /^(?:[a-z]:(?:\\|$)|W3SVC$|MSSQL(?:SERVER$|\$))/i;
 export function likelySystem({ groups }: ClusterConfig, executable?: string): System {
   const resources = groups.flatMap((group) => group.resources);
   const values = resources.flatMap(({ options }) => [...options.values()]).flatMap(Object.values).flat();
-  if (/\.exe$/i.test(executable ?? "") || values.some((value) => OF_WINDOWS.test(String(value)))) return "windows";
+  if (/\.exe$/i.test(executable ?? "") || values.some((value) => WINDOWS_ONLY.test(String(value)))) return "windows";
   return resources.some(({ plugin }) => plugin.mirrored) ? "debian" : "amazon-linux";
 }
 

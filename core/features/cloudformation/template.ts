@@ -11,7 +11,7 @@ import { iamPolicy } from "./iam_policy.ts";
 import { imageCondition, launchParameters } from "./launch.ts";
 import { attribute, ref, type Section, sub, type Template, type Value } from "./yaml.ts";
 import { type Layout, layoutOf, refuseImpossible } from "./layout.ts";
-import { NAT_LAUNCH, newNetwork, newTables, rowsInParameters } from "./network.ts";
+import { NAT_LAUNCH, newNetwork, newTables, routesInExistingTables } from "./network.ts";
 import { routeServerSection } from "./route_servers.ts";
 import { securityGroups } from "./security.ts";
 import { elasticIps, instances, interfaces, role, SERVER_LAUNCH } from "./servers.ts";
@@ -45,30 +45,33 @@ export interface TemplateOptions {
 type Options = TemplateOptions & { system: System };
 
 /** Returns the template. Throws a `WorkError` when the configuration does not describe a network. */
-export function networkTemplate(file: ClusterConfig, given: TemplateOptions): Template {
-  const options = { ...given, system: given.system ?? likelySystem(file, given.bootstrap?.url) };
-  const config = withInventedIds(file);
-  const layout = options.instances ? withWayIn(layoutOf(config)) : layoutOf(config);
-  const ours = options.newNetwork;
-  if (ours) refuseImpossible(layout);
+export function networkTemplate(original: ClusterConfig, given: TemplateOptions): Template {
+  const options = { ...given, system: given.system ?? likelySystem(original, given.bootstrap?.url) };
+  const config = withPlaceholderIds(original);
+  const layout = options.instances ? withInstanceAccess(layoutOf(config)) : layoutOf(config);
+  const isNewNetwork = options.newNetwork;
+  if (isNewNetwork) refuseImpossible(layout);
   const { document } = iamPolicy(config, { region: "${AWS::Region}", account: "${AWS::AccountId}" });
-  const tables = ours ? newTables(layout) : Array.from({ length: options.tables }, (_, at) => `RouteTable${at + 1}`);
+  const tables = isNewNetwork
+    ? newTables(layout)
+    : Array.from({ length: options.tables }, (_, at) => `RouteTable${at + 1}`);
   const resources: Section[] = [
-    ...(ours ? newNetwork(layout) : []),
-    securityGroups(layout, ours),
-    interfaces(layout, ours),
-    ...(ours ? [] : [rowsInParameters(layout, layout.vips.length > 0 ? options.tables : 0)]),
+    ...(isNewNetwork ? newNetwork(layout) : []),
+    securityGroups(layout, isNewNetwork),
+    interfaces(layout, isNewNetwork),
+    ...(isNewNetwork ? [] : [routesInExistingTables(layout, layout.vips.length > 0 ? options.tables : 0)]),
     routeServerSection(layout.routeServers, {
-      vpc: ours ? "Vpc" : "VpcId",
+      vpc: isNewNetwork ? "Vpc" : "VpcId",
       tables,
-      subnetOf: ({ id, subnet }) => ours ? subnet.id : `Subnet${layout.servers.findIndex((one) => one.id === id) + 1}`,
+      subnetOf: ({ id, subnet }) =>
+        isNewNetwork ? subnet.id : `Subnet${layout.servers.findIndex((one) => one.id === id) + 1}`,
     }),
-    elasticIps(layout, ours),
-    ...witness(layout, ours),
-    role(layout, document.Statement, { ours, tables, instances: options.instances }),
+    elasticIps(layout, isNewNetwork),
+    ...witness(layout, isNewNetwork),
+    role(layout, document.Statement, { isNewNetwork, tables, instances: options.instances }),
     ...(options.instances ? [instances(config, layout, options)] : []),
     ...(options.bootstrap ? [keySection(options.bootstrap)] : []),
-    volumes(layout, ours, options.instances),
+    volumes(layout, isNewNetwork, options.instances),
   ];
   return {
     description: description(layout),
@@ -83,12 +86,12 @@ export function networkTemplate(file: ClusterConfig, given: TemplateOptions): Te
  * Adds what new instances need: outbound HTTP for packages, and VPC endpoints so that Session Manager also works while
  * they have no public address.
  */
-function withWayIn(layout: Layout): Layout {
-  const isShut = layout.servers.some(({ secondaries }) => secondaries.length === 0);
+function withInstanceAccess(layout: Layout): Layout {
+  const lacksPublicAddress = layout.servers.some(({ secondaries }) => secondaries.length === 0);
   return {
     ...layout,
-    askedPorts: [...new Set([...layout.askedPorts, 80])],
-    services: [...layout.services, ...isShut ? ["ssm", "ssmmessages"] : []],
+    outboundPorts: [...new Set([...layout.outboundPorts, 80])],
+    services: [...layout.services, ...lacksPublicAddress ? ["ssm", "ssmmessages"] : []],
   };
 }
 
@@ -96,7 +99,7 @@ function withWayIn(layout: Layout): Layout {
  * Fills in placeholders for the interface and VPC IDs that the configuration omits, so that the role's policy can
  * replace them with the stack's IDs.
  */
-function withInventedIds(config: ClusterConfig): ClusterConfig {
+function withPlaceholderIds(config: ClusterConfig): ClusterConfig {
   const filled = <Thing extends { options: PerServer }>(thing: Thing): Thing => ({
     ...thing,
     options: new Map([...thing.options].map(([server, own]) => {
@@ -109,11 +112,11 @@ function withInventedIds(config: ClusterConfig): ClusterConfig {
 }
 
 /** Returns the resources for the witness. A new network already includes the VPC endpoint. */
-function witness({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Section[] {
+function witness({ bucket, table, gatewayEndpoints }: Layout, isNewNetwork: boolean): Section[] {
   return [
     ...(bucket === undefined ? [] : [bucketSection(bucket)]),
     ...(table === undefined ? [] : [tableSection(table)]),
-    ...(ours ? [] : [{
+    ...(isNewNetwork ? [] : [{
       comment: "VPC endpoint for S3 or DynamoDB, so that the servers reach the quorum vote stored there without a NAT",
       entries: Object.assign({}, ...gatewayEndpoints.map(optionalEndpoint)),
     }]),
@@ -122,16 +125,16 @@ function witness({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Se
 
 function conditions(
   { bucket, table, gatewayEndpoints, nats }: Layout,
-  { newNetwork: ours, instances }: Options,
+  { newNetwork: isNewNetwork, instances }: Options,
 ): Section[] {
   return [{
     comment: "Conditions that select which resources are created, and how",
     entries: {
       ...(bucket === undefined ? {} : BUCKET_CONDITION),
       ...(table === undefined ? {} : TABLE_CONDITION),
-      ...(ours || gatewayEndpoints.length === 0 ? {} : ENDPOINT_CONDITION),
+      ...(isNewNetwork || gatewayEndpoints.length === 0 ? {} : ENDPOINT_CONDITION),
       ...instances && imageCondition(SERVER_LAUNCH),
-      ...ours && nats.length > 0 && imageCondition(NAT_LAUNCH),
+      ...isNewNetwork && nats.length > 0 && imageCondition(NAT_LAUNCH),
     },
   }];
 }
@@ -216,10 +219,10 @@ function instanceParameters({ servers }: Layout, { instances }: TemplateOptions)
 }
 
 function outputs(layout: Layout, options: Options, tables: readonly string[]): Section["entries"] {
-  const ours = options.newNetwork;
+  const isNewNetwork = options.newNetwork;
   const entries: Section["entries"] = {};
   const put = (name: string, what: string, value: Value) => entries[name] = { Description: what, Value: value };
-  put("Vpc", "Value for the vpc option of the aws-vip resource", ref(ours ? "Vpc" : "VpcId"));
+  put("Vpc", "Value for the vpc option of the aws-vip resource", ref(isNewNetwork ? "Vpc" : "VpcId"));
   for (const { name, id } of layout.servers) {
     put(
       `${id}Interface`,
@@ -246,7 +249,7 @@ function outputs(layout: Layout, options: Options, tables: readonly string[]): S
     for (const one of endpoints) {
       put(
         one.id,
-        `Route server endpoint address. In cluster.yaml, replace the placeholder BGP peer ${one.written} with it`,
+        `Route server endpoint address. In cluster.yaml, replace the placeholder BGP peer ${one.configured} with it`,
         attribute(one.id, "EniAddress"),
       );
     }
@@ -278,12 +281,14 @@ instance or the stack is deleted, so delete them manually when you no longer nee
 /**
  * Returns the parameters for the volumes: their size and, in an existing network, the zone of each server that has one.
  */
-function volumeParameters({ dataVolumes }: Layout, ours: boolean): Section["entries"] {
+function volumeParameters({ dataVolumes }: Layout, isNewNetwork: boolean): Section["entries"] {
   if (dataVolumes.length === 0) return {};
-  const zones = ours ? [] : dataVolumes.filter(({ number }) => number === 1).map(({ server }) => [`${server.id}Zone`, {
-    Type: "AWS::EC2::AvailabilityZone::Name",
-    Description: `Availability Zone of the subnet of ${server.name}, in which its data volume is created`,
-  }]);
+  const zones = isNewNetwork
+    ? []
+    : dataVolumes.filter(({ number }) => number === 1).map(({ server }) => [`${server.id}Zone`, {
+      Type: "AWS::EC2::AvailabilityZone::Name",
+      Description: `Availability Zone of the subnet of ${server.name}, in which its data volume is created`,
+    }]);
   return {
     DataSize: {
       Type: "Number",
@@ -297,7 +302,7 @@ function volumeParameters({ dataVolumes }: Layout, ours: boolean): Section["entr
 }
 
 /** Returns the volumes. They are attached if the template also creates the instances. */
-function volumes({ cluster, dataVolumes }: Layout, ours: boolean, attached: boolean): Section {
+function volumes({ cluster, dataVolumes }: Layout, isNewNetwork: boolean, attached: boolean): Section {
   const entries: Section["entries"] = {};
   for (const { id, mirror, server, number } of dataVolumes) {
     entries[id] = {
@@ -305,7 +310,7 @@ function volumes({ cluster, dataVolumes }: Layout, ours: boolean, attached: bool
       DeletionPolicy: "RetainExceptOnCreate",
       UpdateReplacePolicy: "Retain",
       Properties: {
-        AvailabilityZone: ours ? attribute(server.subnet.id, "AvailabilityZone") : ref(`${server.id}Zone`),
+        AvailabilityZone: isNewNetwork ? attribute(server.subnet.id, "AvailabilityZone") : ref(`${server.id}Zone`),
         Encrypted: true,
         Size: ref("DataSize"),
         VolumeType: "gp3",

@@ -23,18 +23,18 @@ export interface FirstBoot extends Bootstrap {
 /**
  * The size limit for the compressed and encoded configuration. EC2 accepts 16 KiB of user data, including the script.
  */
-const MAX_FILE = 12_500;
+const MAX_PACKED_CONFIG_BYTES = 12_500;
 
 /**
  * How long the stack waits for a server's report, in seconds. Windows needs many minutes for its first boot, its
  * features and the AWS module.
  */
-export const READY_S = { linux: 1_800, windows: 3_600 } as const;
+export const READY_TIMEOUT_S = { linux: 1_800, windows: 3_600 } as const;
 /**
  * After this time, a Windows server that is still not ready reports its current step. The rest of the stack's timeout
  * allows for the boot.
  */
-const WINDOWS_REPORT_S = READY_S.windows - 900;
+const WINDOWS_REPORT_S = READY_TIMEOUT_S.windows - 900;
 
 /** Installs the Session Manager agent, which Debian's images lack. */
 const SESSION_AGENT =
@@ -56,7 +56,7 @@ again() { for attempt in $(seq 30); do "$@" && return; sleep 10; done; return 1;
 export function userData(system: System, boot?: FirstBoot): string | undefined {
   if (boot === undefined) return system === "debian" ? PRELUDE + SESSION_AGENT : undefined;
   const packed = gzipSync(boot.file).toString("base64");
-  if (packed.length > MAX_FILE) refuse("cluster.yaml is too large for EC2 user data");
+  if (packed.length > MAX_PACKED_CONFIG_BYTES) refuse("cluster.yaml is too large for EC2 user data");
   return system === "windows" ? powerShell(boot, packed) : shell(system, boot, packed);
 }
 

@@ -10,7 +10,7 @@ import { longestOutage } from "../../config/longest_outage.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
-import { drillClient, type DrillWish, rehearse, type Rehearsed } from "./rehearsal.ts";
+import { drillClient, type DrillParams, type DrillRun, runDrill } from "./rehearsal.ts";
 import { drillText, type DrillVerdict, expectedOutageMs, isProbed, limitOf, verdictOf } from "./text.ts";
 import { Probe } from "./probe.ts";
 import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
@@ -19,7 +19,7 @@ import { onSignals } from "../../cli/signals.ts";
 import { folded, styleFor } from "../../base/style.ts";
 
 /** The effect of each kind of drill, for the dry run. */
-const DEEDS: Readonly<Record<DrillMethod, (activeServer: string) => string>> = {
+const EFFECT_TEXT: Readonly<Record<DrillMethod, (activeServer: string) => string>> = {
   move: (activeServer) => `stop gracefully on ${activeServer}`,
   agent: (activeServer) => `lose its active server ${activeServer}, whose agent would be killed`,
   isolation: (activeServer) => `lose its active server ${activeServer}, whose cluster traffic would be blocked`,
@@ -99,39 +99,39 @@ refused; 2 usage error.`,
     if (configured === undefined) throw new WorkError(`${config.path} has no group ${group}`);
     const longest = longestOutage(config, configured);
     const promisedMs = how === "move" ? longest.moveMs : longest.lossMs;
-    const expectedMs = Math.min(promisedMs, expectedOutageMs(longest, how, await tookOf(client, group)));
+    const expectedMs = Math.min(promisedMs, expectedOutageMs(longest, how, await latestDurations(client, group)));
     const consentPower = options.boolean("consent-power");
-    const wish: DrillWish = { group, how, maxOutageMs, promisedMs, expectedMs, consentPower };
-    if (!options.boolean("yes")) return await dryDrill(client, wish, options);
+    const params: DrillParams = { group, how, maxOutageMs, promisedMs, expectedMs, consentPower };
+    if (!options.boolean("yes")) return await dryDrill(client, params, options);
     const stop = new AbortController();
-    const ignore = onSignals(() => stop.abort());
-    const rehearsed = await rehearse(drillClient(client), wish, probe, stop.signal).finally(ignore);
-    const verdict = verdictOf(wish, rehearsed);
-    await keepResult(client, wish, rehearsed, verdict);
-    const { whyReport, ...rest } = rehearsed;
+    const removeSignalHandlers = onSignals(() => stop.abort());
+    const run = await runDrill(drillClient(client), params, probe, stop.signal).finally(removeSignalHandlers);
+    const verdict = verdictOf(params, run);
+    await recordResult(client, params, run, verdict);
+    const { whyReport, ...rest } = run;
     const data = { group, how, promisedMs, ...verdict, ...rest, story: whyReport?.story ?? null };
     printResult(
       options,
       data,
-      () => drillText(wish, rehearsed, styleFor(Deno.stdout.isTerminal()), options.boolean("verbose")),
+      () => drillText(params, run, styleFor(Deno.stdout.isTerminal()), options.boolean("verbose")),
     );
     return verdict.passed ? 0 : 1;
   },
 };
 
 /** Returns how long the latest start and stop of a group took on its active server. */
-async function tookOf(client: AgentClient, group: string): Promise<Took | undefined> {
+async function latestDurations(client: AgentClient, group: string): Promise<Took | undefined> {
   return await client.operate("start", { group, dryRun: true }).then(({ took }) => took, () => undefined);
 }
 
 /** Records the result in the history, for `baton why`. A failure to record it does not fail the drill. */
-async function keepResult(
+async function recordResult(
   client: AgentClient,
-  { group, how, promisedMs }: DrillWish,
-  rehearsed: Rehearsed,
+  { group, how, promisedMs }: DrillParams,
+  run: DrillRun,
   { outageMs, limitMs }: DrillVerdict,
 ): Promise<void> {
-  const result = { group, how, carrier: rehearsed.carrier, probed: isProbed(rehearsed), outageMs, promisedMs, limitMs };
+  const result = { group, how, carrier: run.carrier, probed: isProbed(run), outageMs, promisedMs, limitMs };
   await client.post("drill-ended", result).catch((thrown: Error) =>
     printMessage(`warning: the drill's result could not be recorded in the history: ${thrown.message}`)
   );
@@ -139,8 +139,8 @@ async function keepResult(
 
 function howOf(options: Options): DrillMethod {
   const how = options.string("how") ?? "move";
-  if (!Object.hasOwn(DEEDS, how)) {
-    throw new UsageError(`--how ${how}: specify one of ${Object.keys(DEEDS).join(", ")}`);
+  if (!Object.hasOwn(EFFECT_TEXT, how)) {
+    throw new UsageError(`--how ${how}: specify one of ${Object.keys(EFFECT_TEXT).join(", ")}`);
   }
   if (how === "power" && !options.boolean("consent-power")) {
     throw new UsageError(
@@ -158,11 +158,12 @@ function maxOutageOf(options: Options): number | null {
   return maxMs;
 }
 
-async function dryDrill(client: AgentClient, wish: DrillWish, options: Options): Promise<number> {
-  const { group, how, consentPower, promisedMs } = wish;
-  const limitMs = limitOf(wish);
+async function dryDrill(client: AgentClient, params: DrillParams, options: Options): Promise<number> {
+  const { group, how, consentPower, promisedMs } = params;
+  const limitMs = limitOf(params);
   const { carrier: activeServer, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
-  const text = `${group} would ${DEEDS[how](activeServer)}, and ${to} would take over. The outage would last at most ` +
+  const text =
+    `${group} would ${EFFECT_TEXT[how](activeServer)}, and ${to} would take over. The outage would last at most ` +
     `${noLess(promisedMs)} (from baton check --verbose), and the drill passes within ${
       noLess(limitMs)
     }. Nothing was done; add --yes to start the drill.`;

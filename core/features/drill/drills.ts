@@ -12,7 +12,7 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { longestOutage } from "../../config/longest_outage.ts";
 import type { PassedRequest } from "../../operations/operation.ts";
-import { type DrillHindrance, type DrillPlan, hindranceText, planDrill } from "./refusals.ts";
+import { type DrillPlan, type DrillRefusal, drillRefusalText, planDrill } from "./refusals.ts";
 import type { Seen } from "../../problems/seen.ts";
 import { type AnyRpc, type Ask, Declined, done, type Handler, handler } from "../../agent/channel/question.ts";
 import type { FenceAnswer } from "../../agent/power/fence_runner.ts";
@@ -44,7 +44,7 @@ export interface DrillBegun {
 }
 
 /** The announcement of a drill, which each server receives. */
-type Part = z.output<typeof drillRpc.asked>;
+type Announcement = z.output<typeof drillRpc.asked>;
 
 /** The RPC that announces a drill. `carrier` is the group's active server. */
 const drillRpc = {
@@ -62,10 +62,10 @@ const drillRpc = {
 } satisfies AnyRpc;
 
 /** The RPC timeouts for the servers that only record the drill, and for the actor. */
-const NOTE_MS = 1_000;
-const ACT_MS = 3_000;
+const ANNOUNCE_TIMEOUT_MS = 1_000;
+const ACTOR_TIMEOUT_MS = 3_000;
 /** The actor waits this long, so that its response is sent before it becomes unreachable. */
-const SOON_MS = 250;
+const ACT_DELAY_MS = 250;
 
 /** What the drills need from the agent. */
 export interface DrillPorts {
@@ -98,11 +98,14 @@ export interface DrillPorts {
 export class Drills {
   /** Handles other servers' announcements. */
   readonly handlers: readonly Handler[] = [
-    handler(drillRpc, (part) => {
-      const hindrance = this.#hindrance(part.group);
-      if (hindrance !== undefined) throw new Error(hindranceText(hindrance));
+    handler(drillRpc, (announcement) => {
+      const refusal = this.#refusal(announcement.group);
+      if (refusal !== undefined) throw new Error(drillRefusalText(refusal));
       // No other server can end an isolation, so cap it at the length that this server would choose itself.
-      this.#doPart({ ...part, isolationMs: Math.min(part.isolationMs, this.#failoverMs(part.group)) });
+      this.#participate({
+        ...announcement,
+        isolationMs: Math.min(announcement.isolationMs, this.#failoverMs(announcement.group)),
+      });
       return null;
     }),
   ];
@@ -115,9 +118,9 @@ export class Drills {
    * Begins a drill, or returns why it can't begin. Rejects if another server refuses it, or if the actor does not
    * respond.
    */
-  async begin(request: DrillRequest): Promise<DrillBegun | { hindrance: DrillHindrance }> {
+  async begin(request: DrillRequest): Promise<DrillBegun | { hindrance: DrillRefusal }> {
     const { group, how, by, maxMs = Infinity } = request;
-    const plan = this.#hindrance(group) ?? this.#planOf(request);
+    const plan = this.#refusal(group) ?? this.#planOf(request);
     if ("kind" in plan) return { hindrance: plan };
     const { carrier: activeServer, standbys } = plan;
     const to = standbys[0]!;
@@ -129,7 +132,7 @@ export class Drills {
       ? { carrier: activeServer, to, isolationMs, shortened: limitMs < neededMs }
       : { carrier: activeServer, to, isolationMs: null, shortened: false };
     if (request.dryRun) return begun;
-    const part: Part = {
+    const announcement: Announcement = {
       group,
       how,
       by,
@@ -138,17 +141,17 @@ export class Drills {
       actor: actorOf(how, { server: this.ports.server, carrier: activeServer, to }),
     };
     if (how === "move") {
-      this.#recordPart(part);
+      this.#record(announcement);
       const why = this.ports.request({ op: "move", group, to, by });
       if (why === undefined) return begun;
       this.#latest = undefined;
       return { hindrance: { kind: "request", why } };
     }
     // From now on this server refuses a drill that is started concurrently on another server.
-    this.#remember(part);
+    this.#remember(announcement);
     try {
-      await this.#announceToAll(part);
-      this.#doPart(part);
+      await this.#announceToAll(announcement);
+      this.#participate(announcement);
     } catch (thrown) {
       // An actor that does not respond may still inject the fault.
       if (thrown instanceof Declined) this.#latest = undefined;
@@ -163,22 +166,22 @@ export class Drills {
   }
 
   /** Announces the drill to the other servers, the actor last. */
-  async #announceToAll(part: Part): Promise<void> {
+  async #announceToAll(announcement: Announcement): Promise<void> {
     const { server, seen } = this.ports;
     // The servers that only record it come first, because one of them may be the only one left to report it.
-    const heard = seen().view.servers.filter(({ name, status }) => name !== server && status === "online");
-    const others = heard.map(({ name }) => name).filter((name) => name !== part.actor);
+    const reachable = seen().view.servers.filter(({ name, status }) => name !== server && status === "online");
+    const others = reachable.map(({ name }) => name).filter((name) => name !== announcement.actor);
     await Promise.all(others.map((name) =>
-      this.#sendPart(name, part, NOTE_MS).catch((thrown) => {
+      this.#announceTo(name, announcement, ANNOUNCE_TIMEOUT_MS).catch((thrown) => {
         // A server that does not respond misses the drill, and takes no part in another one.
         if (thrown instanceof Declined) throw thrown;
       })
     ));
-    if (part.actor !== server) await this.#sendPart(part.actor, part, ACT_MS);
+    if (announcement.actor !== server) await this.#announceTo(announcement.actor, announcement, ACTOR_TIMEOUT_MS);
   }
 
   /** Returns why this server refuses a drill of `group` now. */
-  #hindrance(group: string): DrillHindrance | undefined {
+  #refusal(group: string): DrillRefusal | undefined {
     const groups = this.ports.config().groups.map(({ name }) => name);
     if (!groups.includes(group)) return { kind: "no-group", group, groups };
     if (this.#latest === undefined) return undefined;
@@ -187,7 +190,7 @@ export class Drills {
     return leftMs > 0 ? { kind: "other-drill", ...latest, leftMs } : undefined;
   }
 
-  #planOf({ group, how, consentPower }: DrillRequest): DrillPlan | DrillHindrance {
+  #planOf({ group, how, consentPower }: DrillRequest): DrillPlan | DrillRefusal {
     const { fence, watchdog } = this.ports.config();
     if (how === "power" && fence === undefined) return { kind: "no-fence" };
     if (how === "power" && this.ports.noPower) return { kind: "no-power" };
@@ -213,9 +216,9 @@ export class Drills {
     return silenceMs + fenceMs + 2 * votesMs;
   }
 
-  async #sendPart(server: string, part: Part, withinMs: number): Promise<void> {
+  async #announceTo(server: string, announcement: Announcement, withinMs: number): Promise<void> {
     try {
-      await this.ports.ask(server, drillRpc, part, AbortSignal.timeout(withinMs));
+      await this.ports.ask(server, drillRpc, announcement, AbortSignal.timeout(withinMs));
     } catch (thrown) {
       if (thrown instanceof Declined) throw thrown;
       throw new Error(`${server} did not confirm the request: ${(thrown as Error).message}`, { cause: thrown });
@@ -223,35 +226,35 @@ export class Drills {
   }
 
   /** Records the drill, and injects the fault if this server is the actor. */
-  #doPart(part: Part): void {
+  #participate(announcement: Announcement): void {
     const { server, seen, spawn } = this.ports;
-    const { how, group, actor, carrier: activeServer } = part;
-    if (actor !== server) return this.#recordPart(part);
+    const { how, group, actor, carrier: activeServer } = announcement;
+    if (actor !== server) return this.#record(announcement);
     // An agent of an earlier release checks only its own --no-power before it sends the request.
     if (how === "power" && this.ports.noPower) {
-      throw new Error(hindranceText({ kind: "actor-no-power", actor, carrier: activeServer }));
+      throw new Error(drillRefusalText({ kind: "actor-no-power", actor, carrier: activeServer }));
     }
     if (how !== "power" && seen().view.groups.find(({ name }) => name === group)?.status !== "online") {
       throw new Error(`${group} is no longer online on ${server}`);
     }
-    this.#recordPart(part);
-    spawn(this.#act(part));
+    this.#record(announcement);
+    spawn(this.#injectFault(announcement));
   }
 
-  #remember({ group, by }: Part): void {
-    this.#latest = { group, by, untilMs: this.ports.nowMs() + SOON_MS + this.#failoverMs(group) };
+  #remember({ group, by }: Announcement): void {
+    this.#latest = { group, by, untilMs: this.ports.nowMs() + ACT_DELAY_MS + this.#failoverMs(group) };
   }
 
-  #recordPart(part: Part): void {
-    this.#remember(part);
-    const { group, by, how, carrier: activeServer, isolationMs } = part;
+  #record(announcement: Announcement): void {
+    this.#remember(announcement);
+    const { group, by, how, carrier: activeServer, isolationMs } = announcement;
     const forMs = how === "isolation" ? isolationMs : null;
     this.ports.record([info({ kind: "drill", group, by, how, carrier: activeServer, forMs })]);
   }
 
-  async #act({ how, carrier: activeServer, isolationMs }: Part): Promise<void> {
+  async #injectFault({ how, carrier: activeServer, isolationMs }: Announcement): Promise<void> {
     const { server, after, isolation, record, stop, kill } = this.ports;
-    if (!await after(SOON_MS)) return;
+    if (!await after(ACT_DELAY_MS)) return;
     if (how === "agent") return kill();
     if (how === "power") {
       const { stopped, code, message } = await stop(activeServer);

@@ -11,16 +11,16 @@ import { tcpConnect } from "../../plugin/tcp.ts";
 import { UsageError } from "../../cli/command.ts";
 import type { Check } from "./measured_outage.ts";
 
-const EVERY_MS = 100;
-const CHECK_MS = 1_000;
+const CHECK_INTERVAL_MS = 100;
+const CHECK_TIMEOUT_MS = 1_000;
 /** Pending checks overlap with the next ones, so that the end of an outage is seen immediately. */
-const AT_ONCE = CHECK_MS / EVERY_MS;
+const MAX_CONCURRENT_CHECKS = CHECK_TIMEOUT_MS / CHECK_INTERVAL_MS;
 
 /** One check. Resolves if the service responded, and rejects otherwise. */
-type Ask = (signal: AbortSignal) => Promise<unknown>;
+type CheckFunction = (signal: AbortSignal) => Promise<unknown>;
 
 /** Parses the value of `--probe`. Throws a {@linkcode UsageError}. */
-function askOf(text: string): Ask {
+function parseProbe(text: string): CheckFunction {
   const [, host, port] = /^tcp:\[?([^\s\]]+?)\]?:(\d+)$/.exec(text) ?? [];
   if (host !== undefined && Number(port) >= 1 && Number(port) <= 65_535) {
     return (signal) => tcpConnect(host, Number(port), signal);
@@ -38,23 +38,23 @@ function askOf(text: string): Ask {
 
 async function request(url: string, signal: AbortSignal): Promise<void> {
   await new Promise<void>((resolve, reject) => {
-    const asked = directRequest(url, { method: "GET", signal }, (response) => {
+    const outgoing = directRequest(url, { method: "GET", signal }, (response) => {
       const { statusCode = 0 } = response;
       response.on("error", reject);
       response.resume();
       if (statusCode >= 200 && statusCode < 400) resolve();
       else reject(new Error(`the response has HTTP status ${statusCode}`));
     });
-    asked.on("error", reject);
-    asked.end();
+    outgoing.on("error", reject);
+    outgoing.end();
   });
 }
 
 /** Checks a service periodically, and keeps the results. */
 export class Probe {
-  readonly #ask: Ask;
+  readonly #checkService: CheckFunction;
   readonly #checks: Check[] = [];
-  readonly #open = new Set<Promise<void>>();
+  readonly #pending = new Set<Promise<void>>();
   readonly #end = new AbortController();
   #timer: ReturnType<typeof setInterval> | undefined;
   /** The error of the latest failed check. */
@@ -62,7 +62,7 @@ export class Probe {
 
   /** Throws a {@linkcode UsageError} if `text` is not a valid probe. */
   constructor(readonly text: string) {
-    this.#ask = askOf(text);
+    this.#checkService = parseProbe(text);
   }
 
   /** Returns the completed checks, sorted by their start. */
@@ -79,8 +79,8 @@ export class Probe {
   /** Starts the periodic checks. Resolves with whether the first one succeeded. */
   async start(): Promise<boolean> {
     const first = this.#startCheck();
-    this.#timer = every("a probe", EVERY_MS, () => {
-      if (this.#open.size < AT_ONCE) void this.#startCheck();
+    this.#timer = every("a probe", CHECK_INTERVAL_MS, () => {
+      if (this.#pending.size < MAX_CONCURRENT_CHECKS) void this.#startCheck();
     });
     await first;
     return this.#checks[0]!.served;
@@ -90,12 +90,12 @@ export class Probe {
   async stop(atOnce = false): Promise<void> {
     clearInterval(this.#timer);
     if (atOnce) this.#end.abort();
-    await Promise.all(this.#open);
+    await Promise.all(this.#pending);
   }
 
   #startCheck(): Promise<void> {
-    const check = this.#check().finally(() => this.#open.delete(check));
-    this.#open.add(check);
+    const check = this.#check().finally(() => this.#pending.delete(check));
+    this.#pending.add(check);
     return check;
   }
 
@@ -103,7 +103,7 @@ export class Probe {
     const startedMs = performance.now();
     let served = true;
     try {
-      await this.#ask(AbortSignal.any([AbortSignal.timeout(CHECK_MS), this.#end.signal]));
+      await this.#checkService(AbortSignal.any([AbortSignal.timeout(CHECK_TIMEOUT_MS), this.#end.signal]));
     } catch (thrown) {
       served = false;
       this.lastError = thrown instanceof Error ? thrown.message : String(thrown);

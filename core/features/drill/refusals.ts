@@ -17,7 +17,7 @@ import { clause } from "../../sentences/why.ts";
 import { list } from "../../sentences/words.ts";
 
 /** The reason why a drill is refused. `carrier` is the group's active server. */
-export type DrillHindrance =
+export type DrillRefusal =
   | { kind: "no-group"; group: string; groups: string[] }
   /** The drill that `by` has begun may take another server down, so it has to finish first. */
   | { kind: "other-drill"; group: string; by: string; leftMs: number }
@@ -45,11 +45,11 @@ export interface DrillPlan {
 }
 
 /** Non-critical problems of a group that rule out a drill of it. */
-const OF_GROUPS: readonly ProblemKind[] = ["no-reserve", "group-stopped", "group-frozen"];
+const GROUP_PROBLEMS: readonly ProblemKind[] = ["no-reserve", "group-stopped", "group-frozen"];
 /** Problems of any server that rule out a drill, because they indicate maintenance. */
-const OF_SERVERS: readonly ProblemKind[] = ["server-drained", "leaving"];
+const MAINTENANCE_PROBLEMS: readonly ProblemKind[] = ["server-drained", "leaving"];
 /** Problems that rule out taking a server down, because a vote or fencing might then be unavailable. */
-const OF_LOSSES: readonly ProblemKind[] = [
+const SERVER_LOSS_PROBLEMS: readonly ProblemKind[] = [
   "vote-unreachable",
   "witness-read-only",
   "fence-failed",
@@ -63,7 +63,7 @@ const OF_LOSSES: readonly ProblemKind[] = [
 ];
 
 /** Returns the servers of a drill, or why it may not begin. */
-export function planDrill(all: Seen, name: string, how: DrillMethod): DrillPlan | DrillHindrance {
+export function planDrill(all: Seen, name: string, how: DrillMethod): DrillPlan | DrillRefusal {
   const seen = how === "move" ? withoutVoteObstacles(all) : all;
   const { groups } = seen.view;
   const group = groups.find((each) => each.name === name);
@@ -72,15 +72,16 @@ export function planDrill(all: Seen, name: string, how: DrillMethod): DrillPlan 
   // A drill that takes a server down affects all its groups.
   const lost = how === "move" ? [group] : groups.filter((each) => each === group || onlineOn(each) === activeServer);
   const problem = problemsOf(seen).find(({ kind, severity, subject }) =>
-    severity === "critical" || OF_SERVERS.includes(kind) || (how !== "move" && OF_LOSSES.includes(kind)) ||
-    (OF_GROUPS.includes(kind) && lost.some((each) => each.name === subject.name))
+    severity === "critical" || MAINTENANCE_PROBLEMS.includes(kind) ||
+    (how !== "move" && SERVER_LOSS_PROBLEMS.includes(kind)) ||
+    (GROUP_PROBLEMS.includes(kind) && lost.some((each) => each.name === subject.name))
   );
   if (problem !== undefined) return { kind: "problem", problem };
   if (activeServer === undefined) return { kind: "request", why: { kind: "not-online", group: name } };
   const votes = how === "move" ? undefined : votesWithout(seen, activeServer);
   if (votes !== undefined) return votes;
-  const byHand = how === "move" ? undefined : lost.find((each) => each.byHand);
-  if (byHand !== undefined) return { kind: "by-hand", group: byHand.name };
+  const manual = how === "move" ? undefined : lost.find((each) => each.byHand);
+  if (manual !== undefined) return { kind: "by-hand", group: manual.name };
   const standbys = eligibleStandbysOf(seen, group, activeServer);
   return standbys.length === 0
     ? { kind: "alone", group: name, carrier: activeServer }
@@ -88,7 +89,7 @@ export function planDrill(all: Seen, name: string, how: DrillMethod): DrillPlan 
 }
 
 /** Returns a refusal if too few votes are left without the active server. Fencing makes up for a missing vote. */
-function votesWithout({ view: { votes, servers, fence } }: Seen, activeServer: string): DrillHindrance | undefined {
+function votesWithout({ view: { votes, servers, fence } }: Seen, activeServer: string): DrillRefusal | undefined {
   const lost = servers.find(({ name }) => name === activeServer)?.votes ?? [];
   const left = votes.visible.filter((vote) => !lost.includes(vote));
   if (fence !== null || left.length >= votes.majority) return undefined;
@@ -100,31 +101,31 @@ function onlineOn({ servers }: GroupView): string | undefined {
 }
 
 /** Describes a refusal, with what to do about it. */
-export function hindranceText(hindrance: DrillHindrance): string {
-  switch (hindrance.kind) {
+export function drillRefusalText(refusal: DrillRefusal): string {
+  switch (refusal.kind) {
     case "no-group":
-      return `there is no group ${hindrance.group}; the groups are ${list(hindrance.groups)}`;
+      return `there is no group ${refusal.group}; the groups are ${list(refusal.groups)}`;
     case "other-drill": {
-      const { group, by, leftMs } = hindrance;
+      const { group, by, leftMs } = refusal;
       return `drill refused: ${by} has already started a drill of ${group}, which will finish within ${
         measured(leftMs)
       }`;
     }
     case "problem": {
-      const { what, todo } = describeProblem(hindrance.problem);
+      const { what, todo } = describeProblem(refusal.problem);
       const [next] = todo;
       return `drill refused: ${what}${next === undefined ? "" : `; next step: ${next}`}`;
     }
     case "alone":
-      return `drill refused: no standby is eligible to take over ${hindrance.group} from ${hindrance.carrier}`;
+      return `drill refused: no standby is eligible to take over ${refusal.group} from ${refusal.carrier}`;
     case "votes": {
-      const { carrier: activeServer, left, needed, total } = hindrance;
+      const { carrier: activeServer, left, needed, total } = refusal;
       return `drill refused: without ${activeServer}, ${left.length} of ${total} votes remain; a failover needs ${needed}`;
     }
     case "by-hand":
-      return `drill refused: ${hindrance.group} does not fail over automatically (failover: manual)`;
+      return `drill refused: ${refusal.group} does not fail over automatically (failover: manual)`;
     case "power": {
-      const { carrier: activeServer, by } = hindrance;
+      const { carrier: activeServer, by } = refusal;
       return `this drill would power off or reset ${activeServer}, because ${
         by === "fence" ? "the other servers would fence it once it is unreachable" : "its watchdog would expire"
       }; to allow that, add --consent-power`;
@@ -134,9 +135,9 @@ export function hindranceText(hindrance: DrillHindrance): string {
     case "no-power":
       return "this agent runs with --no-power, so it can't power off a server";
     case "actor-no-power":
-      return `drill refused: ${hindrance.actor} would have to fence ${hindrance.carrier}, but its agent runs with ` +
+      return `drill refused: ${refusal.actor} would have to fence ${refusal.carrier}, but its agent runs with ` +
         "--no-power; restart that agent without --no-power";
     case "request":
-      return clause(hindrance.why);
+      return clause(refusal.why);
   }
 }

@@ -10,7 +10,7 @@ import { duration, measured, noLess } from "../../base/durations.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
 import type { DrillMethod } from "../../cluster/reasons/drill.ts";
-import { askHistory } from "../history/client.ts";
+import { requestHistory } from "../history/client.ts";
 import type { JoinedHistory, JoinedQuery } from "../history/joined_history.ts";
 import { recordsIn } from "../history/record_schema.ts";
 import type { HistoryRecord } from "../history/story/record.ts";
@@ -21,7 +21,7 @@ import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
 import type { Probe } from "./probe.ts";
 
 /** The parameters of a drill. */
-export interface DrillWish {
+export interface DrillParams {
   group: string;
   how: DrillMethod;
   consentPower: boolean;
@@ -34,7 +34,7 @@ export interface DrillWish {
 }
 
 /** The result of a drill. */
-export interface Rehearsed {
+export interface DrillRun {
   /** The active server before the drill. */
   carrier: string;
   /** The measurement of the probe; null without one. */
@@ -52,20 +52,20 @@ export interface Rehearsed {
 
 const POLL_INTERVAL_MS = 100;
 /** The command gives up when the outage exceeds the worst case by this much. */
-const PATIENCE_MS = 15_000;
+const EXTRA_WAIT_MS = 15_000;
 /** An agent that was killed on this server is restarted within this time. */
-const BACK_MS = 15_000;
+const AGENT_RESTART_MS = 15_000;
 /** The histories show the end of the drill within this time. */
 const HISTORY_TIMEOUT_MS = 10_000;
 /** The time from the end of an isolation until RPCs between all servers work again. */
-const AFTER_MS = 1_000;
+const RECONNECT_MS = 1_000;
 /** The maximum number of records to read from each server. */
-const RECORDS = 1_000;
+const RECORD_LIMIT = 1_000;
 
 /** How far a drill has come. */
 interface Progress {
   /** True once the request has been sent to the agent. */
-  asked: boolean;
+  requested: boolean;
   begun: DrillBegun | null;
   /** True once the group moves back, because the outage was too long. */
   movedBack: boolean;
@@ -75,31 +75,31 @@ interface Progress {
  * Runs a drill. Throws a {@linkcode WorkError} if it is refused. If `signal` aborts, the error says what continues
  * without this command.
  */
-export async function rehearse(
+export async function runDrill(
   client: DrillClient,
-  wish: DrillWish,
+  params: DrillParams,
   probe: Probe | undefined,
   signal: AbortSignal,
-): Promise<Rehearsed> {
-  const { group, how, consentPower, maxOutageMs } = wish;
-  const progress: Progress = { asked: false, begun: null, movedBack: false };
+): Promise<DrillRun> {
+  const { group, how, consentPower, maxOutageMs } = params;
+  const progress: Progress = { requested: false, begun: null, movedBack: false };
   try {
     const { epoch } = await until(stateOf(client, group), signal) ?? { epoch: 0 };
     if (probe !== undefined && !await until(probe.start(), signal)) {
       throw new WorkError(`drill refused: the probe ${probe.text} is already failing: ${probe.lastError}`);
     }
     const limit = maxOutageMs === null ? {} : { maxMs: maxOutageMs };
-    progress.asked = true;
+    progress.requested = true;
     const begun = await until(client.drill({ group, how, consentPower, dryRun: false, ...limit }), signal);
     progress.begun = begun;
     const { carrier: activeServer, to, isolationMs, shortened } = begun;
     printMessage(`The drill of ${group} has started: ${to} is expected to take over from ${activeServer}.`);
     const begunMs = performance.now();
-    const what = `${group} to serve clients again (at most ${noLess(wish.promisedMs)})`;
-    await client.waiting.for(what, () => untilBack(client, wish, { epoch, activeServer, probe, progress, signal }));
+    const what = `${group} to serve clients again (at most ${noLess(params.promisedMs)})`;
+    await client.waiting.for(what, () => untilBack(client, params, { epoch, activeServer, probe, progress, signal }));
     await probe?.stop();
     // An isolated server can send its records only after the isolation.
-    const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
+    const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + RECONNECT_MS - performance.now();
     await client.waiting.for(`the isolation of ${activeServer} to end`, () => delay(silentMs, signal));
     const { whyReport, missing, records } = await client.waiting.for(
       "the servers to send their history",
@@ -117,15 +117,15 @@ export async function rehearse(
       ...defined({ fencing }),
     };
   } catch (thrown) {
-    throw signal.aborted ? new WorkError(leftAlone(wish, progress)) : thrown;
+    throw signal.aborted ? new WorkError(interruptedText(params, progress)) : thrown;
   } finally {
     await probe?.stop(signal.aborted);
   }
 }
 
 /** Describes what continues, and what no longer happens, after the command was interrupted. */
-function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, movedBack }: Progress): string {
-  if (!asked) return `interrupted before the drill of ${group} began: nothing was done`;
+function interruptedText({ group, how, maxOutageMs }: DrillParams, { requested, begun, movedBack }: Progress): string {
+  if (!requested) return `interrupted before the drill of ${group} began: nothing was done`;
   if (begun === null) {
     return `interrupted: the drill of ${group} may have begun; \`baton status\` shows where the group is`;
   }
@@ -133,7 +133,7 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
   const unlimited = maxOutageMs === null
     ? ""
     : `; the automatic move back after ${duration(maxOutageMs)} of outage (--max-outage) is cancelled`;
-  const goesOn: Record<DrillMethod, string> = {
+  const continuation: Record<DrillMethod, string> = {
     move: movedBack ? `${group} is moving back to ${activeServer}` : `${group} is still moving to ${to}${unlimited}`,
     agent: `the failover of ${group} to ${to} continues`,
     isolation:
@@ -142,18 +142,18 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
     power: `the fencing of ${activeServer} continues. If fencing succeeds, ${group} fails over to ${to}, and ` +
       `${activeServer} stays powered off until you start it`,
   };
-  return `this command was interrupted, but ${goesOn[how]}. The command no longer measures the outage. ` +
+  return `this command was interrupted, but ${continuation[how]}. The command no longer measures the outage. ` +
     `To see how long the outage lasted, run \`baton why ${group}\` later`;
 }
 
 /** The state of a group, as the local agent sees it. */
-interface Seen {
+interface GroupSnapshot {
   epoch: number;
   online: boolean;
 }
 
 /** Returns undefined if the agent does not respond: the drill may have killed it. */
-async function stateOf(client: DrillClient, name: string): Promise<Seen | undefined> {
+async function stateOf(client: DrillClient, name: string): Promise<GroupSnapshot | undefined> {
   const status = await client.status().catch(() => undefined);
   const group = status?.view.groups.find((each) => each.name === name);
   return group && { epoch: group.epoch, online: group.servers.some(({ status }) => status === "online") };
@@ -162,7 +162,7 @@ async function stateOf(client: DrillClient, name: string): Promise<Seen | undefi
 /** Waits until clients are served again. Moves the group back if that takes too long. */
 async function untilBack(
   client: DrillClient,
-  { group, how, maxOutageMs, promisedMs }: DrillWish,
+  { group, how, maxOutageMs, promisedMs }: DrillParams,
   { epoch, activeServer, probe, progress, signal }: {
     epoch: number;
     activeServer: string;
@@ -176,12 +176,12 @@ async function untilBack(
   let servedMs = startedMs;
   /** Since when the group is online under a new epoch, on another server or the same one. */
   let backMs: number | undefined;
-  for (let nowMs = startedMs; nowMs - startedMs < promisedMs + PATIENCE_MS; nowMs = performance.now()) {
+  for (let nowMs = startedMs; nowMs - startedMs < promisedMs + EXTRA_WAIT_MS; nowMs = performance.now()) {
     const seen = await until(stateOf(client, group), signal);
     if (seen !== undefined) answeredMs = nowMs;
     backMs = seen?.online && seen.epoch > epoch ? backMs ?? nowMs : undefined;
     // An agent that was killed on this server may not return, and then only the probe can show the recovery.
-    if (nowMs - answeredMs > BACK_MS) backMs = answeredMs;
+    if (nowMs - answeredMs > AGENT_RESTART_MS) backMs = answeredMs;
     if (backMs !== undefined && (probe === undefined || probe.servedSince(backMs))) return;
     if (probe === undefined ? seen?.online : probe.servedSince(0)) servedMs = nowMs;
     const downMs = nowMs - servedMs;
@@ -201,11 +201,11 @@ async function historyOf(
   group: string,
   epoch: number,
   signal: AbortSignal,
-): Promise<Pick<Rehearsed, "whyReport" | "missing"> & { records: HistoryRecord[] }> {
+): Promise<Pick<DrillRun, "whyReport" | "missing"> & { records: HistoryRecord[] }> {
   let records: HistoryRecord[] = [];
   const startedMs = performance.now();
   while (performance.now() - startedMs < HISTORY_TIMEOUT_MS) {
-    const history = await client.history({ limit: RECORDS }).catch(() => undefined);
+    const history = await client.history({ limit: RECORD_LIMIT }).catch(() => undefined);
     if (history !== undefined) {
       records = recordsIn(history.records);
       const whyReport = buildWhyReport(records, history.server, { group, nowMs: history.nowMs });
@@ -219,10 +219,10 @@ async function historyOf(
 }
 
 /** Returns the result of fencing since the latest drill, as recorded by the standby that fences in a power drill. */
-function fencingOf(records: readonly HistoryRecord[], { carrier: activeServer, to }: DrillBegun): Rehearsed["fencing"] {
+function fencingOf(records: readonly HistoryRecord[], { carrier: activeServer, to }: DrillBegun): DrillRun["fencing"] {
   const reasons = records.filter(({ server }) => server === to).map(reasonIn);
   const start = reasons.findLastIndex((reason) => reason?.kind === "drill");
-  let failed: Rehearsed["fencing"];
+  let failed: DrillRun["fencing"];
   for (const reason of start < 0 ? [] : reasons.slice(start)) {
     if (reason?.kind === "fence-confirmed" && reason.peer === activeServer) {
       return { confirmed: true, message: reason.message };
@@ -248,6 +248,6 @@ export function drillClient(client: AgentClient): DrillClient {
     status: () => client.status(),
     operate: (operation, asked) => client.operate(operation, asked),
     drill: (asked) => client.post("drill", asked) as Promise<DrillBegun>,
-    history: (query) => askHistory(client, query),
+    history: (query) => requestHistory(client, query),
   };
 }

@@ -5,7 +5,7 @@
  */
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
-import { hindranceText } from "./refusals.ts";
+import { drillRefusalText } from "./refusals.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, type Route, route } from "../../http/route.ts";
 import { ms, text } from "../../http/fields.ts";
@@ -79,7 +79,7 @@ const drill = route({
       });
     if (!("hindrance" in begun)) return reply(200, begun);
     const { hindrance } = begun;
-    throw new Refused(409, hindranceText(hindrance), hindrance.kind === "request" ? { why: hindrance.why } : {});
+    throw new Refused(409, drillRefusalText(hindrance), hindrance.kind === "request" ? { why: hindrance.why } : {});
   },
 });
 

@@ -10,7 +10,7 @@ import type { DrillMethod } from "../../cluster/reasons/drill.ts";
 import type { LongestOutage } from "../../config/longest_outage.ts";
 import { renderWhyReport } from "../history/why_text.ts";
 import { type Style, wrapped } from "../../base/style.ts";
-import type { DrillWish, Rehearsed } from "./rehearsal.ts";
+import type { DrillParams, DrillRun } from "./rehearsal.ts";
 
 /** The verdict of a drill. */
 export interface DrillVerdict {
@@ -22,7 +22,7 @@ export interface DrillVerdict {
 }
 
 /** Returns whether the probe's result counts. If fencing failed and nothing failed over, it measured no failover. */
-export function isProbed({ probe, whyReport, fencing }: Rehearsed): boolean {
+export function isProbed({ probe, whyReport, fencing }: DrillRun): boolean {
   return probe !== null && (whyReport !== null || fencing?.confirmed !== false);
 }
 
@@ -40,24 +40,24 @@ export function expectedOutageMs(
   return Math.round(ownMs + 2 * (startMs + stopMs) + MARGIN_MS);
 }
 
-export function limitOf({ promisedMs, expectedMs, maxOutageMs }: DrillWish): number {
+export function limitOf({ promisedMs, expectedMs, maxOutageMs }: DrillParams): number {
   return Math.min(promisedMs, maxOutageMs ?? expectedMs ?? Infinity);
 }
 
 /** Returns whether the outage was within the limit. */
-export function verdictOf(wish: DrillWish, rehearsed: Rehearsed): DrillVerdict {
-  const { probe, whyReport } = rehearsed;
-  const measuredMs = isProbed(rehearsed) ? probe!.outageMs : whyReport?.story?.outageMs ?? null;
+export function verdictOf(params: DrillParams, run: DrillRun): DrillVerdict {
+  const { probe, whyReport } = run;
+  const measuredMs = isProbed(run) ? probe!.outageMs : whyReport?.story?.outageMs ?? null;
   const outageMs = measuredMs && Math.round(measuredMs);
-  const limitMs = limitOf(wish);
+  const limitMs = limitOf(params);
   return { outageMs, limitMs, passed: outageMs !== null && outageMs <= limitMs };
 }
 
 /** Formats the report of a drill. `verbose` selects the full text of its timeline. */
-export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, verbose = false): string {
-  const { group, how, promisedMs, maxOutageMs } = wish;
-  const { probe, whyReport, missing, movedBack, shortened, carrier: activeServer } = rehearsed;
-  const { outageMs, limitMs, passed } = verdictOf(wish, rehearsed);
+export function drillText(params: DrillParams, run: DrillRun, style: Style, verbose = false): string {
+  const { group, how, promisedMs, maxOutageMs } = params;
+  const { probe, whyReport, missing, movedBack, shortened, carrier: activeServer } = run;
+  const { outageMs, limitMs, passed } = verdictOf(params, run);
   const { story: outageReport } = whyReport ?? {};
   const tooLong = maxOutageMs !== null && (outageMs ?? Infinity) > maxOutageMs;
   const limit = limitMs >= promisedMs
@@ -92,7 +92,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
         "Baton therefore could not cut the outage short at the --max-outage limit.",
       ]
       : []),
-    ...(how === "power" ? [powerText(rehearsed)] : []),
+    ...(how === "power" ? [powerText(run)] : []),
   ];
   const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +
     `${noLess(limitMs)}. ${found}.`;
@@ -102,7 +102,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
   ].join("\n");
 }
 
-function powerText({ carrier: activeServer, fencing }: Rehearsed): string {
+function powerText({ carrier: activeServer, fencing }: DrillRun): string {
   if (fencing?.confirmed) return `${activeServer} is powered off. Start it again.`;
   const error = fencing === undefined ? "" : ` (${fencing.message})`;
   return `Fencing has not confirmed that ${activeServer} is off${error}. Check the state of ${activeServer}, and start it ` +

@@ -19,7 +19,7 @@ import { subjectOf } from "./check_evidence.ts";
 import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
-import { historyRpc, inTimeOf, longPollRpc, MOST_RECORDS } from "./questions.ts";
+import { historyRpc, longPollRpc, MAX_RECORDS_PER_RESPONSE, toLocalClock } from "./questions.ts";
 import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import { recordsIn } from "./record_schema.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
@@ -32,19 +32,19 @@ interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
   stateDir: string;
   /** The other servers. */
   others: readonly string[];
-  isHeard(server: string): boolean;
+  isReachable(server: string): boolean;
   record(reasons: readonly Reason[]): void;
   view: LatestChangesParts["view"];
 }
 
 /** The timeout for a query to another server or to the history thread. */
-const ANSWER_MS = 3_000;
+const QUERY_TIMEOUT_MS = 3_000;
 /** The maximum number of records, over all servers, from which an outage report is built. */
 const MAX_REPORT_RECORDS = 8_000;
 /** The interval between two `alive` records. */
-const ALIVE_MS = 30_000;
+const ALIVE_INTERVAL_MS = 30_000;
 /** The maximum total size of the records in one server's response, in characters. */
-const MOST_LENGTH = 1_500_000;
+const MAX_RESPONSE_LENGTH = 1_500_000;
 
 /** Creates the history of a new agent, and subscribes it to the journal. */
 export function historyOf(
@@ -72,7 +72,7 @@ export function historyOf(
         .address ?? false,
     subjectOf: (monitor) => subjectOf(monitor, agent.config, engine.state().groups),
     heartbeat: (server) => engine.state().peers.get(server)?.heartbeat ?? null,
-    isHeard: (server) => engine.queries.lastHeard(server)?.silentMs === null,
+    isReachable: (server) => engine.queries.lastHeard(server)?.silentMs === null,
     record: (reasons) => journal.record(reasons),
     view: () => engine.view(),
   });
@@ -86,14 +86,14 @@ export class AgentHistory {
   /** The latest change of each group. */
   readonly changes: LatestChanges;
   readonly #file: HistoryFile;
-  readonly #checking = new Checking();
+  readonly #validator = new RecordValidator();
   /** Aborts when the agent stops. */
   #signal = new AbortController().signal;
   #ask: Ask = () => Promise.reject(new Error("the interconnect is not open"));
   /** The handlers for other servers' RPCs. */
   readonly handlers: readonly Handler[] = [
-    handler(historyRpc, (query, { signal }) => this.#own(inTimeOf(Date.now(), query), signal)),
-    handler(longPollRpc, stay),
+    handler(historyRpc, (query, { signal }) => this.#selectOwn(toLocalClock(Date.now(), query), signal)),
+    handler(longPollRpc, handleLongPoll),
   ];
 
   readonly #watched = new Set<string>();
@@ -142,22 +142,22 @@ export class AgentHistory {
     this.#ask = interconnect.ask;
     this.#signal = signal;
     await Promise.all([
-      this.#live(signal),
+      this.#recordAlive(signal),
       this.changes.watch(signal, calm),
-      this.watchEnds(interconnect, signal),
+      this.watchPeerExits(interconnect, signal),
     ]);
   }
 
   /** Watches for the exit of each peer's agent that is not watched yet, until `signal` aborts. */
-  async watchEnds(interconnect: Pick<Interconnect, "hold">, signal: AbortSignal): Promise<void> {
+  async watchPeerExits(interconnect: Pick<Interconnect, "hold">, signal: AbortSignal): Promise<void> {
     await Promise.all(
       this.parts.others.filter((server) => !this.#watched.has(server)).map((server) => {
         this.#watched.add(server);
-        return watchEnd(
+        return watchPeerExit(
           (within) => interconnect.hold(server, longPollRpc, within),
           () => this.recorder.connectionClosed(server),
           signal,
-          () => this.parts.isHeard(server),
+          () => this.parts.isReachable(server),
         );
       }),
     );
@@ -173,15 +173,15 @@ export class AgentHistory {
       if (servers?.includes(server) === false) return [];
       try {
         if (server === this.parts.server) {
-          return await bounded(this.#signal, ANSWER_MS, (within) => this.#own(query, within));
+          return await bounded(this.#signal, QUERY_TIMEOUT_MS, (within) => this.#selectOwn(query, within));
         }
         const asked = { ...query, nowMs: Date.now() };
         const received = await bounded(
           this.#signal,
-          ANSWER_MS,
+          QUERY_TIMEOUT_MS,
           (within) => this.#ask(server, historyRpc, asked, within),
         );
-        return await this.#checking.check(received, this.#signal);
+        return await this.#validator.validate(received, this.#signal);
       } catch (thrown) {
         missing.push({ server, why: thrown instanceof Error ? thrown.message : String(thrown) });
         return [];
@@ -201,7 +201,7 @@ export class AgentHistory {
       (records, reference, wanted) =>
         bounded(
           this.#signal,
-          ANSWER_MS,
+          QUERY_TIMEOUT_MS,
           (within) => this.#file.findOutageReport({ records, reference, wanted }, within),
         ),
     );
@@ -218,45 +218,45 @@ export class AgentHistory {
   }
 
   /** Periodically records that the agent is alive, in case no other server survives to record when it died. */
-  async #live(signal: AbortSignal): Promise<void> {
-    do this.#file.add(this.recorder.alive()); while (await elapsed(ALIVE_MS, signal));
+  async #recordAlive(signal: AbortSignal): Promise<void> {
+    do this.#file.add(this.recorder.alive()); while (await elapsed(ALIVE_INTERVAL_MS, signal));
   }
 
   async #changes(group: string, query: HistoryQuery, servers: readonly string[]): Promise<Change[]> {
     const { records } = servers.length === 0 ? { records: [] } : await this.read({ ...query, servers });
     const asked = { group, reference: this.parts.server, query, others: [...records, this.recorder.alive()] };
-    return await bounded(this.#signal, ANSWER_MS, (within) => this.#file.changes(asked, within));
+    return await bounded(this.#signal, QUERY_TIMEOUT_MS, (within) => this.#file.changes(asked, within));
   }
 
-  async #own(query: HistoryQuery, signal: AbortSignal): Promise<HistoryRecord[]> {
-    const limit = Math.min(query.limit, MOST_RECORDS);
+  async #selectOwn(query: HistoryQuery, signal: AbortSignal): Promise<HistoryRecord[]> {
+    const limit = Math.min(query.limit, MAX_RECORDS_PER_RESPONSE);
     const records = await this.#file.select({ ...query, limit }, signal);
     let length = 0;
     const first = records.findLastIndex((record) =>
-      (length += JSON.stringify(record.event).length + 200) > MOST_LENGTH
+      (length += JSON.stringify(record.event).length + 200) > MAX_RESPONSE_LENGTH
     );
     return [...records.slice(first + 1), this.recorder.alive()];
   }
 }
 
 /** The number of records that are validated at a time, which takes a few milliseconds. */
-const SLICE = 100;
+const SLICE_SIZE = 100;
 
 /**
  * Validates other servers' records in slices, one slice at a time across all callers. This runs on the thread that
  * renews the leases, and thousands of records at once would delay it.
  */
-export class Checking {
+export class RecordValidator {
   #latest: Promise<unknown> = Promise.resolve();
 
   /** Returns the records in `values` that this version knows; fewer if `signal` aborts. */
-  check(values: readonly unknown[], signal: AbortSignal): Promise<HistoryRecord[]> {
+  validate(values: readonly unknown[], signal: AbortSignal): Promise<HistoryRecord[]> {
     const before = this.#latest;
     const work = async () => {
       await before;
       const records: HistoryRecord[] = [];
-      for (let at = 0; at < values.length && await elapsed(0, signal); at += SLICE) {
-        records.push(...recordsIn(values.slice(at, at + SLICE)));
+      for (let at = 0; at < values.length && await elapsed(0, signal); at += SLICE_SIZE) {
+        records.push(...recordsIn(values.slice(at, at + SLICE_SIZE)));
       }
       return records;
     };
@@ -273,35 +273,37 @@ export class Checking {
 // lets the history show when an outage began, and whether an agent or a whole machine was lost.
 
 /** The long poll is answered after this time, because no RPC may stay open for ever. */
-const STAY_MS = 45_000;
+const LONG_POLL_MS = 45_000;
 /** The timeout of the long poll, in case the network drops the close of a connection. */
-const PATIENCE_MS = 55_000;
+const LONG_POLL_TIMEOUT_MS = 55_000;
 /** The delay before reconnecting after a connection that did not last. */
-const AGAIN_MS = 3_000;
+const RECONNECT_DELAY_MS = 3_000;
 /** The delay after a failure to connect. It is short, because an agent may run a group soon after it starts. */
-const UNREACHED_MS = 500;
+const UNREACHABLE_DELAY_MS = 500;
 
 /** Responds to another agent's long poll after a while, or when this agent stops. */
-export async function stay(_asked: null, { signal }: RpcCaller): Promise<null> {
-  await elapsed(STAY_MS, signal);
+export async function handleLongPoll(_asked: null, { signal }: RpcCaller): Promise<null> {
+  await elapsed(LONG_POLL_MS, signal);
   return null;
 }
 
 /** Keeps a long poll open to a peer until `signal` aborts. Calls `closed` whenever the peer closes the connection. */
-export async function watchEnd(
+export async function watchPeerExit(
   hold: (signal: AbortSignal) => Promise<HeldConnection>,
   closed: () => void,
   signal: AbortSignal,
-  isHeard = (): boolean => true,
+  isReachable = (): boolean => true,
 ): Promise<void> {
   while (!signal.aborted) {
     // Connection attempts cost CPU time on both servers, and overload may be why the peer is unreachable.
-    while (!isHeard()) if (!await elapsed(UNREACHED_MS, signal)) return;
+    while (!isReachable()) if (!await elapsed(UNREACHABLE_DELAY_MS, signal)) return;
     const startedMs = performance.now();
-    const result = await hold(AbortSignal.any([signal, AbortSignal.timeout(PATIENCE_MS)]));
+    const result = await hold(AbortSignal.any([signal, AbortSignal.timeout(LONG_POLL_TIMEOUT_MS)]));
     if (signal.aborted) return;
     if (result === "closed") closed();
-    if (result === "unreached") await elapsed(UNREACHED_MS, signal);
-    else if (result === "closed" || performance.now() - startedMs < AGAIN_MS) await elapsed(AGAIN_MS, signal);
+    if (result === "unreached") await elapsed(UNREACHABLE_DELAY_MS, signal);
+    else if (result === "closed" || performance.now() - startedMs < RECONNECT_DELAY_MS) {
+      await elapsed(RECONNECT_DELAY_MS, signal);
+    }
   }
 }

@@ -11,7 +11,7 @@ export function extend(host: ExtensionHost): Extension {
     recorder: history.recorder,
     start: () => void background.spawn(history.watch(interconnect()!, signal, waitForLowLoad)),
     view: () => ({ changes: history.changes.view(), history: history.problem }),
-    reconfigured: () => void background.spawn(history.watchEnds(interconnect()!, signal)),
+    reconfigured: () => void background.spawn(history.watchPeerExits(interconnect()!, signal)),
     flush: () => history.close(),
     end: () => history.end(),
   };

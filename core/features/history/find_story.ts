@@ -6,12 +6,12 @@
  */
 import type { Reason } from "../../cluster/reasons.ts";
 import type { HistoryRecord } from "./story/record.ts";
-import type { Wanted, WhyReport } from "./story/story.ts";
+import type { ReportQuery, WhyReport } from "./story/story.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import type { HistoryQuery } from "./store.ts";
 
 /** Selects the outage to report. */
-export type OutageSelector = Omit<Wanted, "nowMs">;
+export type OutageSelector = Omit<ReportQuery, "nowMs">;
 
 /** An outage report, and the servers whose records are missing. */
 export interface FoundOutageReport {
@@ -27,17 +27,17 @@ export interface FoundOutageReport {
 export type ReportBuilder = (
   records: HistoryRecord[],
   reference: string,
-  wanted: Wanted,
+  wanted: ReportQuery,
 ) => WhyReport | Promise<WhyReport>;
 
 /** The number of records to fetch from each server. */
-const RECORDS = 1_000;
+const RECORD_LIMIT = 1_000;
 /** Records up to this long after an outage may belong to it. */
-const AFTER_MS = 60_000;
+const TRAILING_WINDOW_MS = 60_000;
 /** The same moment, computed from different records, differs by less than this. */
-const SAME_MS = 10;
+const TIME_TOLERANCE_MS = 10;
 /** The number of shutdowns and reboots that are listed with a report. */
-const POWER_ACTIONS = 3;
+const MAX_POWER_ACTIONS = 3;
 
 /**
  * Returns the latest power actions without duplicates: if an agent stops soon after the boot, the next one reports the
@@ -50,7 +50,7 @@ function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundOutageRepo
     if (reason?.kind !== "power-action" && reason?.kind !== "switch-power-action") continue;
     found.set(`${reason.at} ${reason.me} ${reason.group}`, reason);
   }
-  const latest = [...found.keys()].sort().reverse().slice(0, POWER_ACTIONS);
+  const latest = [...found.keys()].sort().reverse().slice(0, MAX_POWER_ACTIONS);
   return latest.length === 0 ? {} : { powerActions: latest.map((key) => found.get(key)!) };
 }
 
@@ -61,21 +61,24 @@ export async function findOutageReport(
   buildReport: ReportBuilder,
 ): Promise<FoundOutageReport> {
   const { atMs } = wanted;
-  const about = async ({ records, server, nowMs }: JoinedHistory, atMs: number | undefined) =>
+  const reportAt = async ({ records, server, nowMs }: JoinedHistory, atMs: number | undefined) =>
     await buildReport(records, server, { ...wanted, ...(atMs === undefined ? {} : { atMs }), nowMs });
-  const history = await ask({ limit: RECORDS, ...(atMs === undefined ? {} : { toMs: atMs + AFTER_MS }) });
-  const first = await about(history, atMs);
+  const history = await ask({
+    limit: RECORD_LIMIT,
+    ...(atMs === undefined ? {} : { toMs: atMs + TRAILING_WINDOW_MS }),
+  });
+  const first = await reportAt(history, atMs);
   // Records that were read without an agent don't show the current state.
   const whyReport = history.fromFile ? { ...first, now: [] } : first;
   const actions = powerActionsIn(history.records);
   const endMs = whyReport.story?.servedMs;
-  const until = history.records.filter(({ wallMs }) => wallMs <= (endMs ?? Infinity) + AFTER_MS);
+  const until = history.records.filter(({ wallMs }) => wallMs <= (endMs ?? Infinity) + TRAILING_WINDOW_MS);
   if (!endMs || until.length >= history.records.length / 2) return { whyReport, missing: history.missing, ...actions };
   // Much has happened since, so the records of the outage may not be among the latest ones. The older records don't
   // show the current state, so `now` is kept from the first query.
-  const then = await ask({ limit: RECORDS, toMs: Math.round(endMs + AFTER_MS) });
+  const then = await ask({ limit: RECORD_LIMIT, toMs: Math.round(endMs + TRAILING_WINDOW_MS) });
   return {
-    whyReport: { ...await about(then, endMs + SAME_MS), now: whyReport.now },
+    whyReport: { ...await reportAt(then, endMs + TIME_TOLERANCE_MS), now: whyReport.now },
     missing: then.missing,
     ...actions,
   };

@@ -17,16 +17,16 @@ import type { ChangesQuery, FromStore, OutageReportQuery, StoreStart, ToStore } 
 /** The largest number of records that wait for the disk. */
 const MAX_WAITING = 5_000;
 /** The number of records that are written together. */
-const BATCH = 500;
+const BATCH_SIZE = 500;
 /** The first write is delayed this long, because a starting agent needs the CPU and the disk. */
-const FIRST_MS = 5_000;
+const FIRST_WRITE_DELAY_MS = 5_000;
 /** The delay after a failed write, and the time after which a write counts as slow. */
-const AGAIN_MS = 5_000;
-const SLOW_MS = 5_000;
+const RETRY_DELAY_MS = 5_000;
+const SLOW_WRITE_MS = 5_000;
 /** The first write may take this many times as long. */
-const STARTS = 6;
+const FIRST_WRITE_FACTOR = 6;
 /** The time allowed for writing the remaining records when the agent stops. */
-const CLOSE_MS = 500;
+const CLOSE_TIMEOUT_MS = 500;
 
 /** The options of a {@linkcode HistoryFile}. */
 export interface HistoryFileParts {
@@ -45,20 +45,20 @@ export interface HistoryFileParts {
   slowMs?: number;
 }
 
-type Asked = ToStore extends infer One ? One extends unknown ? Omit<One, "id"> : never : never;
+type StoreRequest = ToStore extends infer One ? One extends unknown ? Omit<One, "id"> : never : never;
 
 type Answer = FromStore | { ok: false; fault: HistoryTrouble };
 
 /** The history database of one agent. */
 export class HistoryFile {
   #thread: Worker | undefined;
-  readonly #open = new Map<number, (answer: Answer) => void>();
+  readonly #pendingRequests = new Map<number, (answer: Answer) => void>();
   #waiting: HistoryRecord[] = [];
   #lost = 0;
-  #asked = 0;
+  #lastRequestId = 0;
   #writing: Promise<void> | undefined;
-  #again: ReturnType<typeof setTimeout> | undefined;
-  #slow: ReturnType<typeof setTimeout> | undefined;
+  #writeTimer: ReturnType<typeof setTimeout> | undefined;
+  #slowTimer: ReturnType<typeof setTimeout> | undefined;
   #closed = false;
   /**
    * True once the agent is stopping. Problems are then no longer reported, so that its last log lines show why it
@@ -80,8 +80,8 @@ export class HistoryFile {
   add(record: HistoryRecord): void {
     if (this.#closed || this.#waiting.length >= MAX_WAITING) this.#lost += 1;
     else this.#waiting.push(record);
-    if (this.#writing !== undefined || this.#again !== undefined) return;
-    if (this.#thread === undefined) this.#writeIn(this.parts.firstMs ?? FIRST_MS);
+    if (this.#writing !== undefined || this.#writeTimer !== undefined) return;
+    if (this.#thread === undefined) this.#writeIn(this.parts.firstMs ?? FIRST_WRITE_DELAY_MS);
     else this.#writing = this.#write();
   }
 
@@ -90,7 +90,7 @@ export class HistoryFile {
    * when `signal` aborts.
    */
   async select(query: HistoryQuery, signal: AbortSignal): Promise<HistoryRecord[]> {
-    const answer = await this.#ask({ do: "select", query }, signal);
+    const answer = await this.#request({ do: "select", query }, signal);
     if (!answer.ok) throw new Error(answer.fault.message);
     const written = answer.records ?? [];
     // Some of them may have been written before the file was read.
@@ -100,15 +100,15 @@ export class HistoryFile {
   }
 
   /** Returns the changes of a group, the latest last. The thread finds them. Rejects like {@linkcode select}. */
-  async changes(asked: ChangesQuery, signal: AbortSignal): Promise<Change[]> {
-    const answer = await this.#ask({ do: "changes", ...asked }, signal);
+  async changes(request: ChangesQuery, signal: AbortSignal): Promise<Change[]> {
+    const answer = await this.#request({ do: "changes", ...request }, signal);
     if (!answer.ok) throw new Error(answer.fault.message);
     return answer.changes ?? [];
   }
 
   /** Builds an outage report from records, on the worker thread. Rejects like {@linkcode select}. */
-  async findOutageReport(asked: OutageReportQuery, signal: AbortSignal): Promise<WhyReport> {
-    const answer = await this.#ask({ do: "find-story", ...asked }, signal);
+  async findOutageReport(request: OutageReportQuery, signal: AbortSignal): Promise<WhyReport> {
+    const answer = await this.#request({ do: "find-story", ...request }, signal);
     if (!answer.ok) throw new Error(answer.fault.message);
     return answer.told!;
   }
@@ -116,29 +116,29 @@ export class HistoryFile {
   /** Writes the remaining records if the disk accepts them promptly, and terminates the thread. */
   async close(): Promise<void> {
     this.#ending = true;
-    clearTimeout(this.#again);
-    this.#again = undefined;
+    clearTimeout(this.#writeTimer);
+    this.#writeTimer = undefined;
     const last = async () => {
       await this.#writing;
       await this.#write();
-      await this.#ask({ do: "close" });
+      await this.#request({ do: "close" });
     };
-    if (!this.#closed) await atMost(CLOSE_MS, Promise.race([last(), this.#ended.promise]));
+    if (!this.#closed) await atMost(CLOSE_TIMEOUT_MS, Promise.race([last(), this.#ended.promise]));
     this.end();
   }
 
   /** Terminates the thread immediately, without writing the remaining records. */
   end(): void {
     this.#ending = this.#closed = true;
-    clearTimeout(this.#again);
-    clearTimeout(this.#slow);
+    clearTimeout(this.#writeTimer);
+    clearTimeout(this.#slowTimer);
     this.#thread?.terminate();
     this.#ended.resolve();
   }
 
   #writeIn(ms: number): void {
-    this.#again = later("the next history write", ms, () => {
-      this.#again = undefined;
+    this.#writeTimer = later("the next history write", ms, () => {
+      this.#writeTimer = undefined;
       this.#writing = this.#write();
     });
   }
@@ -149,8 +149,8 @@ export class HistoryFile {
     thread.onmessage = ({ data }: MessageEvent<FromStore>) => {
       this.#answered = true;
       if (data.setAside !== undefined) parts.onSetAside(data.setAside);
-      this.#open.get(data.id)?.(data);
-      this.#open.delete(data.id);
+      this.#pendingRequests.get(data.id)?.(data);
+      this.#pendingRequests.delete(data.id);
     };
     thread.onerror = (raised) => {
       raised.preventDefault();
@@ -159,10 +159,10 @@ export class HistoryFile {
       // The next request starts another thread. Records that this one has already written are simply overwritten.
       this.#thread = undefined;
       this.#answered = false;
-      for (const answer of this.#open.values()) {
+      for (const answer of this.#pendingRequests.values()) {
         answer({ ok: false, fault: { kind: "no-thread", message: raised.message } });
       }
-      this.#open.clear();
+      this.#pendingRequests.clear();
     };
     thread.postMessage({ dir: parts.dir, ...(parts.limits ? { limits: parts.limits } : {}) } satisfies StoreStart);
     return thread;
@@ -173,14 +173,18 @@ export class HistoryFile {
     await Promise.resolve();
     while (this.#waiting.length > 0 && !this.#closed) {
       const lost = this.#lost;
-      const batch = this.#waiting.slice(0, BATCH);
+      const batch = this.#waiting.slice(0, BATCH_SIZE);
       const records = lost > 0 ? [this.parts.lost(lost), ...batch] : batch;
-      const { slowMs = SLOW_MS, againMs = AGAIN_MS } = this.parts;
+      const { slowMs = SLOW_WRITE_MS, againMs = RETRY_DELAY_MS } = this.parts;
       // The thread itself has to start first, which takes a while on a busy machine.
-      const patienceMs = this.#answered ? slowMs : STARTS * slowMs;
-      this.#slow = later("a slow history write", patienceMs, () => this.#reportTrouble({ kind: "slow", message: "" }));
-      const answer = await this.#ask({ do: "append", records });
-      clearTimeout(this.#slow);
+      const slowAfterMs = this.#answered ? slowMs : FIRST_WRITE_FACTOR * slowMs;
+      this.#slowTimer = later(
+        "a slow history write",
+        slowAfterMs,
+        () => this.#reportTrouble({ kind: "slow", message: "" }),
+      );
+      const answer = await this.#request({ do: "append", records });
+      clearTimeout(this.#slowTimer);
       if (!answer.ok) {
         this.#reportTrouble(answer.fault);
         this.#writeIn(againMs);
@@ -194,8 +198,8 @@ export class HistoryFile {
     this.#writing = undefined;
   }
 
-  #ask(asked: Asked, signal?: AbortSignal): Promise<Answer> {
-    const id = ++this.#asked;
+  #request(request: StoreRequest, signal?: AbortSignal): Promise<Answer> {
+    const id = ++this.#lastRequestId;
     const failed = (kind: HistoryTrouble["kind"], message: string) =>
       Promise.resolve({ ok: false as const, fault: { kind, message } });
     if (this.#closed) return failed("failed", "the history is closed");
@@ -209,14 +213,14 @@ export class HistoryFile {
     return new Promise((resolve, reject) => {
       const off = signal &&
         onAbort("a history query", signal, () => {
-          this.#open.delete(id);
+          this.#pendingRequests.delete(id);
           reject(signal.reason);
         });
-      this.#open.set(id, (answer) => {
+      this.#pendingRequests.set(id, (answer) => {
         off?.();
         resolve(answer);
       });
-      thread.postMessage({ ...asked, id });
+      thread.postMessage({ ...request, id });
     });
   }
 

@@ -14,18 +14,18 @@ import type { Options } from "../../cli/options.ts";
 import { onReaderGone, printNews } from "../../cli/reader.ts";
 import { folded, type Style, styleFor } from "../../base/style.ts";
 import { messageOf } from "../../sentences/reason.ts";
-import { ALL_RECORDS, askedHistory, historyOf } from "./client.ts";
+import { ALL_RECORDS, fetchHistory, historyOf } from "./client.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { groupOf, recordKey } from "./story/record.ts";
-import { type Placed, timelineOf } from "./story/timeline.ts";
+import { type PlacedRecord, timelineOf } from "./story/timeline.ts";
 
 /** The number of records to fetch if no time is given. */
-const RECORDS = 2_000;
+const DEFAULT_RECORD_LIMIT = 2_000;
 /** The number of lines that are shown if no time is given. */
-const LINES = 50;
+const DEFAULT_LINES = 50;
 /** The polling interval of `--follow`, and how far back each poll overlaps with the previous one. */
-const FOLLOW_MS = 1_000;
-const AGAIN_MS = 60_000;
+const FOLLOW_INTERVAL_MS = 1_000;
+const FOLLOW_OVERLAP_MS = 60_000;
 
 /** Prints the lines; with `--follow`, until the process exits or its output is closed. */
 export async function printJournal(options: Options): Promise<void> {
@@ -33,17 +33,17 @@ export async function printJournal(options: Options): Promise<void> {
   const fromMs = since === undefined ? undefined : timeOption("since", since);
   const client = await AgentClient.find(options);
   let servers = options.boolean("all") ? undefined : options.list("server");
-  const limitOf = (fromMs?: number) => fromMs === undefined ? RECORDS : ALL_RECORDS;
+  const limitOf = (fromMs?: number) => fromMs === undefined ? DEFAULT_RECORD_LIMIT : ALL_RECORDS;
   const ask = async (fromMs?: number) => {
     // Without `--server`, show the journal of the server that responds.
     if (servers?.length === 0) servers = [(await client.status()).server];
-    return await askedHistory(client, { limit: limitOf(fromMs), ...defined({ servers, fromMs }) });
+    return await fetchHistory(client, { limit: limitOf(fromMs), ...defined({ servers, fromMs }) });
   };
   const shown = new Set<string>();
   const show = (history: JoinedHistory, sinceMs: number | undefined) => {
     const lines = linesOf(history, options, sinceMs).filter(({ record }) => !shown.has(recordKey(record)));
     for (const { record } of lines) shown.add(recordKey(record));
-    const latest = sinceMs === undefined ? lines.slice(-LINES) : lines;
+    const latest = sinceMs === undefined ? lines.slice(-DEFAULT_LINES) : lines;
     const terminal = Deno.stdout.isTerminal();
     const style = styleFor(terminal);
     const write = options.boolean("follow") ? printNews : print;
@@ -59,19 +59,19 @@ export async function printJournal(options: Options): Promise<void> {
   const follows = options.boolean("follow");
   if (missing.length > 0 && first.records.length === 0 && !follows) throw new WorkError(missing.join(" "));
   for (const line of missing) printMessage(line);
-  if (follows) await follow(ask, (history) => show(history, first.nowMs - AGAIN_MS));
+  if (follows) await follow(ask, (history) => show(history, first.nowMs - FOLLOW_OVERLAP_MS));
 }
 
 async function follow(ask: (fromMs: number) => Promise<JoinedHistory>, show: (history: JoinedHistory) => void) {
   const stop = new AbortController();
-  const leave = onReaderGone(() => stop.abort());
+  const unsubscribe = onReaderGone(() => stop.abort());
   let answeredMs = Date.now();
   let gone = false;
-  while (await elapsed(FOLLOW_MS, stop.signal)) {
+  while (await elapsed(FOLLOW_INTERVAL_MS, stop.signal)) {
     try {
       // Starts from the last successful poll, so that entries written during failed polls are shown too.
       const askedMs = Date.now();
-      show(await ask(answeredMs - AGAIN_MS));
+      show(await ask(answeredMs - FOLLOW_OVERLAP_MS));
       [answeredMs, gone] = [askedMs, false];
     } catch (thrown) {
       // The agent may be restarting, so keep polling.
@@ -79,11 +79,11 @@ async function follow(ask: (fromMs: number) => Promise<JoinedHistory>, show: (hi
       gone = true;
     }
   }
-  leave();
+  unsubscribe();
 }
 
 /** Returns the records to show, the oldest first. */
-function linesOf({ records, server }: JoinedHistory, options: Options, sinceMs = -Infinity): Placed[] {
+function linesOf({ records, server }: JoinedHistory, options: Options, sinceMs = -Infinity): PlacedRecord[] {
   const group = options.string("group");
   return timelineOf(records, server).placed.filter(({ record, ms }) =>
     ms >= sinceMs && (group === undefined || groupOf(record) === group) &&
@@ -97,7 +97,7 @@ export function journalText({ records, server }: JoinedHistory): string[] {
   return lines.map((line) => lineText(line, styleFor(false)));
 }
 
-function lineText({ record, ms }: Placed, style: Style): string {
+function lineText({ record, ms }: PlacedRecord, style: Style): string {
   if (record.event.type !== "reason") return "";
   const { reason } = record.event;
   const time = `${localTime(ms).slice(0, 10)} ${bareClock(ms)}`;

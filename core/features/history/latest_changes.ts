@@ -30,23 +30,23 @@ export interface LatestChangesParts {
 
 /** The interval between two refreshes, and the delay after a failed one. */
 const REFRESH_INTERVAL_MS = 2_000;
-const AGAIN_MS = 30_000;
+const RETRY_DELAY_MS = 30_000;
 /** A refresh starts no further group after this time, so that a busy cluster gets few queries. */
 const REFRESH_BUDGET_MS = 100;
 /** The delay before the first refresh, because a starting agent needs the CPU and the disk. */
-const FIRST_MS = 6_000;
+const FIRST_REFRESH_DELAY_MS = 6_000;
 /** Within this time after an event, the servers have recorded and measured everything about it. */
 const SETTLED_MS = 10_000;
 /** The number of records of each server that are searched for a change. */
-const RECORDS = 500;
+const RECORD_LIMIT = 500;
 /** Records up to this long before the beginning and after the end of a change belong to it. */
-const AROUND_MS = 10_000;
+const CHANGE_MARGIN_MS = 10_000;
 /** Outages that end within this time of each other are the same one, computed twice. */
-const SAME_MS = 1_000;
+const SAME_OUTAGE_MS = 1_000;
 
 type Timed = Omit<LatestChange, "agoMs"> & { ms: number };
 
-interface Known {
+interface GroupSummary {
   /** The time of the group's latest event, and of its latest refresh. */
   changedMs: number;
   refreshedMs: number;
@@ -65,7 +65,7 @@ class Tally {
 
   /** Counts an event at `atMs` that lasted `forMs`, unless it was counted before. */
   add(atMs: number, forMs = 0): void {
-    if (atMs < this.latestMs + SAME_MS) return;
+    if (atMs < this.latestMs + SAME_OUTAGE_MS) return;
     this.latestMs = atMs;
     this.count += 1;
     this.sumMs += forMs;
@@ -74,7 +74,7 @@ class Tally {
 
 /** The latest changes of all groups, as one server knows them. */
 export class LatestChanges {
-  readonly #groups = new Map<string, Known>();
+  readonly #groups = new Map<string, GroupSummary>();
   readonly #startedMs: number;
   #hasRefreshed = false;
   /** True if the latest refresh ran out of time. */
@@ -116,13 +116,13 @@ export class LatestChanges {
 
   /** Refreshes periodically until `signal` aborts. */
   async watch(signal: AbortSignal, calm?: WaitForLowLoad): Promise<void> {
-    for (let delayMs = FIRST_MS; await elapsed(delayMs, signal);) {
+    for (let delayMs = FIRST_REFRESH_DELAY_MS; await elapsed(delayMs, signal);) {
       // Wait for low load, unless the refresh is behind: a server that stays overloaded would otherwise summarize only
       // a few groups per minute.
       await calm?.(signal, this.#isBehind ? 0 : undefined);
       if (signal.aborted) return;
       // A refresh fails if the database is unusable, which the problem list already reports.
-      delayMs = await this.refresh() ? REFRESH_INTERVAL_MS : AGAIN_MS;
+      delayMs = await this.refresh() ? REFRESH_INTERVAL_MS : RETRY_DELAY_MS;
     }
   }
 
@@ -148,7 +148,7 @@ export class LatestChanges {
     return true;
   }
 
-  #isDue({ changedMs, refreshedMs }: Known): boolean {
+  #isDue({ changedMs, refreshedMs }: GroupSummary): boolean {
     const settledMs = changedMs + SETTLED_MS;
     return refreshedMs <= changedMs || (refreshedMs < settledMs && this.parts.nowMs() >= settledMs);
   }
@@ -188,17 +188,19 @@ export class LatestChanges {
    * servers; the records of those servers supply the rest.
    */
   async #changes(group: string, online: readonly string[]): Promise<Change[]> {
-    const own = await this.parts.changes(group, { limit: RECORDS }, []);
+    const own = await this.parts.changes(group, { limit: RECORD_LIMIT }, []);
     const others = this.#others(own.at(-1), online);
     const beganMs = own.at(-1)?.began?.ms;
-    const since = beganMs === undefined ? {} : { fromMs: Math.floor(beganMs - AROUND_MS) };
-    const changes = others.length === 0 ? own : await this.parts.changes(group, { limit: RECORDS, ...since }, others);
+    const since = beganMs === undefined ? {} : { fromMs: Math.floor(beganMs - CHANGE_MARGIN_MS) };
+    const changes = others.length === 0
+      ? own
+      : await this.parts.changes(group, { limit: RECORD_LIMIT, ...since }, others);
     const latest = changes.at(-1);
     if (!latest || latest.servedMs === null || latest.outageMs !== null) return changes;
     // So much has happened since that its beginning is not among these records.
-    const then = { limit: RECORDS, toMs: Math.ceil(latest.servedMs + AROUND_MS) };
+    const then = { limit: RECORD_LIMIT, toMs: Math.ceil(latest.servedMs + CHANGE_MARGIN_MS) };
     const older = await this.parts.changes(group, then, this.#others(latest, online));
-    const same = older.find(({ servedMs }) => Math.abs((servedMs ?? Infinity) - latest.servedMs!) < SAME_MS);
+    const same = older.find(({ servedMs }) => Math.abs((servedMs ?? Infinity) - latest.servedMs!) < SAME_OUTAGE_MS);
     return same ? [...changes.slice(0, -1), same] : changes;
   }
 
@@ -208,13 +210,13 @@ export class LatestChanges {
     return online.filter((server) => server !== this.parts.server && servers.includes(server));
   }
 
-  #of(group: string): Known {
+  #of(group: string): GroupSummary {
     const known = this.#groups.get(group) ?? {
       changedMs: this.#startedMs,
       refreshedMs: -Infinity,
       latest: null,
-      outages: new Tally(this.#startedMs - SAME_MS),
-      failovers: new Tally(this.#startedMs - SAME_MS),
+      outages: new Tally(this.#startedMs - SAME_OUTAGE_MS),
+      failovers: new Tally(this.#startedMs - SAME_OUTAGE_MS),
     };
     this.#groups.set(group, known);
     return known;

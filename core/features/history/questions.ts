@@ -9,10 +9,10 @@ import { clockMs, count } from "../../agent/schemas.ts";
 import type { HistoryQuery } from "./store.ts";
 
 /** The maximum number of records in one server's response. */
-export const MOST_RECORDS = 2_000;
+export const MAX_RECORDS_PER_RESPONSE = 2_000;
 
 /** A query with the sender's wall-clock time, so that the receiver can correct for its clock offset. */
-export type AskedQuery = z.output<typeof historyRpc.asked>;
+export type RemoteQuery = z.output<typeof historyRpc.asked>;
 
 /** Fetches a server's own records. The response is validated record by record (`record_schema.ts`). */
 export const historyRpc = {
@@ -33,7 +33,7 @@ export const historyRpc = {
 export const longPollRpc = { name: "stay", asked: z.null(), answered: done } satisfies AnyRpc;
 
 /** Converts the times of a query to the local wall clock, which shows `nowMs`. */
-export function inTimeOf(nowMs: number, { nowMs: askedMs, fromMs, toMs, limit }: AskedQuery): HistoryQuery {
+export function toLocalClock(nowMs: number, { nowMs: askedMs, fromMs, toMs, limit }: RemoteQuery): HistoryQuery {
   const aheadMs = nowMs - askedMs;
   return {
     limit,

@@ -19,7 +19,7 @@ const failure = z.exactOptional(
   z.object({ code: number, symptom: z.exactOptional(text), message: text, timedOut: z.exactOptional(z.boolean()) }),
 );
 
-const heard = { peer: name, incarnation: name, sentMs: clockMs };
+const heartbeatFields = { peer: name, incarnation: name, sentMs: clockMs };
 
 const eventSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("reason"), reason: reasonSchema<Reason>() }),
@@ -41,8 +41,8 @@ const eventSchema = z.discriminatedUnion("type", [
     changedMs: z.exactOptional(clockMs),
     failure,
   }),
-  z.object({ type: z.literal("peer-group"), ...heard, group: name, epoch: count, status }),
-  z.object({ type: z.literal("last-heartbeat"), ...heard, intervalMs: clockMs }),
+  z.object({ type: z.literal("peer-group"), ...heartbeatFields, group: name, epoch: count, status }),
+  z.object({ type: z.literal("last-heartbeat"), ...heartbeatFields, intervalMs: clockMs }),
   z.object({ type: z.literal("last-write"), peer: name, incarnation: name, agoMs: clockMs }),
   z.object({ type: z.literal("connection-closed"), peer: name }),
   z.object({ type: z.literal("clock"), peer: name, incarnation: name, aheadMs: signedMs, errorMs: clockMs }),

@@ -56,12 +56,12 @@ interface OpenOrder {
 }
 
 /** A group's record in the witness, as it was last read. */
-interface Page {
+interface WitnessRead {
   version: string;
   /** The incarnation that wrote this version. */
   writer: string;
   /** A time at which the writer was certainly alive; -Infinity if unknown. */
-  livedMs: number;
+  aliveAtMs: number;
   seenMs: number;
 }
 
@@ -75,10 +75,10 @@ export class Recorder {
   readonly #clocks: PeerClocks;
   /** The pending order of each group. */
   readonly #orders = new Map<string, OpenOrder>();
-  readonly #heard = new Map<string, Heartbeat>();
+  readonly #heartbeats = new Map<string, Heartbeat>();
   /** The servers whose last heartbeat is recorded. */
   readonly #silent = new Set<string>();
-  readonly #pages = new Map<string, Page>();
+  readonly #witnessReads = new Map<string, WitnessRead>();
   #number = 0;
   #step: Step | undefined;
 
@@ -90,7 +90,7 @@ export class Recorder {
   stepping(event: Event, earlier: readonly Event[] = []): void {
     this.#step = { event, earlier, latest: new Map() };
     for (const one of earlier) {
-      const outcome = this.#answered(one);
+      const outcome = this.#recordOutcome(one);
       if (outcome !== undefined && "group" in one) this.#step.latest.set(one.group, outcome);
     }
     if (event.type === "verdict") {
@@ -98,13 +98,13 @@ export class Recorder {
       if (event.verdict.status !== "normal") this.#step.subject = this.parts.subjectOf?.(event.monitor);
       this.#evidence.checked(event.monitor, event.verdict, this.parts.nowMs());
     }
-    const cause = this.#answered(event);
+    const cause = this.#recordOutcome(event);
     if (cause !== undefined) this.#step.cause = cause;
   }
 
   /** If the event completes an order, records the outcome and returns its record number. */
-  #answered(event: Event): number | undefined {
-    if (event.type === "witness") this.#witnessed(event.group, event.outcome);
+  #recordOutcome(event: Event): number | undefined {
+    if (event.type === "witness") this.#noteWitnessRead(event.group, event.outcome);
     const ends = event.type === "activated" || event.type === "deactivated" || event.type === "emergency-stopped";
     return ends ? this.#ended(event) : undefined;
   }
@@ -204,23 +204,23 @@ export class Recorder {
   }
 
   #heartbeat(heartbeat: Heartbeat): void {
-    const known = this.#heard.get(heartbeat.from);
+    const known = this.#heartbeats.get(heartbeat.from);
     // The engine has rejected the new heartbeat.
     if (known?.incarnation === heartbeat.incarnation && known.sequence === heartbeat.sequence) return;
     // An agent that restarts within the detection time is never reported as unreachable.
     if (known !== undefined && known.incarnation !== heartbeat.incarnation) this.#lastHeartbeat(heartbeat.from);
-    this.#heard.set(heartbeat.from, heartbeat);
-    this.#groupsOf(heartbeat, known);
+    this.#heartbeats.set(heartbeat.from, heartbeat);
+    this.#recordPeerGroups(heartbeat, known);
     if (heartbeat.troubles !== known?.troubles) {
       for (const group of unservedIn(heartbeat).symmetricDifference(unservedIn(known))) {
         this.parts.servingChanged?.(group);
       }
     }
-    this.#clocks.heard(heartbeat, this.parts, this.parts.nowMs());
+    this.#clocks.onHeartbeat(heartbeat, this.parts, this.parts.nowMs());
   }
 
   #lastHeartbeat(peer: string): void {
-    const heartbeat = this.#heard.get(peer);
+    const heartbeat = this.#heartbeats.get(peer);
     if (heartbeat === undefined) return;
     const { incarnation, sentMs } = heartbeat;
     this.#silent.add(peer);
@@ -231,37 +231,37 @@ export class Recorder {
    * Notes who wrote the witness's record. The writer of a new version was alive at the previous read, which found
    * another version.
    */
-  #witnessed(group: string, outcome: WitnessOutcome): void {
+  #noteWitnessRead(group: string, outcome: WitnessOutcome): void {
     if (outcome.kind !== "record") return;
     const { version, record: { writer } } = outcome;
     const nowMs = this.parts.nowMs();
-    const known = this.#pages.get(group);
-    const livedMs = known === undefined || known.version === version ? known?.livedMs ?? -Infinity : known.seenMs;
-    this.#pages.set(group, { version, writer, livedMs, seenMs: nowMs });
+    const known = this.#witnessReads.get(group);
+    const aliveAtMs = known === undefined || known.version === version ? known?.aliveAtMs ?? -Infinity : known.seenMs;
+    this.#witnessReads.set(group, { version, writer, aliveAtMs, seenMs: nowMs });
   }
 
   /** Records the last sign of life of an unreachable server that could still write to the witness. */
   #lastWrite(group: string): void {
-    const page = this.#pages.get(group);
-    const heartbeat = [...this.#heard.values()].find(({ incarnation }) => incarnation === page?.writer);
-    if (!page || !heartbeat || !this.#silent.has(heartbeat.from) || page.livedMs === -Infinity) return;
-    const agoMs = this.parts.nowMs() - page.livedMs;
-    this.#add({ type: "last-write", peer: heartbeat.from, incarnation: page.writer, agoMs });
+    const witnessRead = this.#witnessReads.get(group);
+    const heartbeat = [...this.#heartbeats.values()].find(({ incarnation }) => incarnation === witnessRead?.writer);
+    if (!witnessRead || !heartbeat || !this.#silent.has(heartbeat.from) || witnessRead.aliveAtMs === -Infinity) return;
+    const agoMs = this.parts.nowMs() - witnessRead.aliveAtMs;
+    this.#add({ type: "last-write", peer: heartbeat.from, incarnation: witnessRead.writer, agoMs });
   }
 
   /** Records status changes of groups on another server, in case its own records are unavailable later. */
-  #groupsOf({ from: peer, incarnation, sentMs, groups }: Heartbeat, known: Heartbeat | undefined): void {
+  #recordPeerGroups({ from: peer, incarnation, sentMs, groups }: Heartbeat, known: Heartbeat | undefined): void {
     const before = known?.incarnation === incarnation ? known.groups : {};
     // After the peer was unreachable, its statuses are recorded again, because the records so far suggest that it is
     // down.
-    const anew = this.#silent.delete(peer);
-    if (groups === before && !anew) return;
+    const wasUnreachable = this.#silent.delete(peer);
+    if (groups === before && !wasUnreachable) return;
     for (const [group, news] of Object.entries(groups)) {
       const { status, why } = news;
       // The engine has set this status itself, after the peer's dead man's switch released the group. The peer never
       // reported it.
       if (why?.kind === "died") continue;
-      if (status === (before[group]?.status ?? "offline") && (!anew || status === "offline")) continue;
+      if (status === (before[group]?.status ?? "offline") && (!wasUnreachable || status === "offline")) continue;
       this.#add({
         type: "peer-group",
         peer,
@@ -325,10 +325,10 @@ interface Range {
 /** The assumed maximum drift between two clocks, by which old bounds are widened. Quartz clocks drift less. */
 const DRIFT = 0.000_1;
 /** The delay before an incarnation's first offset is recorded, and the minimum interval between later ones. */
-const FIRST_MS = 2_000;
+const FIRST_OFFSET_DELAY_MS = 2_000;
 const OFFSET_INTERVAL_MS = 10_000;
 /** An offset is recorded again when it has changed by this much. */
-const CHANGE_MS = 5;
+const OFFSET_THRESHOLD_MS = 5;
 
 /** Measures the clocks of all other servers. */
 export class PeerClocks {
@@ -337,7 +337,7 @@ export class PeerClocks {
   constructor(private readonly onClock: (peer: string, clock: PeerClock) => void) {}
 
   /** Updates the bounds with a heartbeat that arrived at `nowMs`. `me` is this server. */
-  heard(
+  onHeartbeat(
     { from, incarnation, sentMs, acks }: Pick<Heartbeat, "from" | "incarnation" | "sentMs" | "acks">,
     me: { server: string; incarnation: string },
     nowMs: number,
@@ -356,8 +356,8 @@ export class PeerClocks {
     range.highMs = Math.min(range.highMs + driftMs, sentMs - ack.sentMs);
     const { recorded, sinceMs, highMs, lowMs: aheadMs } = range;
     const due = recorded === undefined
-      ? nowMs - sinceMs >= FIRST_MS
-      : nowMs - recorded.ms >= OFFSET_INTERVAL_MS && Math.abs(recorded.aheadMs - aheadMs) >= CHANGE_MS;
+      ? nowMs - sinceMs >= FIRST_OFFSET_DELAY_MS
+      : nowMs - recorded.ms >= OFFSET_INTERVAL_MS && Math.abs(recorded.aheadMs - aheadMs) >= OFFSET_THRESHOLD_MS;
     if (!due) return;
     range.recorded = { aheadMs, ms: nowMs };
     // The lower bound is close to the truth: its error is the one-way latency, while the upper bound includes the wait

@@ -15,7 +15,7 @@ const MAX_LINES = 200;
 const MAX_WORDS = 12;
 
 /** The number of records, over all servers, that one page of a search reads. */
-const SEARCHED = 1_000;
+const RECORDS_PER_PAGE = 1_000;
 
 /** Handles the query of the console's search panel. */
 export const searchQuery: ConsoleQuery = async ({ agent, caller, historyQueryLimit }, { to = "", q = "" }) => {
@@ -23,12 +23,12 @@ export const searchQuery: ConsoleQuery = async ({ agent, caller, historyQueryLim
     throw new Refused(429, "too many searches at once; try again in 5 s", { headers: { "Retry-After": "5" } });
   }
   const toMs = /^\d{1,15}$/.test(to) ? Number(to) : Number.MAX_SAFE_INTEGER;
-  const limit = Math.ceil(SEARCHED / agent.layout().servers.length);
+  const limit = Math.ceil(RECORDS_PER_PAGE / agent.layout().servers.length);
   return search(await agent.history.read({ limit, ...(to === "" ? {} : { toMs }) }), q, toMs, limit);
 };
 
 /** One page of the result. Times are in milliseconds since 1970, each by the clock of its server. */
-export interface Found {
+export interface SearchPage {
   /** The latest first. */
   lines: { ms: number; server: string; level: "info" | "warning" | "error"; text: string }[];
   /** The upper time limit for the next page; null if there is none. */
@@ -40,11 +40,16 @@ export interface Found {
  * Returns the lines up to `toMs` that contain all words of `query`, ignoring case. `perServerLimit`: each server has
  * sent at least this many of its latest records, if it has them.
  */
-export function search({ records, missing }: JoinedHistory, query: string, toMs: number, sure: number): Found {
+export function search(
+  { records, missing }: JoinedHistory,
+  query: string,
+  toMs: number,
+  perServerLimit: number,
+): SearchPage {
   const words = query.toLowerCase().split(/\s+/, MAX_WORDS);
   // The page ends at the oldest record of any server that has more; before that, its lines would be missing.
   const oldest = [...Map.groupBy(records, ({ server }) => server).values()].map((own) =>
-    own.map(({ wallMs }) => wallMs).sort((a, b) => b - a)[sure - 1] ?? 0
+    own.map(({ wallMs }) => wallMs).sort((a, b) => b - a)[perServerLimit - 1] ?? 0
   );
   const fromMs = Math.floor(Math.max(0, ...oldest));
   const all = records.flatMap(({ wallMs: ms, server, event }) => {

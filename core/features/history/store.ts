@@ -6,7 +6,7 @@
  * because a vote may need the disk just then. After a power failure the last seconds may be missing, but the file is
  * never corrupt.
  *
- * The table `life` has one row for each incarnation (run) of the agent.
+ * The table `insertIncarnation` has one row for each incarnation (run) of the agent.
  *
  * @module
  */
@@ -21,7 +21,7 @@ const DAMAGED_FILE = "history.damaged.db";
 /** The schema version. */
 const VERSION = 1;
 /** The offset of the schema version in the header of a SQLite file, in bytes. */
-const VERSION_AT = 60;
+const VERSION_OFFSET = 60;
 
 /** The retention limits of the database. */
 export interface StoreLimits {
@@ -63,7 +63,7 @@ export interface StoreFault {
 }
 
 /** The maximum number of older context records (`isLasting` in `core/features/history/story/record.ts`) in a result. */
-const LASTING = 200;
+const MAX_LASTING_RECORDS = 200;
 /** The number of appended records after which the limits are checked. */
 const CHECK_EVERY = 500;
 /** Classifies errors of SQLite and of the system by their messages, because not all of them have a code. */
@@ -107,7 +107,7 @@ export class Store {
       db.exec(`PRAGMA max_page_count = ${Math.floor(limits.fullBytes / pageBytes(db))};`);
       db.exec(TABLES);
       const store = new Store(db, limits);
-      store.#limit();
+      store.#enforceLimits();
       return store;
     } catch (thrown) {
       db.close();
@@ -147,22 +147,22 @@ export class Store {
 
   /** Writes all records or none. */
   append(records: readonly HistoryRecord[]): void {
-    this.#whole(() => {
-      const life = this.db.prepare("INSERT OR IGNORE INTO life (server, incarnation) VALUES (?, ?)");
+    this.#inTransaction(() => {
+      const insertIncarnation = this.db.prepare("INSERT OR IGNORE INTO life (server, incarnation) VALUES (?, ?)");
       const record = this.db.prepare(
         "INSERT OR REPLACE INTO record SELECT id, ?, ?, ?, ?, ?, ? FROM life WHERE incarnation = ?",
       );
       const known = new Set<string>();
       for (const one of records) {
         const { server, incarnation, number, atMs, wallMs, cause = null, event } = one;
-        if (!known.has(incarnation)) life.run(server, incarnation);
+        if (!known.has(incarnation)) insertIncarnation.run(server, incarnation);
         known.add(incarnation);
         const lasting = isLasting(one) ? 1 : 0;
         record.run(number, atMs, Math.round(wallMs), cause, lasting, JSON.stringify(event), incarnation);
       }
     });
     this.#appended += records.length;
-    if (this.#appended >= CHECK_EVERY) this.#limit();
+    if (this.#appended >= CHECK_EVERY) this.#enforceLimits();
   }
 
   /** Syncs what was appended. On a slow disk this takes as long as the disk does. */
@@ -178,7 +178,7 @@ export class Store {
                         ORDER BY wall_ms DESC, life DESC, number DESC LIMIT ?)
          UNION
          SELECT * FROM (SELECT life, number FROM record WHERE lasting = 1 AND wall_ms <= ?
-                        ORDER BY life DESC, number DESC LIMIT ${LASTING}))
+                        ORDER BY life DESC, number DESC LIMIT ${MAX_LASTING_RECORDS}))
        SELECT server, incarnation, number, at_ms, wall_ms, cause, event FROM record JOIN life ON id = life
        WHERE (life, number) IN chosen OR (life, number) IN (SELECT life, 0 FROM chosen)
        ORDER BY life, number`,
@@ -206,7 +206,7 @@ export class Store {
     this.db.close();
   }
 
-  #limit(): void {
+  #enforceLimits(): void {
     this.#appended = 0;
     this.db.prepare("DELETE FROM record WHERE wall_ms < ?").run(Date.now() - this.limits.maxAgeMs);
     while (this.bytes > this.limits.maxBytes) {
@@ -218,7 +218,7 @@ export class Store {
     this.db.exec("DELETE FROM life WHERE id NOT IN (SELECT DISTINCT life FROM record)");
   }
 
-  #whole(work: () => void): void {
+  #inTransaction(work: () => void): void {
     this.db.exec("BEGIN IMMEDIATE");
     try {
       work();
@@ -248,9 +248,9 @@ interface Row {
  * Returns a message if another version of Baton wrote the history in `dir`; undefined if it is usable, or if there is
  * none. Reads only the header of the file, so an agent may have it open.
  */
-export function strangeVersionIn(dir: string): string | undefined {
+export function versionMismatchIn(dir: string): string | undefined {
   const path = join(dir, HISTORY_FILE);
-  const head = new Uint8Array(VERSION_AT + 4);
+  const head = new Uint8Array(VERSION_OFFSET + 4);
   try {
     using file = Deno.openSync(path);
     if (file.readSync(head) !== head.length) return undefined;
@@ -259,22 +259,22 @@ export function strangeVersionIn(dir: string): string | undefined {
     throw thrown;
   }
   if (!new TextDecoder().decode(head).startsWith("SQLite format 3\0")) return undefined;
-  return strangeVersion(new DataView(head.buffer).getUint32(VERSION_AT), path);
+  return versionMismatch(new DataView(head.buffer).getUint32(VERSION_OFFSET), path);
 }
 
 /** Checks the version before SQLite opens the database, which would already create files next to it. */
 function refuseOtherVersion(dir: string): void {
-  const strange = strangeVersionIn(dir);
-  if (strange !== undefined) throw new Error(strange);
+  const mismatch = versionMismatchIn(dir);
+  if (mismatch !== undefined) throw new Error(mismatch);
 }
 
 function checkVersion(db: DatabaseSync, path: string): void {
   const { user_version: version } = db.prepare("PRAGMA user_version").get() as { user_version: number };
-  const strange = strangeVersion(version, path);
-  if (strange !== undefined) throw new Error(strange);
+  const mismatch = versionMismatch(version, path);
+  if (mismatch !== undefined) throw new Error(mismatch);
 }
 
-function strangeVersion(version: number, path: string): string | undefined {
+function versionMismatch(version: number, path: string): string | undefined {
   // A new database has version 0.
   if (version === 0 || version === VERSION) return undefined;
   return `another version of Baton wrote ${path} (it has schema version ${version}, but this release ` +

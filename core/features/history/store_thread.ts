@@ -12,9 +12,9 @@ import { faultOf, Store } from "./store.ts";
 import type { FromStore, StoreStart, ToStore } from "./thread_messages.ts";
 
 /** Records are synced when none has arrived for this long, so that no sync competes with the votes of a failover. */
-const QUIET_MS = 2_000;
+const SYNC_IDLE_MS = 2_000;
 /** Records are synced after this time at the latest. */
-const LATEST_MS = 10_000;
+const MAX_SYNC_DELAY_MS = 10_000;
 
 let start: StoreStart | undefined;
 let store: Store | undefined;
@@ -30,44 +30,44 @@ self.onmessage = ({ data }: MessageEvent<StoreStart | ToStore>) =>
       start = data;
       return;
     }
-    self.postMessage(answer(data));
+    self.postMessage(respond(data));
     if (data.do === "close") self.close();
   });
 
-function answer(asked: ToStore): FromStore {
-  const { id } = asked;
+function respond(request: ToStore): FromStore {
+  const { id } = request;
   try {
-    return { id, ok: true, ...work(asked) };
+    return { id, ok: true, ...work(request) };
   } catch (thrown) {
     const fault = faultOf(thrown);
     close();
     if (fault.kind !== "damaged") return { id, ok: false, fault };
     try {
       const setAside = Store.setAside(start!.dir);
-      return { id, ok: true, setAside, ...work(asked) };
-    } catch (again) {
+      return { id, ok: true, setAside, ...work(request) };
+    } catch (retryError) {
       close();
-      return { id, ok: false, fault: faultOf(again) };
+      return { id, ok: false, fault: faultOf(retryError) };
     }
   }
 }
 
-function work(asked: ToStore): Omit<Extract<FromStore, { ok: true }>, "id" | "ok"> {
-  if (asked.do === "close") {
+function work(request: ToStore): Omit<Extract<FromStore, { ok: true }>, "id" | "ok"> {
+  if (request.do === "close") {
     close();
     return {};
   }
-  if (asked.do === "find-story") return { told: buildWhyReport(asked.records, asked.reference, asked.wanted) };
+  if (request.do === "find-story") return { told: buildWhyReport(request.records, request.reference, request.wanted) };
   store ??= Store.open(start!.dir, start!.limits);
-  if (asked.do === "select") return { records: store.select(asked.query) };
-  if (asked.do === "changes") {
-    const { group, reference, query, others } = asked;
+  if (request.do === "select") return { records: store.select(request.query) };
+  if (request.do === "changes") {
+    const { group, reference, query, others } = request;
     const key = JSON.stringify(query);
     if (selected?.key !== key) selected = { key, records: store.select(query) };
     return { changes: changesOf([...selected.records, ...others], reference, group) };
   }
   selected = undefined;
-  store.append(asked.records);
+  store.append(request.records);
   syncSoon();
   return {};
 }
@@ -76,7 +76,7 @@ function syncSoon(): void {
   const nowMs = performance.now();
   unsyncedMs ??= nowMs;
   clearTimeout(timer);
-  timer = later("the sync of the history", Math.min(QUIET_MS, unsyncedMs + LATEST_MS - nowMs), () => {
+  timer = later("the sync of the history", Math.min(SYNC_IDLE_MS, unsyncedMs + MAX_SYNC_DELAY_MS - nowMs), () => {
     unsyncedMs = undefined;
     try {
       store?.sync();

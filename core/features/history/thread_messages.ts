@@ -4,7 +4,7 @@
  * @module
  */
 import type { HistoryRecord } from "./story/record.ts";
-import type { Change, Wanted, WhyReport } from "./story/story.ts";
+import type { Change, ReportQuery, WhyReport } from "./story/story.ts";
 import type { HistoryQuery, StoreFault, StoreLimits } from "./store.ts";
 
 /** Requests the changes of a group that this server's selected records and `others` show. */
@@ -21,7 +21,7 @@ export interface OutageReportQuery {
   records: HistoryRecord[];
   /** The server whose wall clock the times are given in. */
   reference: string;
-  wanted: Wanted;
+  wanted: ReportQuery;
 }
 
 /** A request to the worker thread that owns the history database. It handles them one at a time. */

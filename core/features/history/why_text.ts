@@ -20,15 +20,15 @@ import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { type Style, styleFor, wrapped } from "../../base/style.ts";
 import { problemLines } from "../../status/text.ts";
-import { askWhy, ownRecords } from "./client.ts";
+import { ownRecords, requestWhy } from "./client.ts";
 import { wholeTimeOption } from "./journal_lines.ts";
 
 /** Smaller clock offsets are not mentioned. */
-const CLOCKS_MS = 100;
+const MIN_CLOCK_OFFSET_MS = 100;
 /** Durations are shown to a hundredth of a second. */
-const SHOWN_MS = 10;
+const DISPLAY_PRECISION_MS = 10;
 /** Baton confirms a group as online a little after clients are served. A shorter delay is not mentioned. */
-const CONFIRMED_MS = 50;
+const MIN_CONFIRM_DELAY_MS = 50;
 
 /** Prints the outage report. Throws a {@linkcode WorkError} if there is none. */
 export async function printOutageReport(options: Options): Promise<void> {
@@ -73,7 +73,7 @@ export function earlierLines(earlier: WhyAnswer["earlier"], verbose = false): st
 /** Returns the outage report from the agent, or else from this server's database. Throws a {@linkcode WorkError}. */
 export async function outageReportOf(client: AgentClient, wanted: OutageSelector): Promise<WhyAnswer> {
   try {
-    return await askWhy(client, wanted);
+    return await requestWhy(client, wanted);
   } catch (thrown) {
     const own = ownRecords(client, thrown);
     return whyAnswer(
@@ -101,7 +101,9 @@ export function renderWhyReport(
     if (now.length === 0) throw new WorkError(`${none}; baton status lists the groups`);
     return [style.bold(`T${none.slice(1)}.`), ...now].join("\n");
   }
-  const differing = clocks.filter(({ aheadMs, measured }) => verbose && (!measured || Math.abs(aheadMs) >= CLOCKS_MS));
+  const differing = clocks.filter(({ aheadMs, measured }) =>
+    verbose && (!measured || Math.abs(aheadMs) >= MIN_CLOCK_OFFSET_MS)
+  );
   const beganMs = outageReport.began?.ms ?? outageReport.phases[0]?.fromMs ?? outageReport.servedMs;
   const summary = (verbose ? outageTitle : briefTitle)(outageReport, present?.certain);
   const title = `${beganMs === null ? "" : `${localTime(beganMs)}: `}${summary}`;
@@ -155,7 +157,7 @@ function timesOf(outageReport: OutageReport, style: Style, verbose: boolean): st
     }
   }
   // The ends of the phases are rounded, not their durations, so that the durations add up to the last line.
-  const sinceMs = (ms: number) => SHOWN_MS * Math.round((ms - (beganMs ?? 0)) / SHOWN_MS);
+  const sinceMs = (ms: number) => DISPLAY_PRECISION_MS * Math.round((ms - (beganMs ?? 0)) / DISPLAY_PRECISION_MS);
   for (const phase of phases) {
     lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, describe(phase, outageReport)));
   }
@@ -163,7 +165,7 @@ function timesOf(outageReport: OutageReport, style: Style, verbose: boolean): st
     const measured = beganMs !== undefined && (outageReport.outageMs !== null || outageReport.from === null);
     const total = measured ? `= ${exactly(sinceMs(servedMs))}` : bareClock(servedMs);
     const confirmedMs = (onlineMs ?? servedMs) - servedMs;
-    const confirmed = confirmedMs < CONFIRMED_MS
+    const confirmed = confirmedMs < MIN_CONFIRM_DELAY_MS
       ? ""
       : ` Baton reported the group as online ${exactly(confirmedMs)} later.`;
     const served = outageReport.without.length > 0 ? `${outageReport.group} was online` : "Clients were served";

@@ -13,7 +13,7 @@ import { createOs } from "../../os/mod.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import { list } from "../../sentences/words.ts";
 
-const SYSTEMD_MS = 30_000;
+const SYSTEMD_TIMEOUT_MS = 30_000;
 
 /** `baton allow-start`. */
 export const allowStart: Command = {
@@ -50,7 +50,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     if (os.liftStartPolicy && Deno.uid() !== 0) {
       throw new WorkError("only root may allow a start; use sudo", FAULT_CODES.refused);
     }
-    const signal = AbortSignal.timeout(SYSTEMD_MS);
+    const signal = AbortSignal.timeout(SYSTEMD_TIMEOUT_MS);
     const units: string[] = [];
     for (const service of services) units.push(...await os.liftStartPolicy?.(service, isLifted, signal) ?? []);
     const text = units.length === 0

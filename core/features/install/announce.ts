@@ -27,8 +27,8 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
         "scripts. " +
         restart;
     }
-    const isUnseen = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
-    return isUnseen
+    const mayRunUndetected = resources.some(({ address, plugin }) => !address && plugin.check === undefined);
+    return mayRunUndetected
       ? `If the application of group ${name} is already running here, it keeps running for now. ${restart}`
       : [];
   });

@@ -34,11 +34,11 @@ import { contactCluster } from "../apply/first_contact.ts";
 import { preflightAlone } from "../preflight/command.ts";
 import { adoptionNotes, joiningNotes, reinstallationNotes, removalNotes, removalText } from "./announce.ts";
 import { closeFirewall, openFirewall } from "./firewall.ts";
-import { placeExecutable, placeFile } from "./places.ts";
+import { installConfigFiles, installExecutable } from "./places.ts";
 
 const INSTALLER = Deno.build.os === "windows" ? WINDOWS_SERVICE : SYSTEMD;
 /** The timeout for requests to the service manager. */
-const INSTALL_MS = 120_000;
+const INSTALL_TIMEOUT_MS = 120_000;
 
 /** `baton install`. */
 export const install: Command = {
@@ -81,9 +81,9 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const now = options.boolean("now");
     const given = resolve(await configPath(options.string("config")));
     const wasPlaced = existsSync(SYSTEM_FILE);
-    const originals = now ? await placeFile(given) : [];
+    const originals = now ? await installConfigFiles(given) : [];
     const path = now ? SYSTEM_FILE : given;
-    const program = now && FORM === "executable" ? await placeExecutable() : Deno.execPath();
+    const program = now && FORM === "executable" ? await installExecutable() : Deno.execPath();
     // The service runs these files with full privileges, so check them against its account, not the one that runs this
     // command.
     const scripts = FORM === "package" ? [fileURLToPath(Deno.mainModule)] : [];
@@ -105,16 +105,16 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
       ...server === undefined ? [] : ["--server", server],
       ...options.boolean("no-power") ? ["--no-power"] : [],
     ];
-    await INSTALLER.install(ownCommand(["run", "-c", path, ...more], program), AbortSignal.timeout(INSTALL_MS));
+    await INSTALLER.install(ownCommand(["run", "-c", path, ...more], program), AbortSignal.timeout(INSTALL_TIMEOUT_MS));
     const isFirst = await noteInstallation(config);
     if (now) await start(config, options, contact?.isEstablished ? "joins" : isFirst ? "first" : "again", program);
     const moved = options.string("config") === undefined ? originals : [];
     for (const file of moved) await Deno.remove(file);
     // Removes the directory only if it is empty now.
     if (moved.length > 0) await Deno.remove(join(dirname(given), "plugins")).catch(() => {});
-    const whence = moved.length === 0 ? "" : ` (moved from ${dirname(given)})`;
+    const movedFrom = moved.length === 0 ? "" : ` (moved from ${dirname(given)})`;
     const text = now
-      ? `the service "${SERVICE_NAME}" is running with ${path}${whence}, and starts at each boot; next: ` +
+      ? `the service "${SERVICE_NAME}" is running with ${path}${movedFrom}, and starts at each boot; next: ` +
         statusCommand(program)
       : await isRunning()
       ? `the service "${SERVICE_NAME}" is running, and starts at each boot; to use changed options now: baton restart`
@@ -141,7 +141,7 @@ Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
   async run(argv) {
     const options = readOptions("uninstall", argv, uninstall.options);
     needExecutable("uninstall");
-    const signal = AbortSignal.timeout(SERVICE_STOP_MS + INSTALL_MS);
+    const signal = AbortSignal.timeout(SERVICE_STOP_MS + INSTALL_TIMEOUT_MS);
     const status = await AgentClient.find(options, true).then((client) => client.status()).catch(() => undefined);
     const foreign = await INSTALLER.foreign?.(signal);
     // If a package installed the service, it is not removed. Its agent keeps running, so no group stops.
@@ -171,7 +171,7 @@ async function start(
   program: string,
 ): Promise<void> {
   const os = await createOs();
-  const within = () => AbortSignal.timeout(INSTALL_MS);
+  const within = () => AbortSignal.timeout(INSTALL_TIMEOUT_MS);
   const addresses = (await os.nics(within())).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const me = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
   await new Discovery(me, createImds({ endpoint: config.aws.way?.instead?.imds })).find(config, false);
@@ -189,7 +189,7 @@ async function start(
 }
 
 async function isRunning(): Promise<boolean> {
-  const state = (await createOs()).serviceState(SERVICE_NAME, AbortSignal.timeout(INSTALL_MS));
+  const state = (await createOs()).serviceState(SERVICE_NAME, AbortSignal.timeout(INSTALL_TIMEOUT_MS));
   return await state.catch(() => undefined) === "running";
 }
 

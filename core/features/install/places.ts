@@ -18,10 +18,10 @@ import { dropInsOf } from "../apply/drop_in_files.ts";
 import { mayLackDropIns, outlineOf } from "../apply/first_contact.ts";
 import { readIfThere } from "../../os/machine_files.ts";
 
-const HOME = dirname(SYSTEM_FILE);
+const CONFIG_DIR = dirname(SYSTEM_FILE);
 /** The system locations of the executable. The first is for an executable that no package installed. */
 const EXECUTABLES = Deno.build.os === "windows"
-  ? [join(HOME, "baton.exe")]
+  ? [join(CONFIG_DIR, "baton.exe")]
   : ["/usr/local/bin/baton", "/usr/bin/baton"];
 
 /** A `plugins` directory with more files than this must belong to another program. */
@@ -31,7 +31,7 @@ const MAX_DROP_IN_FILES = 1_000;
  * Copies the configuration at `path`, its key and its drop-ins. Never overwrites a file. Returns the originals that may
  * be deleted.
  */
-export async function placeFile(path: string): Promise<string[]> {
+export async function installConfigFiles(path: string): Promise<string[]> {
   const from = dirname(path);
   if (await isSame(path, SYSTEM_FILE)) return [];
   // Tolerate missing drop-ins, because they may be fetched from the cluster later.
@@ -40,15 +40,15 @@ export async function placeFile(path: string): Promise<string[]> {
     return await outlineOf(path, await readConfigText(path)).catch(() => Promise.reject(thrown));
   });
   const other = await neighbourOf(config);
-  if (other !== undefined && from !== HOME) {
+  if (other !== undefined && from !== CONFIG_DIR) {
     throw new UsageError(
       `${path} depends on ${other}, which this command does not copy. Copy ${path} and all the files ` +
-        `that it uses to ${HOME}, then run the command again in ${HOME}`,
+        `that it uses to ${CONFIG_DIR}, then run the command again in ${CONFIG_DIR}`,
     );
   }
   const key = relative(from, config.keyFile);
   const files: [source: string, target: string][] = [[path, SYSTEM_FILE]];
-  if (!key.includes(sep)) files.push([config.keyFile, join(HOME, key)]);
+  if (!key.includes(sep)) files.push([config.keyFile, join(CONFIG_DIR, key)]);
   const missing: [path: string, text: string][] = [];
   for (const [source, target] of files) {
     const [text, there] = await Promise.all([readIfThere(source), readIfThere(target).catch(notAllowed)]);
@@ -58,13 +58,15 @@ export async function placeFile(path: string): Promise<string[]> {
     if (there === undefined) missing.push([target, text]);
     else if (there !== text) throw differs(source, target);
   }
-  const dropIns = from === HOME ? [] : await missingDropIns(join(from, "plugins"));
-  await Deno.mkdir(HOME, { recursive: true, mode: 0o755 }).catch(notAllowed);
+  const dropIns = from === CONFIG_DIR ? [] : await missingDropIns(join(from, "plugins"));
+  await Deno.mkdir(CONFIG_DIR, { recursive: true, mode: 0o755 }).catch(notAllowed);
   for (const [source, target] of dropIns) await copyDropIn(source, target).catch(notAllowed);
   for (const [target, text] of missing) await writePrivate(target, text, { createNew: true }).catch(notAllowed);
-  const apart = await Promise.all(files.map(async ([source, target]) => await isSame(source, target) ? [] : [source]));
-  const used = from === HOME ? [] : Object.keys((await dropInsOf(config)).files);
-  return [...apart.flat(), ...used.map((below) => join(from, "plugins", below))];
+  const distinctSources = await Promise.all(
+    files.map(async ([source, target]) => await isSame(source, target) ? [] : [source]),
+  );
+  const used = from === CONFIG_DIR ? [] : Object.keys((await dropInsOf(config)).files);
+  return [...distinctSources.flat(), ...used.map((below) => join(from, "plugins", below))];
 }
 
 /**
@@ -78,7 +80,7 @@ async function missingDropIns(dir: string): Promise<[source: string, target: str
   }
   const missing: [string, string][] = [];
   for (const name of names) {
-    const [source, target] = [join(dir, name), join(HOME, "plugins", name)];
+    const [source, target] = [join(dir, name), join(CONFIG_DIR, "plugins", name)];
     if (!(await Deno.stat(source).catch(() => undefined))?.isFile) continue;
     if (!existsSync(target)) missing.push([source, target]);
     else if (!(await readFile(source)).equals(await readFile(target).catch(notAllowed))) throw differs(source, target);
@@ -111,19 +113,19 @@ async function isSame(one: string, other: string): Promise<boolean> {
 }
 
 /** Copies this executable to its system location, unless it is already there. Returns the installed path. */
-export async function placeExecutable(): Promise<string> {
-  const [own, place] = [Deno.execPath(), EXECUTABLES[0]!];
+export async function installExecutable(): Promise<string> {
+  const [own, target] = [Deno.execPath(), EXECUTABLES[0]!];
   if (EXECUTABLES.some((one) => relative(one, own) === "")) return own;
-  await Deno.mkdir(dirname(place), { recursive: true }).catch(notAllowed);
+  await Deno.mkdir(dirname(target), { recursive: true }).catch(notAllowed);
   // Write a new file, because a copy on Windows would keep the original's permissions.
-  await Deno.writeFile(`${place}.new`, (await Deno.open(own)).readable, { mode: 0o755 }).catch(notAllowed);
+  await Deno.writeFile(`${target}.new`, (await Deno.open(own)).readable, { mode: 0o755 }).catch(notAllowed);
   // Windows can rename a running program, but not replace it.
-  if (Deno.build.os === "windows") await rename(place, join(HOME, "baton.old")).catch(() => {});
-  await rename(`${place}.new`, place);
+  if (Deno.build.os === "windows") await rename(target, join(CONFIG_DIR, "baton.old")).catch(() => {});
+  await rename(`${target}.new`, target);
   if (isHiddenFromSudo(await readIfThere("/etc/sudoers").catch(() => undefined) ?? "")) {
-    await Deno.symlink(place, EXECUTABLES[1]!).catch(() => {});
+    await Deno.symlink(target, EXECUTABLES[1]!).catch(() => {});
   }
-  return place;
+  return target;
 }
 
 /** Returns whether sudo does not search /usr/local/bin, as on RHEL and its derivatives. */

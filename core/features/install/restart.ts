@@ -126,18 +126,18 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
   )
     .map(({ name }) => name);
   const all = (goalOf: (group: string) => Goal) => awaitGoals(client, groups.map(goalOf), waitMs, options);
-  const asked: string[] = [];
+  const requested: string[] = [];
   try {
     for (const group of groups) {
       // Note the group first, because the request may take effect even if its response is lost.
-      asked.push(group);
+      requested.push(group);
       await client.operate("freeze", { group, forMs: FREEZE_WARNING_MS, reason: `baton restart on ${view.me}` });
     }
     await all((group) => groupGoal(group, { op: "freeze" }));
   } catch (thrown) {
-    for (const group of asked) await client.operate("thaw", { group }).catch(() => {});
+    for (const group of requested) await client.operate("thaw", { group }).catch(() => {});
     const now = await client.status().then(({ view }) => view.groups, () => undefined);
-    const left = asked.filter((group) =>
+    const left = requested.filter((group) =>
       now === undefined || now.some(({ name, frozen }) => name === group && frozen?.ending === false)
     );
     const thaw = left.length === 0
@@ -152,8 +152,8 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
   }
   try {
     await restartAgent();
-    await answers(client, waitMs);
-    await all((group) => foundGoal(group, view.me));
+    await awaitAgent(client, waitMs);
+    await all((group) => detectedGoal(group, view.me));
     for (const group of groups) await client.operate("thaw", { group });
     await all((group) => groupGoal(group, { op: "thaw" }));
   } catch (thrown) {
@@ -168,7 +168,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
 }
 
 /** Waits until the agent responds. The Windows service manager reports a start before that. */
-async function answers(client: RestartParts["client"], waitMs: number): Promise<void> {
+async function awaitAgent(client: RestartParts["client"], waitMs: number): Promise<void> {
   for (const untilMs = performance.now() + waitMs; performance.now() < untilMs;) {
     if (await client.status().then(() => true, () => false)) return;
     await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
@@ -176,7 +176,7 @@ async function answers(client: RestartParts["client"], waitMs: number): Promise<
   await client.status();
 }
 
-function foundGoal(group: string, me: string): Goal {
+function detectedGoal(group: string, me: string): Goal {
   return {
     about: group,
     missing: `the new agent has not detected ${group} as running`,

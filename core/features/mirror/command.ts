@@ -27,9 +27,9 @@ import { mirroredIn, mirrorHome } from "./context.ts";
 import { showProgress, showStatus, type Side, sidesOf, sideText } from "./status.ts";
 
 /** The timeout for a task. */
-const TASK_MS = 600_000;
+const TASK_TIMEOUT_MS = 600_000;
 /** The timeout for following a synchronization: a week is enough for 5 TiB at the slowest rate. */
-const FOLLOW_MS = 7 * 86_400_000;
+const FOLLOW_TIMEOUT_MS = 7 * 86_400_000;
 
 /** `baton mirror`. */
 export const mirror: Command = {
@@ -96,10 +96,10 @@ Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
     for (const flag of word === "create" ? [] : ["keep-data", "overwrite"]) {
       if (options.boolean(flag)) throw new UsageError(`--${flag} is valid only with baton mirror create`);
     }
-    const work = async (found: Found) => {
+    const work = async (found: SelectedMirror) => {
       const { context } = found;
       const output = victim !== undefined
-        ? await giveUp(victim, found, options)
+        ? await discardWrites(victim, found, options)
         : task && [await execute(task, context, options)];
       if (options.boolean("follow")) {
         const end = await showProgress(context, options.boolean("json") ? () => {} : printToStderr);
@@ -109,7 +109,7 @@ Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
       else printDone(options, { about: context.name, state: "done", text: output.join("\n") });
     };
     await withMirror(name, options, work).catch((thrown) => {
-      if (!(thrown instanceof Announced)) throw thrown;
+      if (!(thrown instanceof DryRunExit)) throw thrown;
       printResult(options, { will: thrown.message }, () => folded(thrown.message));
     });
     return 0;
@@ -117,18 +117,18 @@ Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
 };
 
 /** The mirror that a command is about. */
-interface Found {
+interface SelectedMirror {
   context: PluginContext<MirrorDiskOptions>;
   ec2: PluginContext["ec2"];
   sides(): Promise<Side[]>;
 }
 
 /** Thrown to end a dry run. The message says what would be done. */
-class Announced extends Error {}
+class DryRunExit extends Error {}
 
 /** Prints what will be done. Without `--yes`, throws a {@linkcode UsageError} with that text. */
 function announce(will: string, options: Options): void {
-  if (options.boolean("dry-run")) throw new Announced(will);
+  if (options.boolean("dry-run")) throw new DryRunExit(will);
   if (!options.boolean("yes")) {
     throw new UsageError(
       "nothing was done, because confirmation is required. Review the following, and then repeat the command " +
@@ -138,7 +138,7 @@ function announce(will: string, options: Options): void {
   printToStderr(folded(will));
 }
 
-async function execute(task: MirrorTask, context: Found["context"], options: Options): Promise<string> {
+async function execute(task: MirrorTask, context: SelectedMirror["context"], options: Options): Promise<string> {
   const other = context.mirror!.servers.find(({ name }) => name !== context.server)!.name;
   const consent = {
     keepData: options.boolean("keep-data"),
@@ -163,7 +163,11 @@ async function hasAllData(agent: Pick<AgentClient, "status">, group: string, ser
 }
 
 /** Does this server's part of discarding the writes of `victim`. Returns what was done. */
-async function giveUp(victim: string, { context, ec2, sides }: Found, options: Options): Promise<string[]> {
+async function discardWrites(
+  victim: string,
+  { context, ec2, sides }: SelectedMirror,
+  options: Options,
+): Promise<string[]> {
   const servers = context.mirror!.servers.map((server) => server.name);
   if (!servers.includes(victim)) {
     throw new UsageError(
@@ -187,7 +191,7 @@ async function giveUp(victim: string, { context, ec2, sides }: Found, options: O
     snapshots.push(await waiting.for("EC2", () => takeSnapshot(one, context.name, ec2, context.signal)));
   }
   const keeper = servers.find((server) => server !== victim)!;
-  await agree(await AgentClient.find(options), context.group!, keeper, victim);
+  await approveDiscard(await AgentClient.find(options), context.group!, keeper, victim);
   return [
     ...snapshots,
     `the replica on ${keeper} is now the authoritative copy for group ${context.group}`,
@@ -199,7 +203,7 @@ async function giveUp(victim: string, { context, ec2, sides }: Found, options: O
  * Gets the cluster's approval for `keeper` to run the group without the writes that only `victim` has. Throws a
  * {@linkcode WorkError} if it is refused, for example because the voters know that `victim` has the latest data.
  */
-export async function agree(
+export async function approveDiscard(
   agent: Pick<AgentClient, "status" | "operate">,
   group: string,
   keeper: string,
@@ -213,7 +217,7 @@ export async function agree(
 async function withMirror(
   name: string | undefined,
   options: Options,
-  work: (found: Found) => Promise<void>,
+  work: (found: SelectedMirror) => Promise<void>,
 ): Promise<void> {
   const config = await openConfig(options.string("config"));
   const found = config.groups.flatMap((group) => {
@@ -232,7 +236,7 @@ async function withMirror(
     );
   }
   const os = await createOs();
-  const signal = AbortSignal.timeout(options.boolean("follow") ? FOLLOW_MS : TASK_MS);
+  const signal = AbortSignal.timeout(options.boolean("follow") ? FOLLOW_TIMEOUT_MS : TASK_TIMEOUT_MS);
   const addresses = (await os.nics(signal)).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, options.string("server"));
   const { group, resource } = chosen;
@@ -250,7 +254,7 @@ async function withMirror(
       type === "mirror-disk" && options.get(server)?.mirror === resource.name
     )?.name;
     await work({
-      context: contexts.of(subject, signal) as unknown as Found["context"],
+      context: contexts.of(subject, signal) as unknown as SelectedMirror["context"],
       ec2,
       sides: async () => await sidesOf(await AgentClient.find(options), { ...subject, monitor }),
     });

@@ -22,14 +22,14 @@ import { localTime } from "../../base/local_time.ts";
 /** The polling interval while nothing changes in the mirror's directory. Each poll spawns processes. */
 const POLL_INTERVAL_MS = 5_000;
 /** The interval at which missing parts of the mirror are brought up. */
-const KEEP_UP_MS = 15_000;
+const BRING_UP_INTERVAL_MS = 15_000;
 /** The delay before an order is retried. */
-const AGAIN_MS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 /** The timeout for a poll or an order. */
-const CALL_MS = 15_000;
-const BRING_UP_MS = 120_000;
+const CALL_TIMEOUT_MS = 15_000;
+const BRING_UP_TIMEOUT_MS = 120_000;
 /** The time within which a handler must exit after its request was granted. */
-const ENDED_MS = 5_000;
+const HANDLER_EXIT_TIMEOUT_MS = 5_000;
 
 type Mirror = MirroredData<PluginContext>;
 
@@ -47,17 +47,17 @@ export interface ReplicaRunnerParts {
 }
 
 /** A period in which the mirror holds back writes, because it has lost the other replica. */
-interface Hold {
+interface WriteHold {
   number: number;
   lostAt: string;
   /** The ids of the handlers that have requested to resume writes (`questions.ts`). */
-  asked: readonly string[];
+  handlerIds: readonly string[];
 }
 
 /** Runs the mirror of one group. */
 export class ReplicaRunner {
   #resource: ResourceConfig;
-  #hold: Hold | undefined;
+  #hold: WriteHold | undefined;
   /** The number of holds so far. */
   #holds = 0;
   #volume = "";
@@ -66,7 +66,7 @@ export class ReplicaRunner {
   /** A call -> its latest failure, which is reported once. */
   readonly #failures = new Map<unknown, string>();
   #polls: Promise<unknown> = Promise.resolve();
-  #soon = new AbortController();
+  #pollSoon = new AbortController();
   #bringUpSoon = new AbortController();
 
   constructor(private readonly parts: ReplicaRunnerParts) {
@@ -84,7 +84,7 @@ export class ReplicaRunner {
     await resumeRequests.open();
     try {
       await Promise.all([
-        resumeRequests.watch(() => this.#soon.abort(), signal),
+        resumeRequests.watch(() => this.#pollSoon.abort(), signal),
         this.#keepUp(signal),
         this.#keepPolling(signal),
       ]);
@@ -101,9 +101,9 @@ export class ReplicaRunner {
   /** Resumes the writes that the mirror holds back in hold number `held`. A later hold needs its own order. */
   async resumeWrites(held: number, signal: AbortSignal): Promise<void> {
     while (this.#hold?.number === held && !signal.aborted) {
-      await this.parts.resumeRequests.allow(this.#hold.asked, ENDED_MS, signal);
-      await this.#next(() => this.#release(held, signal));
-      if (this.#hold?.number === held) await elapsed(AGAIN_MS, signal);
+      await this.parts.resumeRequests.allow(this.#hold.handlerIds, HANDLER_EXIT_TIMEOUT_MS, signal);
+      await this.#enqueue(() => this.#release(held, signal));
+      if (this.#hold?.number === held) await elapsed(RETRY_DELAY_MS, signal);
     }
   }
 
@@ -114,14 +114,14 @@ export class ReplicaRunner {
   async #release(held: number, signal: AbortSignal): Promise<void> {
     await this.#pollNow(signal);
     if (this.#hold?.number !== held || signal.aborted) return;
-    await this.#call(resumeWrites, CALL_MS, signal);
+    await this.#call(resumeWrites, CALL_TIMEOUT_MS, signal);
     await this.#pollNow(signal);
   }
 
   /** Marks the local replica as outdated. If that changes nothing, the next poll lets the engine decide again. */
   async outdate(signal: AbortSignal): Promise<void> {
     const before = this.#reported;
-    await this.#call(outdate, CALL_MS, signal);
+    await this.#call(outdate, CALL_TIMEOUT_MS, signal);
     await this.#poll(signal);
     // The mirror may not have noticed yet that the other replica is lost. The engine issues an order only once per
     // report.
@@ -132,25 +132,25 @@ export class ReplicaRunner {
     await this.parts.cleared;
     while (!signal.aborted) {
       this.#bringUpSoon = new AbortController();
-      await this.#call(bringUp, BRING_UP_MS, signal);
-      await elapsed(KEEP_UP_MS, AbortSignal.any([signal, this.#bringUpSoon.signal]));
+      await this.#call(bringUp, BRING_UP_TIMEOUT_MS, signal);
+      await elapsed(BRING_UP_INTERVAL_MS, AbortSignal.any([signal, this.#bringUpSoon.signal]));
     }
   }
 
   async #keepPolling(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#soon = new AbortController();
+      this.#pollSoon = new AbortController();
       await this.#poll(signal);
-      await elapsed(POLL_INTERVAL_MS, AbortSignal.any([signal, this.#soon.signal]));
+      await elapsed(POLL_INTERVAL_MS, AbortSignal.any([signal, this.#pollSoon.signal]));
     }
   }
 
   #poll(signal: AbortSignal): Promise<unknown> {
-    return this.#next(() => this.#pollNow(signal));
+    return this.#enqueue(() => this.#pollNow(signal));
   }
 
   /** Runs `work` after all earlier polls, and before all later ones. */
-  #next(work: () => Promise<void>): Promise<unknown> {
+  #enqueue(work: () => Promise<void>): Promise<unknown> {
     return this.#polls = this.#polls.then(work);
   }
 
@@ -158,18 +158,18 @@ export class ReplicaRunner {
     const { resumeRequests } = this.parts;
     while (!signal.aborted) {
       const before = await resumeRequests.pending();
-      const seen = await this.#call(readState, CALL_MS, signal);
-      const asked = await resumeRequests.pending();
+      const seen = await this.#call(readState, CALL_TIMEOUT_MS, signal);
+      const handlerIds = await resumeRequests.pending();
       if (signal.aborted) return;
-      if (asked.every((id) => before.includes(id))) return this.#report(seen, asked);
+      if (handlerIds.every((id) => before.includes(id))) return this.#report(seen, handlerIds);
     }
   }
 
-  #report(state: CopyLook | undefined, asked: readonly string[]): void {
-    const known = this.#hold?.asked ?? [];
-    if (asked.some((id) => !known.includes(id)) || (state?.frozen && !this.#hold)) {
-      this.#hold = { number: ++this.#holds, lostAt: localTime(Date.now()), asked };
-    } else if (state && !state.frozen && asked.length === 0) this.#hold = undefined;
+  #report(state: CopyLook | undefined, handlerIds: readonly string[]): void {
+    const known = this.#hold?.handlerIds ?? [];
+    if (handlerIds.some((id) => !known.includes(id)) || (state?.frozen && !this.#hold)) {
+      this.#hold = { number: ++this.#holds, lostAt: localTime(Date.now()), handlerIds };
+    } else if (state && !state.frozen && handlerIds.length === 0) this.#hold = undefined;
     this.#volume = state?.volume ?? this.#volume;
     // No poll has succeeded yet. Peers reject a heartbeat without a volume name, and would take a made-up one for a new
     // volume.

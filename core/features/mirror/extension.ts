@@ -19,7 +19,7 @@ export function extend({ parts, groups, contexts, background, handle, journal, s
       ...{ server, keys, contexts, background, handle, record: journal.record, signal },
     }),
   );
-  const recoverMirror = async (asked: MirrorRecovery) =>
-    (await import("./recover_apart.ts")).recoverApart({ ...parts, url: parts.url ?? "" }, asked);
+  const recoverMirror = async (recovery: MirrorRecovery) =>
+    (await import("./recover_apart.ts")).recoverInChildProcess({ ...parts, url: parts.url ?? "" }, recovery);
   return { api: { recoverMirror } };
 }

@@ -38,7 +38,7 @@ export interface MirrorsParts {
 export class Mirrors implements Replicas {
   readonly #runners = new Map<string, ReplicaRunner>();
   readonly #cleared = Promise.withResolvers<void>();
-  #clears = false;
+  #isClearingStarted = false;
 
   constructor(private readonly parts: MirrorsParts) {}
 
@@ -67,8 +67,8 @@ export class Mirrors implements Replicas {
    */
   run(group: string): void {
     const { background, signal } = this.parts;
-    if (!this.#clears) background.spawn(this.#clear());
-    this.#clears = true;
+    if (!this.#isClearingStarted) background.spawn(this.#clear());
+    this.#isClearingStarted = true;
     const runner = this.#runners.get(group);
     if (runner) background.spawn(runner.run(signal));
   }
@@ -77,7 +77,7 @@ export class Mirrors implements Replicas {
     const { config: { stateDir }, contexts, record, signal } = this.parts;
     await clearRemoved({
       directory: join(stateDir, "mirrors"),
-      isNamed: (name) => contexts.mirrors.has(name),
+      isConfigured: (name) => contexts.mirrors.has(name),
       exec: (command, within) => contexts.os.exec(command, { signal: within }),
       record,
       signal,
@@ -113,16 +113,16 @@ export class Mirrors implements Replicas {
 const REMOVAL = Deno.build.os === "windows" ? REMOVAL_BATCH : REMOVAL_FILE;
 
 /** The delay before a failed removal is retried. */
-const AGAIN_MS = 15_000;
+const RETRY_DELAY_MS = 15_000;
 /** The timeout for one removal. */
-const REMOVE_MS = 60_000;
+const REMOVE_TIMEOUT_MS = 60_000;
 
 /** What {@linkcode clearRemoved} needs. */
 export interface RemovedMirrors {
   /** The directory that has a subdirectory for each mirror. */
   directory: string;
   /** Returns whether the current configuration has a mirror of this name on this server. */
-  isNamed(name: string): boolean;
+  isConfigured(name: string): boolean;
   exec(command: [string, ...string[]], signal: AbortSignal): Promise<ExecResult>;
   record(reasons: readonly Reason[]): void;
   signal: AbortSignal;
@@ -137,9 +137,9 @@ export async function clearRemoved(parts: RemovedMirrors): Promise<void> {
   const failures = new Map<string, string>();
   do {
     let left = false;
-    for (const name of await formerIn(parts)) {
+    for (const name of await removedMirrorNames(parts)) {
       try {
-        await bounded(signal, REMOVE_MS, (within) => remove(name, parts, within));
+        await bounded(signal, REMOVE_TIMEOUT_MS, (within) => remove(name, parts, within));
         record([info({ kind: "mirror-removed", name })]);
       } catch (thrown) {
         if (signal.aborted) return;
@@ -151,7 +151,7 @@ export async function clearRemoved(parts: RemovedMirrors): Promise<void> {
       }
     }
     if (!left) return;
-  } while (await elapsed(AGAIN_MS, signal));
+  } while (await elapsed(RETRY_DELAY_MS, signal));
 }
 
 async function remove(name: string, { directory, exec }: RemovedMirrors, signal: AbortSignal): Promise<void> {
@@ -168,11 +168,11 @@ async function remove(name: string, { directory, exec }: RemovedMirrors, signal:
   );
 }
 
-async function formerIn({ directory, isNamed }: RemovedMirrors): Promise<string[]> {
+async function removedMirrorNames({ directory, isConfigured }: RemovedMirrors): Promise<string[]> {
   const names: string[] = [];
   try {
     for await (const { name } of Deno.readDir(directory)) {
-      if (isNamed(name)) continue;
+      if (isConfigured(name)) continue;
       const left = await Deno.stat(join(directory, name, REMOVAL)).catch(() => null);
       if (left?.isFile) names.push(name);
     }

@@ -9,14 +9,14 @@ import { join } from "node:path";
 import { onAbort } from "../../base/callbacks.ts";
 import { elapsed } from "../../base/deadline.ts";
 
-const ASKED = "asked.";
-const YES = "yes.";
+const REQUEST_PREFIX = "asked.";
+const GRANT_PREFIX = "yes.";
 
 /** The polling interval while waiting for a handler to exit. */
 const EXIT_POLL_INTERVAL_MS = 20;
 
 /** The polling interval for requests if the directory can't be watched. */
-const UNWATCHED_MS = 200;
+const FALLBACK_POLL_INTERVAL_MS = 200;
 
 /** The requests of one mirror's handlers to resume writes. */
 export class ResumeRequests {
@@ -39,7 +39,7 @@ export class ResumeRequests {
     const ids: string[] = [];
     try {
       for await (const { name } of Deno.readDir(this.directory)) {
-        if (name.startsWith(ASKED)) ids.push(name.slice(ASKED.length));
+        if (name.startsWith(REQUEST_PREFIX)) ids.push(name.slice(REQUEST_PREFIX.length));
       }
     } catch {
       return [];
@@ -51,14 +51,14 @@ export class ResumeRequests {
   async allow(ids: readonly string[], withinMs: number, signal: AbortSignal): Promise<void> {
     for (const id of ids) {
       // On a full disk the response can't be written. The runner then resumes writes on the mirror directly.
-      await Deno.writeTextFile(join(this.directory, YES + id), "", { mode: 0o600 }).catch(() => {});
+      await Deno.writeTextFile(join(this.directory, GRANT_PREFIX + id), "", { mode: 0o600 }).catch(() => {});
     }
     const untilMs = performance.now() + withinMs;
     while (performance.now() < untilMs && (await this.pending()).some((id) => ids.includes(id))) {
       if (!await elapsed(EXIT_POLL_INTERVAL_MS, signal)) return;
     }
     // A handler that gave up at this very moment has not consumed its response.
-    for (const id of ids) await this.#remove(YES + id);
+    for (const id of ids) await this.#remove(GRANT_PREFIX + id);
   }
 
   /** Calls `changed` whenever something in the directory changes, until `signal` aborts. */
@@ -68,7 +68,7 @@ export class ResumeRequests {
       watcher = Deno.watchFs(this.directory, { recursive: false });
     } catch {
       // The system limits the number of watches, so fall back to polling.
-      while (await elapsed(UNWATCHED_MS, signal)) if ((await this.pending()).length > 0) changed();
+      while (await elapsed(FALLBACK_POLL_INTERVAL_MS, signal)) if ((await this.pending()).length > 0) changed();
       return;
     }
     const off = onAbort("the end of a directory watch", signal, () => watcher.close());

@@ -13,43 +13,51 @@ import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";
 
 /** Longer than the command's own timeout. */
-const COMMAND_MS = 11 * 60_000;
+const COMMAND_TIMEOUT_MS = 11 * 60_000;
 
 /** The groups whose recovery is in progress. */
 const recovering = new Set<string>();
 
 /** The agent that runs the command. `url`: its API endpoint. */
-export interface Typist {
+export interface CallingAgent {
   config: ClusterConfig;
   server: string;
   url: string;
 }
 
 /** Returns what the command has done, or would do. Throws a {@linkcode Refused} with its error message if it fails. */
-export async function recoverApart({ config, server, url }: Typist, asked: MirrorRecovery): Promise<string> {
-  const group = config.groups.find(({ name }) => name === asked.group);
+export async function recoverInChildProcess(
+  { config, server, url }: CallingAgent,
+  recovery: MirrorRecovery,
+): Promise<string> {
+  const group = config.groups.find(({ name }) => name === recovery.group);
   if (group === undefined || mirroredIn(group) === undefined) {
     throw new Refused(
       409,
-      `the group "${asked.group}" ${group === undefined ? "does not exist" : "has no mirror disk"}`,
+      `the group "${recovery.group}" ${group === undefined ? "does not exist" : "has no mirror disk"}`,
     );
   }
   const args = [
-    ...["mirror", "recover", group.name, "--json", asked.dryRun ? "--dry-run" : "--yes"],
+    ...["mirror", "recover", group.name, "--json", recovery.dryRun ? "--dry-run" : "--yes"],
     ...[`--config=${config.path}`, `--server=${server}`, `--url=${url}`],
-    ...asked.discard === undefined ? [] : [`--discard=${asked.discard}`, ...asked.snapshot ? [] : ["--no-snapshot"]],
+    ...recovery.discard === undefined
+      ? []
+      : [`--discard=${recovery.discard}`, ...recovery.snapshot ? [] : ["--no-snapshot"]],
   ];
   if (recovering.has(group.name)) {
     throw new Refused(409, `a recovery of ${group.name} is still running on this server; see baton mirror status`);
   }
   recovering.add(group.name);
-  const signal = AbortSignal.timeout(COMMAND_MS);
+  const signal = AbortSignal.timeout(COMMAND_TIMEOUT_MS);
   // The command needs the agent's environment to reach AWS, and names this user as the operator in its requests.
-  const env = { ...Deno.env.toObject(), SUDO_USER: asked.by };
+  const env = { ...Deno.env.toObject(), SUDO_USER: recovery.by };
   const { status, stdout } = await exec(ownCommand(args, ownProgram()), { env, signal, spared: true }).catch(
     (error) => {
       throw signal.aborted
-        ? new Refused(409, `the recovery did not finish within ${duration(COMMAND_MS)}; see baton mirror status`)
+        ? new Refused(
+          409,
+          `the recovery did not finish within ${duration(COMMAND_TIMEOUT_MS)}; see baton mirror status`,
+        )
         : error;
     },
   ).finally(() => recovering.delete(group.name));

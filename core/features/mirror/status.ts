@@ -16,14 +16,14 @@ import type { Options } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { folded } from "../../base/style.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import { askedHistory } from "../history/client.ts";
-import { MOST_RECORDS } from "../history/questions.ts";
+import { fetchHistory } from "../history/client.ts";
+import { MAX_RECORDS_PER_RESPONSE } from "../history/questions.ts";
 import { reasonIn } from "../history/story/serving.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
 /** The minimum interval between two lines of progress. */
-const LINE_MS = 5_000;
+const PROGRESS_INTERVAL_MS = 5_000;
 
 /**
  * Prints the progress of a synchronization or verification until it ends. Returns a short description of the final
@@ -32,7 +32,7 @@ const LINE_MS = 5_000;
 export async function showProgress(context: Context, report: (line: string) => void): Promise<string> {
   let reportedMs = -Infinity;
   await follow(context, (state) => {
-    if (performance.now() - reportedMs < LINE_MS) return;
+    if (performance.now() - reportedMs < PROGRESS_INTERVAL_MS) return;
     reportedMs = performance.now();
     const { samePercent, remainingKiB } = judge(state);
     report(
@@ -46,13 +46,13 @@ export async function showProgress(context: Context, report: (line: string) => v
 }
 
 /** Prints the state. `fetchSides` is called only if the replicas are not connected. */
-export async function showStatus(context: Context, options: Options, askSides: () => Promise<Side[]>): Promise<void> {
+export async function showStatus(context: Context, options: Options, fetchSides: () => Promise<Side[]>): Promise<void> {
   const state = await readState(context);
   const judgement = judge(state, await areApart(context, state));
   const { status, own, other, message, remainingKiB, samePercent } = judgement;
   const { name, server, mirror } = context;
   const peer = mirror!.servers.find((each) => each.name !== server)!.name;
-  const sides = state === undefined || state.peer.connection === "Connected" ? [] : await askSides();
+  const sides = state === undefined || state.peer.connection === "Connected" ? [] : await fetchSides();
   printResult(options, { mirror: name, server, peer, ...judgement, sides, drbd: state ?? null }, () =>
     [
       `Mirror ${name}: ${status}`,
@@ -86,7 +86,7 @@ export async function sidesOf(
 ): Promise<Side[]> {
   try {
     const { statuses } = await agent.statuses();
-    const { records } = await askedHistory(agent, { servers, limit: MOST_RECORDS });
+    const { records } = await fetchHistory(agent, { servers, limit: MAX_RECORDS_PER_RESPONSE });
     const changes = records.flatMap((record) => {
       const reason = reasonIn(record);
       return reason?.kind === "data-current" && reason.group === group ? [{ ...reason, sinceMs: record.wallMs }] : [];

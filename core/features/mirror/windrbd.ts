@@ -14,11 +14,11 @@ import { filesOf } from "../../plugin/files.ts";
 import { printToStderr } from "../../cli/command.ts";
 
 /** Longer than any of the command's own timeouts. */
-const LIMIT_MS = 600_000;
+const COMMAND_TIMEOUT_MS = 600_000;
 
 /** Runs the command. Returns the exit status. */
 export async function main([directory = "", event = "", argument]: readonly string[]): Promise<number> {
-  const signal = AbortSignal.timeout(LIMIT_MS);
+  const signal = AbortSignal.timeout(COMMAND_TIMEOUT_MS);
   const parts: HelperParts = {
     directory,
     name: basename(directory),

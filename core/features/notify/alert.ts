@@ -42,7 +42,7 @@ export interface Notification {
 }
 
 /** An event that could not be delivered for this long is dropped. */
-export const EVENT_MS = 3_600_000;
+export const EVENT_TTL_MS = 3_600_000;
 
 /** A higher number is more urgent. */
 export const URGENCY: Readonly<Record<Severity, number>> = { notice: 0, warning: 1, critical: 2 };

@@ -7,7 +7,7 @@
 import type { JournalLine } from "../../agent/journal.ts";
 import { authorOf } from "../../problems/place.ts";
 import type { Seen } from "../../problems/seen.ts";
-import { type Alert, EVENT_MS } from "./alert.ts";
+import { type Alert, EVENT_TTL_MS } from "./alert.ts";
 
 /** A failover or move to this server that is in progress: it has acquired the group, which is not online yet. */
 export interface Arrival {
@@ -31,7 +31,7 @@ export interface EventsParts {
 type Won = JournalLine & { kind: "won" };
 
 /** Reads the entries of one journal in order, and turns them into events. */
-export class Events {
+export class EventDetector {
   readonly #arrivals: Map<string, Arrival>;
   /** Group -> the latest version of its intent (the requested state) under which it was seen online. */
   readonly #ranUnder = new Map<string, number>();
@@ -78,18 +78,18 @@ export class Events {
 
   #won(line: Won): void {
     const { group, epoch = 0, text, time } = line;
-    const kind = line.cause === "failover" ? this.#fromAnother(line) : line.cause;
+    const kind = line.cause === "failover" ? this.#classify(line) : line.cause;
     if (kind !== "start") return void this.#arrivals.set(group, { group, kind, epoch, text, time });
     // A start that is tried again, perhaps by the next agent, still completes the failover.
     const before = this.#arrivals.get(group);
-    if (before && Date.parse(time) - Date.parse(before.time) > EVENT_MS) this.#arrivals.delete(group);
+    if (before && Date.parse(time) - Date.parse(before.time) > EVENT_TTL_MS) this.#arrivals.delete(group);
   }
 
   /**
    * Classifies an acquisition. The engine's cause is `failover` whenever another server had the group before, but a
    * notification says so only if something failed.
    */
-  #fromAnother({ group: name, why }: Won): Arrival["kind"] | "start" {
+  #classify({ group: name, why }: Won): Arrival["kind"] | "start" {
     const before = why.kind === "chosen" ? why.before : null;
     const group = this.parts.view().groups.find((one) => one.name === name);
     if (before?.kind !== "released" || group === undefined) return "failover";
@@ -103,14 +103,14 @@ export class Events {
 }
 
 /** The final actions after which this agent can no longer send notifications. */
-const ENDS: Readonly<Record<string, { does: string; back: string }>> = {
+const TERMINAL_ACTIONS: Readonly<Record<string, { does: string; back: string }>> = {
   "stop-service": { does: "is stopping its agent", back: "start its agent" },
   "shutdown": { does: "is shutting down", back: "power the server on" },
   "reboot": { does: "is rebooting", back: "check that the server has come back" },
 };
 
 function finalAction({ action, server, text, time }: JournalLine & { kind: "final-action" }): Alert | undefined {
-  const end = ENDS[action];
+  const end = TERMINAL_ACTIONS[action];
   return end && {
     key: `final-action/server/${server}/${time}`,
     status: "event",

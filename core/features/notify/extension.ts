@@ -11,12 +11,12 @@ import { handler } from "../../agent/channel/question.ts";
 import { faultText } from "../../agent/fault_text.ts";
 import { atMost } from "../../base/deadline.ts";
 import { info, warning } from "../../cluster/reasons.ts";
-import { NO_MEMORY, StoredMemory } from "./memory.ts";
+import { EMPTY_STATE, SavedStateStore } from "./memory.ts";
 import type { Notifier } from "./notifier.ts";
 import { receiverRpc } from "./question.ts";
 
 /** The time allowed for saving the notifier's state when the agent stops. */
-const KEEP_MS = 1_000;
+const SAVE_TIMEOUT_MS = 1_000;
 
 /**
  * Creates the agent extension that sends notifications. An error in the notifier is logged, and does not stop the
@@ -40,31 +40,31 @@ export function extend(agent: ExtensionHost): Extension {
     const { Notifier } = await import("./notifier.ts");
     const { openSender } = await import("./senders/mod.ts");
     const path = join(parts.config.stateDir, "notifications.json");
-    const kept = new StoredMemory({ read: () => textIn(path), replace: (text) => replaceSynced(path, text) });
-    const memory = await kept.recall().catch((thrown) => {
+    const stateStore = new SavedStateStore({ read: () => textIn(path), replace: (text) => replaceSynced(path, text) });
+    const savedState = await stateStore.load().catch((thrown) => {
       agent.journal.warn({ kind: "notifications-forgotten", path, message: faultText(thrown) });
-      return NO_MEMORY;
+      return EMPTY_STATE;
     });
     if (signal.aborted) return;
-    const made = notifier = new Notifier(
+    const created = notifier = new Notifier(
       {
         server,
         config: () => parts.config,
         view: () => agent.view(),
         ask: agent.ask,
         askedToLeave: (other) => engine.state().peers.get(other)?.heartbeat?.askedToLeave === true,
-        memory,
-        keep: (memory) => kept.keep(memory),
+        savedState,
+        save: (savedState) => stateStore.save(savedState),
         openSender: ({ to }) => openSender(to, os, parts.config.aws),
         onTrouble,
       },
       signal,
       (work) => void background.spawn(work),
     );
-    const running = made.run();
+    const running = created.run();
     // A group may have failed over to this server while the notifier was loading.
-    if (fromStart) agent.journal.recent().forEach((line) => made.readLine(line));
-    agent.journal.onLine((line) => made.readLine(line));
+    if (fromStart) agent.journal.recent().forEach((line) => created.readLine(line));
+    agent.journal.onLine((line) => created.readLine(line));
     await running;
   };
   // An agent without receivers never loads the notifier.
@@ -74,14 +74,14 @@ export function extend(agent: ExtensionHost): Extension {
     background.spawn(run(fromStart));
   };
   return {
-    handlers: [handler(receiverRpc, (asked, { server }) => notifier?.answer(asked, server) ?? null)],
+    handlers: [handler(receiverRpc, (request, { server }) => notifier?.handleRpc(request, server) ?? null)],
     start: () => begin(true),
     reconfigured: () => begin(false),
-    beforeFinalAction: async () => await notifier?.farewell(),
+    beforeFinalAction: async () => await notifier?.flushBeforeExit(),
     // The other servers report the remaining problems, and the next agent reports the undelivered events.
-    async end(inOrder) {
+    async end(gracefully) {
       stop.abort();
-      if (inOrder && notifier) await atMost(KEEP_MS, notifier.keep());
+      if (gracefully && notifier) await atMost(SAVE_TIMEOUT_MS, notifier.save());
     },
   };
 }

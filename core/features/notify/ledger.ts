@@ -33,7 +33,7 @@ export interface SharedLedger {
 }
 
 /** How long a resolved problem is remembered, so that servers that were away learn of it. */
-const KEEP_MS = 3_600_000;
+const RESOLVED_RETENTION_MS = 3_600_000;
 
 /** The ledger of one receiver. Times are in milliseconds on a monotonic clock. */
 export class Ledger {
@@ -61,7 +61,7 @@ export class Ledger {
   }
 
   /** Notes which inherited problems this agent still can't judge. */
-  settle(isUnsure: (alert: Alert) => boolean): void {
+  updateInherited(isUnsure: (alert: Alert) => boolean): void {
     for (const [key, one] of this.#inherited) {
       one.unsure &&= !this.#seen.has(key) && isUnsure(one.alert);
       if (!one.unsure && this.#entries.has(key)) this.#inherited.delete(key);
@@ -77,7 +77,7 @@ export class Ledger {
     }
     for (const [key, { lastMs }] of this.#seen) if (nowMs - lastMs > this.afterMs) this.#seen.delete(key);
     for (const [key, { alert, atMs }] of this.#entries) {
-      if (alert.status === "resolved" && nowMs - atMs > KEEP_MS) this.#entries.delete(key);
+      if (alert.status === "resolved" && nowMs - atMs > RESOLVED_RETENTION_MS) this.#entries.delete(key);
     }
   }
 
@@ -111,15 +111,15 @@ export class Ledger {
     const over = this.#open().filter(({ key }) =>
       !this.#seen.has(key) && !elsewhere.has(key) && !this.#inherited.get(key)?.unsure
     );
-    return [...this.news(this.afterMs), ...over.map((alert): Alert => ({ ...alert, status: "resolved" }))];
+    return [...this.newOrWorse(this.afterMs), ...over.map((alert): Alert => ({ ...alert, status: "resolved" }))];
   }
 
   /** Returns the problems that are new or worse, and have lasted for `afterMs`. */
-  news(afterMs: number): Alert[] {
+  newOrWorse(afterMs: number): Alert[] {
     return [...this.#seen.values()].filter(({ alert, firstMs, lastMs }) => {
       const lastSent = this.#entries.get(alert.key)?.alert;
-      const isNews = lastSent?.status !== "firing" || URGENCY[alert.severity] > URGENCY[lastSent.severity];
-      return isNews && lastMs === this.#nowMs && lastMs - firstMs >= afterMs;
+      const isNewOrWorse = lastSent?.status !== "firing" || URGENCY[alert.severity] > URGENCY[lastSent.severity];
+      return isNewOrWorse && lastMs === this.#nowMs && lastMs - firstMs >= afterMs;
     }).map(({ alert }) => alert);
   }
 

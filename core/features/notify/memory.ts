@@ -15,25 +15,25 @@ import { schemaOf } from "../../agent/schema_of.ts";
 const FORMAT = 1;
 
 /** The saved state of one receiver. */
-export interface Remembered extends OpenProblems {
+export interface SavedReceiverState extends OpenProblems {
   /** The events that were not delivered to it yet. */
   events: Alert[];
 }
 
 /** The saved state of the notifier. `arrivals`: the failovers and moves to this server that were in progress. */
-export interface Memory {
+export interface SavedState {
   arrivals: Arrival[];
-  receivers: (Remembered & { name: string })[];
+  receivers: (SavedReceiverState & { name: string })[];
 }
 
 /** Access to the state file. */
-export interface MemoryFile {
+export interface SavedStateFile {
   /** Resolves with null if there is none. */
   read(): Promise<string | null>;
   replace(text: string): Promise<void>;
 }
 
-const schema = schemaOf<Memory, ".receivers.events.status">()(z.object({
+const schema = schemaOf<SavedState, ".receivers.events.status">()(z.object({
   arrivals: z.array(
     z.object({
       group: z.string(),
@@ -52,20 +52,20 @@ const schema = schemaOf<Memory, ".receivers.events.status">()(z.object({
 }));
 
 /** The state of an agent that has no state file. */
-export const NO_MEMORY: Memory = { arrivals: [], receivers: [] };
+export const EMPTY_STATE: SavedState = { arrivals: [], receivers: [] };
 
 /** Keeps the state file up to date. */
-export class StoredMemory {
+export class SavedStateStore {
   #written = "";
   #wanted = "";
   #writing: Promise<void> | null = null;
 
-  constructor(private readonly file: MemoryFile) {}
+  constructor(private readonly file: SavedStateFile) {}
 
   /** Reads the state. Throws if the file can't be used. */
-  async recall(): Promise<Memory> {
+  async load(): Promise<SavedState> {
     const text = await this.file.read();
-    if (text === null) return NO_MEMORY;
+    if (text === null) return EMPTY_STATE;
     const read = JSON.parse(text);
     if (read?.format !== FORMAT) {
       throw new Error(`the file has format version ${read?.format}, but this release reads only version ${FORMAT}`);
@@ -77,8 +77,8 @@ export class StoredMemory {
   }
 
   /** Writes the state if it has changed. Never rejects: after a failure, the next call tries again. */
-  keep(memory: Memory): Promise<void> {
-    this.#wanted = JSON.stringify({ format: FORMAT, ...memory });
+  save(state: SavedState): Promise<void> {
+    this.#wanted = JSON.stringify({ format: FORMAT, ...state });
     if (this.#wanted !== this.#written) this.#writing ??= this.#write();
     return this.#writing ?? Promise.resolve();
   }

@@ -13,24 +13,24 @@ import type { ReceiverConfig } from "../../config/receiver.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import type { Seen } from "../../problems/seen.ts";
 import { type Alert, alertOf, withoutLog } from "./alert.ts";
-import { Events, type EventsParts } from "./events.ts";
-import type { Memory } from "./memory.ts";
-import { type ReceiverAsked, receiverRpc, type ReceiverState } from "./question.ts";
+import { EventDetector, type EventsParts } from "./events.ts";
+import type { SavedState } from "./memory.ts";
+import { type ReceiverRequest, receiverRpc, type ReceiverState } from "./question.ts";
 import { Receiver } from "./receiver.ts";
 import { RequestedOutages } from "./requested.ts";
 import type { Sender } from "./senders/sender.ts";
 
 /** The interval between two scans of the problems, and the timeout of an RPC to another server. */
 const SCAN_INTERVAL_MS = 1_000;
-const ANSWER_MS = 2_000;
+const RPC_TIMEOUT_MS = 2_000;
 /** The server that found a problem has the full message, so it gets this head start over the others. */
-const LEAD_MS = 3_000;
+const HEAD_START_MS = 3_000;
 /**
  * Within this time after its start, an agent has rediscovered the problems that its predecessor saw. The longer time
  * applies to a monitor that has no result yet.
  */
-const SETTLED_MS = 30_000;
-const CHECKED_MS = 900_000;
+const REDISCOVERY_MS = 30_000;
+const MONITOR_REDISCOVERY_MS = 900_000;
 
 /** What the notifier needs from the agent. */
 export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
@@ -40,9 +40,9 @@ export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
   view(): Seen;
   ask: Ask;
   /** The state that the previous agent saved. */
-  memory: Memory;
+  savedState: SavedState;
   /** Saves the state for the next agent. Never rejects. */
-  keep(memory: Memory): Promise<void>;
+  save(savedState: SavedState): Promise<void>;
   openSender(receiver: ReceiverConfig): Sender;
   /** Gets the error when a receiver begins to fail, and null when it works again. */
   onTrouble(receiver: string, thrown: unknown): void;
@@ -51,16 +51,16 @@ export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
 /** Sends the notifications of one agent. */
 export class Notifier {
   readonly #receivers = new Map<string, { receiver: Receiver; removed: AbortController }>();
-  readonly #events: Events;
+  readonly #events: EventDetector;
   readonly #requested = new RequestedOutages();
   readonly #failing = new Set<string>();
   readonly #startedMs = performance.now();
   /** The saved state of the receivers that have not been opened yet. */
-  readonly #remembered: Map<string, Memory["receivers"][number]>;
+  readonly #savedReceivers: Map<string, SavedState["receivers"][number]>;
   /** When each failure that another server reports was first seen here. */
-  #heardMs = new Map<string, number>();
+  #firstSeenMs = new Map<string, number>();
   /** True after a final action that stops this agent. */
-  #ends = false;
+  #isTerminating = false;
 
   /** The notifier works until `signal` aborts. `spawn` runs background work, which also ends then. */
   constructor(
@@ -68,15 +68,15 @@ export class Notifier {
     private readonly signal: AbortSignal,
     private readonly spawn: (work: Promise<unknown>) => void,
   ) {
-    const { memory, view, askedToLeave } = parts;
-    this.#events = new Events({ view: () => view().view, askedToLeave }, memory.arrivals);
-    this.#remembered = new Map(memory.receivers.map((one) => [one.name, one]));
+    const { savedState, view, askedToLeave } = parts;
+    this.#events = new EventDetector({ view: () => view().view, askedToLeave }, savedState.arrivals);
+    this.#savedReceivers = new Map(savedState.receivers.map((one) => [one.name, one]));
   }
 
   /** Handles another server's RPC about a receiver. */
-  answer({ name, ledger }: ReceiverAsked, server: string): ReceiverState | null {
+  handleRpc({ name, ledger }: ReceiverRequest, server: string): ReceiverState | null {
     const receiver = this.#receivers.get(name)?.receiver;
-    if (ledger !== null) receiver?.hear(new Map([[server, ledger]]));
+    if (ledger !== null) receiver?.mergeLedgers(new Map([[server, ledger]]));
     return receiver?.state ?? null;
   }
 
@@ -84,48 +84,48 @@ export class Notifier {
   readLine(line: JournalLine): void {
     const event = this.#events.read(line);
     if (event !== undefined) this.#receivers.forEach(({ receiver }) => receiver.add(withoutLog(event)));
-    if (event !== undefined || line.kind === "won") this.spawn(this.keep());
+    if (event !== undefined || line.kind === "won") this.spawn(this.save());
     if (event?.kind !== "final-action") return;
-    this.#ends = true;
-    this.spawn(this.#rush(false));
+    this.#isTerminating = true;
+    this.spawn(this.#flush(false));
   }
 
   /** Sends what must go out before a final action stops this agent. Resolves when that is done, or has failed. */
-  async farewell(): Promise<void> {
-    if (!this.#ends) return;
+  async flushBeforeExit(): Promise<void> {
+    if (!this.#isTerminating) return;
     const { me, servers } = this.parts.view().view;
     this.#scan();
-    await this.#rush(servers.every(({ name, status }) => name === me || status !== "online"));
+    await this.#flush(servers.every(({ name, status }) => name === me || status !== "online"));
   }
 
   /** Saves the state for the next agent. */
-  keep(): Promise<void> {
-    const receivers = [...this.#receivers].map(([name, { receiver }]) => ({ name, ...receiver.remembered }));
-    return this.parts.keep({ arrivals: this.#events.arrivals, receivers });
+  save(): Promise<void> {
+    const receivers = [...this.#receivers].map(([name, { receiver }]) => ({ name, ...receiver.savedState }));
+    return this.parts.save({ arrivals: this.#events.arrivals, receivers });
   }
 
   /** Opens the receivers at once, and then follows the problems. */
   async run(): Promise<void> {
     do {
       try {
-        this.#followFile();
+        this.#syncReceivers();
         if (this.#receivers.size > 0) this.#scan();
-        this.spawn(this.keep());
+        this.spawn(this.save());
       } catch (thrown) {
         for (const { name } of this.parts.config().notify) if (!this.#failing.has(name)) this.#report(name, thrown);
       }
     } while (await elapsed(SCAN_INTERVAL_MS, this.signal));
   }
 
-  async #rush(last: boolean): Promise<void> {
-    await Promise.all([...this.#receivers.values()].map(({ receiver }) => receiver.rush(last, this.signal)));
-    await this.keep();
+  async #flush(last: boolean): Promise<void> {
+    await Promise.all([...this.#receivers.values()].map(({ receiver }) => receiver.flush(last, this.signal)));
+    await this.save();
   }
 
   #scan(): void {
     const nowMs = Date.now();
     const whole = this.parts.view();
-    const seen = this.#withLead(whole);
+    const seen = this.#withHeadStart(whole);
     this.#requested.observe(seen.view.groups);
     this.#events.observe(seen.view);
     const alerts = problemsOf(seen).filter((one) => !this.#requested.includes(one, whole)).map((one) =>
@@ -135,14 +135,14 @@ export class Notifier {
   }
 
   /** Omits the failures that other servers have only just reported, to give those servers their head start. */
-  #withLead(seen: Seen): Seen {
-    const [before, nowMs] = [this.#heardMs, performance.now()];
-    this.#heardMs = new Map();
+  #withHeadStart(seen: Seen): Seen {
+    const [before, nowMs] = [this.#firstSeenMs, performance.now()];
+    this.#firstSeenMs = new Map();
     const troubles = (seen.troubles ?? []).filter(({ server, kind, name }) => {
       const key = `${server} ${kind} ${name}`;
       const sinceMs = before.get(key) ?? nowMs;
-      this.#heardMs.set(key, sinceMs);
-      return server === seen.view.me || nowMs - sinceMs >= LEAD_MS;
+      this.#firstSeenMs.set(key, sinceMs);
+      return server === seen.view.me || nowMs - sinceMs >= HEAD_START_MS;
     });
     return { ...seen, troubles };
   }
@@ -150,8 +150,8 @@ export class Notifier {
   /** Returns whether a problem of the previous agent may still exist, although this agent does not see it yet. */
   #isUnsure({ subject }: Alert, { view: { monitors, groups } }: Seen): boolean {
     const ageMs = performance.now() - this.#startedMs;
-    if (ageMs < SETTLED_MS) return true;
-    if (ageMs >= CHECKED_MS) return false;
+    if (ageMs < REDISCOVERY_MS) return true;
+    if (ageMs >= MONITOR_REDISCOVERY_MS) return false;
     return monitors.some(({ name, group, status, failures, suspended }) => {
       if (subject.kind !== "monitor" || subject.name !== name) return false;
       const runsHere = group === null || groups.some((one) => one.name === group && one.status === "online");
@@ -159,7 +159,7 @@ export class Notifier {
     });
   }
 
-  #followFile(): void {
+  #syncReceivers(): void {
     const { signal, spawn } = this;
     const { cluster, notify } = this.parts.config();
     for (const [name, { removed }] of this.#receivers) {
@@ -180,9 +180,9 @@ export class Notifier {
         server: this.parts.server,
         askOthers: (ledger, within) => this.#askOthers({ name, ledger }, within),
         onTrouble: (thrown) => this.#report(name, thrown),
-        remembered: this.#remembered.get(name),
+        savedState: this.#savedReceivers.get(name),
       });
-      this.#remembered.delete(name);
+      this.#savedReceivers.delete(name);
       const removed = new AbortController();
       this.#receivers.set(name, { receiver, removed });
       spawn(receiver.run(AbortSignal.any([signal, removed.signal])));
@@ -194,12 +194,12 @@ export class Notifier {
     if (thrown !== null || this.#failing.delete(name)) this.parts.onTrouble(name, thrown);
   }
 
-  async #askOthers(asked: ReceiverAsked, signal: AbortSignal): Promise<Map<string, ReceiverState>> {
+  async #askOthers(request: ReceiverRequest, signal: AbortSignal): Promise<Map<string, ReceiverState>> {
     const { server, view, ask } = this.parts;
-    const heard = view().view.servers.filter(({ name, status }) => name !== server && status === "online");
+    const reachable = view().view.servers.filter(({ name, status }) => name !== server && status === "online");
     const states = new Map<string, ReceiverState>();
-    await Promise.allSettled(heard.map(async ({ name }) => {
-      const state = await withDeadline(signal, ANSWER_MS, (within) => ask(name, receiverRpc, asked, within));
+    await Promise.allSettled(reachable.map(async ({ name }) => {
+      const state = await withDeadline(signal, RPC_TIMEOUT_MS, (within) => ask(name, receiverRpc, request, within));
       if (state !== null) states.set(name, state);
     }));
     return states;

@@ -41,14 +41,14 @@ const ledger = z.object({
 });
 
 const stateSchema = z.extend(ledger, { turn: z.enum(["none", "asks", "sends"]) });
-const askedSchema = z.object({ name: z.string(), ledger: z.nullable(ledger) });
+const requestSchema = z.object({ name: z.string(), ledger: z.nullable(ledger) });
 
 /** The request: the name of a receiver, with the caller's ledger if it has just sent something. */
-export type ReceiverAsked = z.output<typeof askedSchema>;
+export type ReceiverRequest = z.output<typeof requestSchema>;
 
 /** Queries a server's state for a receiver. The response is null if it has no receiver of this name. */
 export const receiverRpc = {
   name: "receiver",
-  asked: askedSchema,
+  asked: requestSchema,
   answered: z.nullable(stateSchema),
 } satisfies AnyRpc;

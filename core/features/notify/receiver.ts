@@ -11,9 +11,9 @@
  */
 import { bounded, delay, elapsed } from "../../base/deadline.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
-import { type Alert, EVENT_MS, isFor, type Notification, notificationOf } from "./alert.ts";
+import { type Alert, EVENT_TTL_MS, isFor, type Notification, notificationOf } from "./alert.ts";
 import { Ledger, type SharedLedger } from "./ledger.ts";
-import type { Remembered } from "./memory.ts";
+import type { SavedReceiverState } from "./memory.ts";
 import type { ReceiverState } from "./question.ts";
 import type { Sender } from "./senders/sender.ts";
 
@@ -33,7 +33,7 @@ export const RECEIVER_TIMES = {
 const MAX_ALERTS = 50;
 const MAX_EVENTS = 200;
 /** The number of delivery attempts of an agent that is about to stop, one polling interval apart. */
-const RUSHES = 3;
+const FLUSH_ATTEMPTS = 3;
 
 /** What a receiver needs from the notifier. */
 export interface ReceiverParts {
@@ -44,7 +44,7 @@ export interface ReceiverParts {
   /** Gets the first error of several in a row, and null when a notification has arrived. */
   onTrouble(thrown: unknown): void;
   /** The state that the previous agent saved, if any. */
-  remembered?: Remembered | undefined;
+  savedState?: SavedReceiverState | undefined;
   times?: typeof RECEIVER_TIMES;
 }
 
@@ -53,7 +53,7 @@ export class Receiver {
   readonly #ledger: Ledger;
   #events: Alert[];
   /** The pending call of `flush`, if any. */
-  #rushing: Promise<void> | null = null;
+  #flushing: Promise<void> | null = null;
   #turn: ReceiverState["turn"] = "none";
   /** The notification that failed last. It is retried with the same id, so that the receiver can detect a duplicate. */
   #unsent: Notification | undefined;
@@ -62,14 +62,14 @@ export class Receiver {
   /** No attempt begins before this time. */
   #nextMs = 0;
   /** The problems that each other server has reported seeing, and when. */
-  readonly #heard = new Map<string, { seen: string[]; atMs: number }>();
+  readonly #peerProblems = new Map<string, { seen: string[]; atMs: number }>();
   /** The keys of open problems that only other servers see. That this server does not see them is no reason to send. */
   #elsewhere = new Set<string>();
   readonly #times: typeof RECEIVER_TIMES;
 
   constructor(public config: ReceiverConfig, private sender: Sender, private readonly parts: ReceiverParts) {
-    this.#ledger = new Ledger(config.afterMs, parts.remembered);
-    this.#events = parts.remembered?.events ?? [];
+    this.#ledger = new Ledger(config.afterMs, parts.savedState);
+    this.#events = parts.savedState?.events ?? [];
     this.#times = parts.times ?? RECEIVER_TIMES;
   }
 
@@ -78,7 +78,7 @@ export class Receiver {
   }
 
   /** The state to save for the next agent. */
-  get remembered(): Remembered {
+  get savedState(): SavedReceiverState {
     return { events: this.#events, ...this.#ledger.open };
   }
 
@@ -91,7 +91,7 @@ export class Receiver {
   /** Records all current problems. `isUnsure`: whether a problem of the previous agent may still exist unseen. */
   observe(alerts: readonly Alert[], isUnsure: (alert: Alert) => boolean = () => false): void {
     this.#ledger.observe(alerts.filter((alert) => isFor(this.config, alert)), performance.now());
-    this.#ledger.settle(isUnsure);
+    this.#ledger.updateInherited(isUnsure);
   }
 
   /** Queues an event. Only this server knows of it. */
@@ -100,9 +100,9 @@ export class Receiver {
   }
 
   /** Merges the ledgers of other servers, by name. */
-  hear(others: ReadonlyMap<string, SharedLedger>): void {
+  mergeLedgers(others: ReadonlyMap<string, SharedLedger>): void {
     const atMs = performance.now();
-    for (const [server, { seen }] of others) this.#heard.set(server, { seen, atMs });
+    for (const [server, { seen }] of others) this.#peerProblems.set(server, { seen, atMs });
     const own = new Set(this.#ledger.due().map(({ key }) => key));
     this.#ledger.merge([...others.values()]);
     for (const { key } of this.#ledger.due()) if (!own.has(key)) this.#elsewhere.add(key);
@@ -113,7 +113,7 @@ export class Receiver {
     const { pollMs, apartMs, askMs, firstRetryMs, longestRetryMs } = this.#times;
     for (let askedMs = -Infinity; await elapsed(pollMs, signal);) {
       const nowMs = performance.now();
-      if (nowMs < this.#nextMs || (nowMs - askedMs < askMs && !this.#hasNews())) continue;
+      if (nowMs < this.#nextMs || (nowMs - askedMs < askMs && !this.#hasSomethingToSend())) continue;
       askedMs = nowMs;
       try {
         const sent = await this.#send(await this.#takeTurn(signal), signal);
@@ -135,16 +135,16 @@ export class Receiver {
    * Sends the events immediately, because this agent is about to stop. `last`: no other server remains, so the critical
    * problems are sent too, however new they are. Never rejects.
    */
-  rush(last: boolean, signal: AbortSignal): Promise<void> {
-    const rushing: Promise<void> = (this.#rushing ?? Promise.resolve()).then(() => this.#rush(last, signal))
-      .finally(() => this.#rushing === rushing && (this.#rushing = null));
-    return this.#rushing = rushing;
+  flush(last: boolean, signal: AbortSignal): Promise<void> {
+    const flushing: Promise<void> = (this.#flushing ?? Promise.resolve()).then(() => this.#flush(last, signal))
+      .finally(() => this.#flushing === flushing && (this.#flushing = null));
+    return this.#flushing = flushing;
   }
 
-  async #rush(last: boolean, signal: AbortSignal): Promise<void> {
-    for (let left = RUSHES; left > 0; left--) {
+  async #flush(last: boolean, signal: AbortSignal): Promise<void> {
+    for (let left = FLUSH_ATTEMPTS; left > 0; left--) {
       try {
-        const problems = last ? this.#ledger.news(0).filter(({ severity }) => severity === "critical") : [];
+        const problems = last ? this.#ledger.newOrWorse(0).filter(({ severity }) => severity === "critical") : [];
         // A receiver may take only a few alerts at a time.
         if (!await this.#deliver(problems, [], signal)) return;
       } catch (thrown) {
@@ -169,7 +169,7 @@ export class Receiver {
     this.#repeatedMs = performance.now();
   }
 
-  #hasNews(): boolean {
+  #hasSomethingToSend(): boolean {
     const isNews = ({ key, status }: Alert) => status === "firing" || !this.#elsewhere.has(key);
     return this.#events.length > 0 || this.#ledger.due().some(isNews);
   }
@@ -192,12 +192,14 @@ export class Receiver {
 
   /** Returns false if nothing was left to send. */
   async #send(others: ReadonlyMap<string, SharedLedger>, signal: AbortSignal): Promise<boolean> {
-    this.hear(others);
+    this.mergeLedgers(others);
     // A server's problems still count if it misses a response or two.
-    const lately = [...this.#heard.values()].filter(({ atMs }) => performance.now() - atMs < 2.5 * this.#times.askMs);
+    const lately = [...this.#peerProblems.values()].filter(({ atMs }) =>
+      performance.now() - atMs < 2.5 * this.#times.askMs
+    );
     const due = this.#ledger.due(lately);
     this.#elsewhere = new Set(lately.flatMap(({ seen }) => seen).filter((key) => !this.#ledger.sees(key)));
-    if (this.#rushing !== null || !await this.#deliver(due, [...others.values()], signal)) return false;
+    if (this.#flushing !== null || !await this.#deliver(due, [...others.values()], signal)) return false;
     // Share the ledger: if this server stops now, another one has to send the resolutions.
     await this.parts.askOthers(this.#ledger.share(), signal);
     return true;
@@ -205,7 +207,7 @@ export class Receiver {
 
   /** Makes one attempt with the events and `problems`. Returns false if there are none. */
   async #deliver(problems: readonly Alert[], others: readonly SharedLedger[], signal: AbortSignal): Promise<boolean> {
-    this.#events = this.#events.filter(({ since }) => Date.now() - Date.parse(since) < EVENT_MS);
+    this.#events = this.#events.filter(({ since }) => Date.now() - Date.parse(since) < EVENT_TTL_MS);
     const fresh = notificationOf(this.config, this.parts, [...this.#events, ...problems]);
     fresh.alerts.splice(this.sender.maxAlerts ?? MAX_ALERTS);
     const before = this.#unsent;

@@ -10,7 +10,7 @@ import type { Problem } from "../../problems/problem.ts";
 import type { Seen } from "../../problems/seen.ts";
 
 /** A move is over, or was dropped, once its group has stayed online for this many observations. */
-const SETTLED = 5;
+const SETTLED_OBSERVATIONS = 5;
 
 export class RequestedOutages {
   /** For each group, how often it was seen online under the latest version of its intent (the requested state). */
@@ -21,7 +21,7 @@ export class RequestedOutages {
       const known = this.#online.get(name);
       const count = known?.version === version ? known.count : 0;
       const server = servers.find(({ status }) => status === "online")?.name;
-      const more = server === undefined ? 0 : server === to ? SETTLED : Number(waiting === null);
+      const more = server === undefined ? 0 : server === to ? SETTLED_OBSERVATIONS : Number(waiting === null);
       this.#online.set(name, { version, count: count + more });
     }
   }
@@ -34,7 +34,7 @@ export class RequestedOutages {
     if (troubles.some(({ kind, group: name }) => kind === "restarting" && name === group.name)) return true;
     const [by, { to }] = [authorOf(group), group.intent];
     const isRequested = to !== undefined && (typeof by === "string" || by.kind === "drain") &&
-      (this.#online.get(group.name)?.count ?? 0) < SETTLED;
+      (this.#online.get(group.name)?.count ?? 0) < SETTLED_OBSERVATIONS;
     return isRequested &&
       group.servers.every(({ name, status }) =>
         status === "offline" || status === (name === to ? "online-pending" : "offline-pending") ||

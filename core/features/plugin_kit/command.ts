@@ -8,7 +8,7 @@ import { type Command, UsageError } from "../../cli/command.ts";
 import { CONFIG_HELP } from "../../cli/options.ts";
 
 /** The subcommands. They are loaded on demand, because nothing else needs the test suites and templates. */
-const PARTS: Readonly<Record<string, (argv: string[]) => Promise<number>>> = {
+const SUBCOMMANDS: Readonly<Record<string, (argv: string[]) => Promise<number>>> = {
   new: async (argv) => await (await import("./new.ts")).newPlugin(argv),
   test: async (argv) => await (await import("./test.ts")).testPlugin(argv),
   list: async (argv) => await (await import("./list.ts")).listPlugins(argv),
@@ -70,13 +70,13 @@ file.`,
   },
 
   async run([part = "", ...rest]) {
-    const work = Object.hasOwn(PARTS, part) ? PARTS[part] : undefined;
+    const work = Object.hasOwn(SUBCOMMANDS, part) ? SUBCOMMANDS[part] : undefined;
     if (work !== undefined) return await work(rest);
-    const names = Object.keys(PARTS);
-    const meant = nearest(part, names);
+    const names = Object.keys(SUBCOMMANDS);
+    const suggestion = nearest(part, names);
     throw new UsageError(
       `baton plugin requires one of ${names.join(", ")}${
-        meant ? `; did you mean ${meant}?` : ""
+        suggestion ? `; did you mean ${suggestion}?` : ""
       } (see baton help plugin)`,
     );
   },

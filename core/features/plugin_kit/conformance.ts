@@ -23,7 +23,7 @@ import type { PluginBench } from "./bench.ts";
 import { TARGET } from "./try.ts";
 
 /** The paths of programs that inspect or break the environment. */
-export interface Hands {
+export interface HelperPrograms {
   /** Exits with 0 when the resource is active here. */
   active?: string;
   /** Breaks the thing that a monitor checks, or removes it. */
@@ -46,39 +46,43 @@ export interface CaseResult {
 }
 
 /** The timeout of a case with all its calls. */
-const CASE_MS = 120_000;
+const CASE_TIMEOUT_MS = 120_000;
 
 /** Runs all cases for the plugin's kind, one after the other. */
 export async function conformance(
   bench: PluginBench,
   options: Record<string, unknown>,
-  hands: Hands,
+  helpers: HelperPrograms,
 ): Promise<CaseResult[]> {
   const { plugin } = bench;
   const context = (values: Record<string, unknown>, signal?: AbortSignal): PluginContext<Record<string, unknown>> =>
-    bench.context(values, signal ?? AbortSignal.timeout(CASE_MS));
-  const hand = (name: keyof Hands) => hands[name] === undefined ? undefined : () => runHand(hands[name]!, name);
-  const dispose = async () => await hand("restore")?.();
+    bench.context(values, signal ?? AbortSignal.timeout(CASE_TIMEOUT_MS));
+  const helper = (name: keyof HelperPrograms) =>
+    helpers[name] === undefined ? undefined : () => runHelper(helpers[name]!, name);
+  const dispose = async () => await helper("restore")?.();
   const check = (): CheckSubject => ({
     options,
     context,
-    ...defined({ breakIt: hand("break"), hideIt: hand("hide"), hang: hand("hang") }),
+    ...defined({ breakIt: helper("break"), hideIt: helper("hide"), hang: helper("hang") }),
     [Symbol.asyncDispose]: dispose,
   });
   switch (plugin.kind) {
     case "monitor":
-      return [declared(() => monitorDeclaration(plugin)), ...await runAll(checkCases(checkUnderTest(plugin)), check)];
+      return [
+        declarationCase(() => monitorDeclaration(plugin)),
+        ...await runAll(checkCases(checkUnderTest(plugin)), check),
+      ];
     case "quorum": {
       if (plugin.vote === "sound") {
         return [
-          leftOut(
+          skipped(
             "the plugin must store quorum votes reliably",
             "a storage service that the test may write to and disconnect",
           ),
         ];
       }
       return [
-        declared(() => tieBreakerDeclaration(plugin)),
+        declarationCase(() => tieBreakerDeclaration(plugin)),
         ...await runAll(checkCases(checkUnderTest(plugin)), check),
       ];
     }
@@ -88,8 +92,8 @@ export async function conformance(
         context,
         localDeactivation: (plugin.stopPlan ?? plugin.guard) !== undefined,
         ...defined({
-          isActive: hands.active === undefined ? undefined : () => isZero(hands.active!),
-          hang: hand("hang"),
+          isActive: helpers.active === undefined ? undefined : () => exitsWithZero(helpers.active!),
+          hang: helper("hang"),
         }),
         [Symbol.asyncDispose]: async () => {
           await plugin.deactivate({ ...context(bench.parse(options)), reason: "sweep" }).catch(() => {});
@@ -103,11 +107,11 @@ export async function conformance(
         options,
         targetOptions: options,
         context: (values, targetValues, signal) =>
-          bench.fenceContext(values, TARGET, targetValues, signal ?? AbortSignal.timeout(CASE_MS)),
+          bench.fenceContext(values, TARGET, targetValues, signal ?? AbortSignal.timeout(CASE_TIMEOUT_MS)),
         foresees: true,
         [Symbol.asyncDispose]: dispose,
       });
-      return [declared(() => fenceDeclaration(plugin)), ...await runAll(fenceCases(plugin), subject)];
+      return [declarationCase(() => fenceDeclaration(plugin)), ...await runAll(fenceCases(plugin), subject)];
     }
   }
 }
@@ -153,7 +157,7 @@ const MISSING: Readonly<Record<string, string>> = {
   forbid: "a spare server that the test may power off",
 };
 
-function declared(verify: () => void): CaseResult {
+function declarationCase(verify: () => void): CaseResult {
   const title = "the plugin declares all required defaults, and its default timeouts are valid";
   try {
     verify();
@@ -163,16 +167,16 @@ function declared(verify: () => void): CaseResult {
   }
 }
 
-function leftOut(title: string, why: string): CaseResult {
+function skipped(title: string, why: string): CaseResult {
   return { title, status: "left out", why, elapsedMs: 0 };
 }
 
-async function isZero(program: string): Promise<boolean> {
+async function exitsWithZero(program: string): Promise<boolean> {
   const path = resolve(program);
-  const signal = AbortSignal.timeout(CASE_MS);
+  const signal = AbortSignal.timeout(CASE_TIMEOUT_MS);
   return (await (await createOs()).exec([path], { cwd: dirname(path), signal })).status === 0;
 }
 
-async function runHand(program: string, name: string): Promise<void> {
-  if (!await isZero(program)) throw new Error(`--${name} ${program} did not exit with status 0`);
+async function runHelper(program: string, name: string): Promise<void> {
+  if (!await exitsWithZero(program)) throw new Error(`--${name} ${program} did not exit with status 0`);
 }

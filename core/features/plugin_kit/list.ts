@@ -101,7 +101,7 @@ function nameProblem(type: string, kind: PluginKind): string | null {
  */
 async function filesIn(dir: string): Promise<string[]> {
   const files: string[] = [];
-  const own = /^export const builtIns\b/m.test(await Deno.readTextFile(`${dir}/mod.ts`).catch(() => ""));
+  const isCheckout = /^export const builtIns\b/m.test(await Deno.readTextFile(`${dir}/mod.ts`).catch(() => ""));
   try {
     for await (const { name } of Deno.readDir(dir)) {
       if (typeOfFile(name) !== undefined && files.length < MAX_FILES) files.push(`${dir}/${name}`);
@@ -109,7 +109,7 @@ async function filesIn(dir: string): Promise<string[]> {
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound || error instanceof Deno.errors.NotADirectory)) throw error;
   }
-  if (!own) return files.sort();
+  if (!isCheckout) return files.sort();
   const texts = await Promise.all(files.map((file) => Deno.readTextFile(file).catch(() => "")));
   const exportsType = (text: string) => /^export (?:default\b|\{.*\bas default\b)/m.test(text);
   return files.filter((file, index) => isScriptFile(file) || exportsType(texts[index]!)).sort();

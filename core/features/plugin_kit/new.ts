@@ -72,9 +72,9 @@ export async function newPlugin(argv: string[]): Promise<number> {
 async function dirOf(options: Options): Promise<string> {
   const [named, config] = [options.string("dir"), options.string("config")];
   if (named !== undefined) return named;
-  const beside = dirname(await configPath(config).catch(() => "."));
-  const isWritable = config !== undefined || await access(beside, constants.W_OK).then(() => true, () => false);
-  return join(isWritable ? beside : ".", "plugins");
+  const configDir = dirname(await configPath(config).catch(() => "."));
+  const isWritable = config !== undefined || await access(configDir, constants.W_OK).then(() => true, () => false);
+  return join(isWritable ? configDir : ".", "plugins");
 }
 
 async function newScript(options: Options, name: string, extension: ScriptExtension, dir: string): Promise<number> {

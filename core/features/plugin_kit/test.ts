@@ -16,16 +16,16 @@ import type { OptionSpec, OptionSpecs } from "../../plugin/options.ts";
 import { isScriptType } from "../../plugin/script_types.ts";
 import type { Allow } from "../../plugin/settings.ts";
 import { PluginBench } from "./bench.ts";
-import { type CaseResult, conformance, type Hands } from "./conformance.ts";
-import { type Tried, tryOut } from "./try.ts";
+import { type CaseResult, conformance, type HelperPrograms } from "./conformance.ts";
+import { type CallResult, runOnce } from "./try.ts";
 
-const HANDS = ["active", "break", "restore", "hide", "hang"] as const;
+const HELPER_OPTIONS = ["active", "break", "restore", "hide", "hang"] as const;
 const ALLOWED = ["net", "run", "read", "env"] as const;
 
 /** Runs the plugin once, or runs the conformance tests on it. Returns 0 when everything succeeded. */
 export async function testPlugin(argv: string[]): Promise<number> {
   const options = readOptions("plugin", argv, {
-    string: ["server", ...HANDS],
+    string: ["server", ...HELPER_OPTIONS],
     boolean: ["conformance"],
     list: ["option", "allow"],
     args: ["FILE"],
@@ -45,7 +45,7 @@ export async function testPlugin(argv: string[]): Promise<number> {
     const show = (result: object, lines: string[]) => printResult(options, result, () => folded(lines.join("\n")));
     const waiting = new Waiting(options.boolean("json"));
     if (options.boolean("conformance")) {
-      const results = await waiting.for("the tests", () => conformance(bench, written, handsOf(options)));
+      const results = await waiting.for("the tests", () => conformance(bench, written, helpersOf(options)));
       const lines = [...results.map((each) => caseLine(each, style)), summary(results)];
       if (plugin.kind === "resource" && options.string("active") === undefined) {
         lines.push(
@@ -56,9 +56,9 @@ export async function testPlugin(argv: string[]): Promise<number> {
       show({ results, log: bench.logged }, lines);
       return results.some(({ status }) => status === "broken") ? 1 : 0;
     }
-    const tried = await waiting.for("the plugin", () => tryOut(bench, values));
+    const tried = await waiting.for("the plugin", () => runOnce(bench, values));
     const log = bench.logged.map((line) => style.dim(`log  ${line}`));
-    show({ tried, log: bench.logged }, [...tried.flatMap((each) => triedLines(each, style)), ...log]);
+    show({ tried, log: bench.logged }, [...tried.flatMap((each) => callResultLines(each, style)), ...log]);
     return tried.every(({ verdict, failure }) => failure === undefined && (verdict?.status ?? "normal") === "normal")
       ? 0
       : 1;
@@ -67,8 +67,8 @@ export async function testPlugin(argv: string[]): Promise<number> {
   }
 }
 
-function handsOf(options: Options): Hands {
-  return Object.fromEntries(HANDS.flatMap((name) => {
+function helpersOf(options: Options): HelperPrograms {
+  return Object.fromEntries(HELPER_OPTIONS.flatMap((name) => {
     const program = options.string(name);
     return program === undefined ? [] : [[name, program]];
   }));
@@ -90,7 +90,7 @@ function allowOf(given: readonly string[]): Allow {
   return allow;
 }
 
-function triedLines({ call, elapsedMs, verdict, failure }: Tried, style: Style): string[] {
+function callResultLines({ call, elapsedMs, verdict, failure }: CallResult, style: Style): string[] {
   const time = measured(elapsedMs);
   if (verdict === undefined) {
     const what = failure === undefined ? style.good("done") : style.bad(`failed ${failure}`);

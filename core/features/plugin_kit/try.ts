@@ -13,7 +13,7 @@ import { soundVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict
 import type { PluginBench } from "./bench.ts";
 
 /** A call and its result. */
-export interface Tried {
+export interface CallResult {
   call: string;
   elapsedMs: number;
   /** The verdict of a check, a probe or a fence's readiness. */
@@ -23,8 +23,8 @@ export interface Tried {
 }
 
 /** The default timeouts, as in an agent. */
-const CHECK_MS = 30_000;
-const STEP_MS = 120_000;
+const CHECK_TIMEOUT_MS = 30_000;
+const STEP_TIMEOUT_MS = 120_000;
 
 /** The name of the server that a fence under test targets. */
 export const TARGET = "server2";
@@ -32,21 +32,26 @@ export const TARGET = "server2";
 /**
  * Calls the plugin once. A resource is activated and deactivated, each twice. A fence is only checked for readiness.
  */
-export async function tryOut(bench: PluginBench, options: Record<string, unknown>): Promise<Tried[]> {
+export async function runOnce(bench: PluginBench, options: Record<string, unknown>): Promise<CallResult[]> {
   const { plugin } = bench;
-  const within = (plugin.defaults as { timeoutMs?: number } | undefined)?.timeoutMs ?? CHECK_MS;
-  const judge = async (call: string, ask: (signal: AbortSignal) => Promise<Verdict>): Promise<Tried[]> => {
+  const timeoutMs = (plugin.defaults as { timeoutMs?: number } | undefined)?.timeoutMs ?? CHECK_TIMEOUT_MS;
+  const callForVerdict = async (
+    call: string,
+    invoke: (signal: AbortSignal) => Promise<Verdict>,
+  ): Promise<CallResult[]> => {
     const startedMs = performance.now();
-    const verdict = await bounded(new AbortController().signal, within, ask)
+    const verdict = await bounded(new AbortController().signal, timeoutMs, invoke)
       .then((returned) => soundVerdict(call, returned)).catch(verdictOf);
     return [{ call, elapsedMs: performance.now() - startedMs, verdict }];
   };
   switch (plugin.kind) {
     case "monitor":
-      return await judge("check", (signal) => plugin.check(bench.context(options, signal)));
+      return await callForVerdict("check", (signal) => plugin.check(bench.context(options, signal)));
     case "quorum":
-      if (plugin.vote === "weak") return await judge("probe", (signal) => plugin.probe(bench.context(options, signal)));
-      return await judge("read", async (signal) => {
+      if (plugin.vote === "weak") {
+        return await callForVerdict("probe", (signal) => plugin.probe(bench.context(options, signal)));
+      }
+      return await callForVerdict("read", async (signal) => {
         const record = await plugin.read(bench.context(options, signal), "baton-plugin-test");
         return {
           status: "normal",
@@ -56,19 +61,22 @@ export async function tryOut(bench: PluginBench, options: Record<string, unknown
         };
       });
     case "fence":
-      return await judge("ready", (signal) => plugin.ready(bench.fenceContext(options, TARGET, options, signal)));
+      return await callForVerdict(
+        "ready",
+        (signal) => plugin.ready(bench.fenceContext(options, TARGET, options, signal)),
+      );
     case "resource":
-      return await tryResource(bench, plugin, options);
+      return await runResource(bench, plugin, options);
   }
 }
 
-async function tryResource(
+async function runResource(
   bench: PluginBench,
   { activate, deactivate, defaults = {} }: ResourcePlugin,
   options: Record<string, unknown>,
-): Promise<Tried[]> {
-  const { activateTimeoutMs = STEP_MS, deactivateTimeoutMs = STEP_MS } = defaults;
-  const tried: Tried[] = [];
+): Promise<CallResult[]> {
+  const { activateTimeoutMs = STEP_TIMEOUT_MS, deactivateTimeoutMs = STEP_TIMEOUT_MS } = defaults;
+  const results: CallResult[] = [];
   const step = async (call: string, ms: number, work: (signal: AbortSignal) => Promise<void>) => {
     const startedMs = performance.now();
     let failure: string | undefined;
@@ -78,7 +86,7 @@ async function tryResource(
       failure = error instanceof Error ? faultText(error) : String(error);
     }
     const elapsedMs = performance.now() - startedMs;
-    tried.push({ call, elapsedMs, ...defined({ failure }) });
+    results.push({ call, elapsedMs, ...defined({ failure }) });
   };
   for (const round of ["", " again"]) {
     const up = (signal: AbortSignal) => activate(activateContext(bench.context(options, signal), "start", 1));
@@ -88,7 +96,7 @@ async function tryResource(
     const down = (signal: AbortSignal) => deactivate(deactivateContext(bench.context(options, signal), "stop"));
     await step(`deactivate${round}`, deactivateTimeoutMs, down);
   }
-  return tried;
+  return results;
 }
 
 function verdictOf(error: unknown): Verdict {

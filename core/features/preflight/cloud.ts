@@ -31,17 +31,19 @@ import { lastGoodLookup } from "../../base/resolver.ts";
 /** The timeout of each check. */
 const CHECK_TIMEOUT_MS = 20_000;
 /** The timeout of a connection to the regional endpoint. */
-const CONNECT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 /** Credentials that expire sooner than this, and are not renewed, are reported as an error. */
-const SOON_MS = 15 * 60_000;
+const MIN_CREDENTIAL_LIFETIME_MS = 15 * 60_000;
 
 /**
  * Returns the findings. There are none if the configuration does not use AWS, and only those about the proxy and
  * certificates if it does not use EC2.
  */
 export async function cloudFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
-  const way = usesAws(parts.config) ? wayFindings(parts.config.aws).map((each) => ({ ...each, group: "*" })) : [];
-  if (!usesEc2(parts.config)) return way;
+  const accessFindings = usesAws(parts.config)
+    ? awsAccessFindings(parts.config.aws).map((each) => ({ ...each, group: "*" }))
+    : [];
+  if (!usesEc2(parts.config)) return accessFindings;
   const inspection = await parts.inspection();
   const runCheck = async (
     subject: string,
@@ -60,7 +62,7 @@ export async function cloudFindings(parts: PreflightParts): Promise<ReportedFind
     runCheck("emergencyStop", null, (signal) => powerOffFindings(parts, signal)),
     runCheck("interconnect", null, (signal) => filterFindings(parts, inspection, signal)),
   ]);
-  return [...way, ...found.flat()];
+  return [...accessFindings, ...found.flat()];
 }
 
 /**
@@ -116,7 +118,7 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
     const message =
       `the AWS credentials (key ID ending in ${hint}) are temporary, and may expire without being renewed`;
     const remedy = "attach an IAM role to the instance instead";
-    const makeFinding = leftMs < SOON_MS ? broken : doubtful;
+    const makeFinding = leftMs < MIN_CREDENTIAL_LIFETIME_MS ? broken : doubtful;
     return [makeFinding(subject, FAULT_CODES.credentials, message, remedy)];
   }
   return [doubtful(
@@ -146,7 +148,7 @@ async function endpointFindings(
   try {
     const connectMs = await boundConnect(
       { host, port, ...defined({ address }) },
-      CONNECT_MS,
+      CONNECT_TIMEOUT_MS,
       signal,
     );
     return [fine(subject, `connected to ${host}:${port} (${region})${from} in ${measured(connectMs)}`)];
@@ -284,17 +286,17 @@ export function mirrorPathFindings(
 const SUBJECT = "route to AWS";
 
 /** Returns a finding even for the default settings, so that the operator does not have to guess them. */
-function wayFindings({ way }: Pick<AwsConfig, "way">): Finding[] {
+function awsAccessFindings({ way }: Pick<AwsConfig, "way">): Finding[] {
   try {
     const found = proxySettings(way);
     trusted(found);
     const without = found.exceptions.length === 0 ? "" : `, except for ${found.exceptions.join(", ")} (NO_PROXY)`;
-    const asked = found.proxy === undefined
+    const route = found.proxy === undefined
       ? "AWS is reached directly, without a proxy"
       : `AWS is reached through the proxy ${shownProxy(found.proxy)}${without}`;
     const bundles = found.bundles.map(({ file, source }) => `${file} (${source})`);
     const also = bundles.length === 0 ? "" : ` and those in ${bundles.join(" and ")}`;
-    return [fine(SUBJECT, `${asked}; the well-known CAs${also} are trusted`)];
+    return [fine(SUBJECT, `${route}; the well-known CAs${also} are trusted`)];
   } catch (thrown) {
     return [findingOfThrown(SUBJECT, thrown, true)];
   }

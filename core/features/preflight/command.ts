@@ -20,7 +20,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { DropIns } from "../../drop_ins/drop_ins.ts";
 import { createOs } from "../../os/mod.ts";
 import { unclear } from "../../plugin/finding.ts";
-import { bornMs, measurePace, type Pace, paceText } from "./pace.ts";
+import { latencyText, type MachineLatency, measureLatency, sustainableDetectionMs } from "./pace.ts";
 import type { PreflightParts } from "./parts.ts";
 import { usesEc2, witnessRecordFindings } from "./plugins.ts";
 import { readinessOf } from "./report.ts";
@@ -37,9 +37,9 @@ import { VERSION } from "../../cli/version.ts";
 import { exitStatus, renderReport } from "./text.ts";
 
 /** The timeout for determining which server this is. */
-const IDENTIFY_MS = 10_000;
+const IDENTIFY_TIMEOUT_MS = 10_000;
 /** The timeout for the agent's response to a preflight request, which may cover all servers. */
-const PREFLIGHT_MS = 90_000;
+const PREFLIGHT_TIMEOUT_MS = 90_000;
 
 /** `baton check --here` and `--all`. Returns the exit status. */
 export async function checkServers(options: Options): Promise<number> {
@@ -47,14 +47,14 @@ export async function checkServers(options: Options): Promise<number> {
   const config = await openConfig(options.args[0] ?? options.string("config"));
   const named = { ...options, string: (name: string) => name === "config" ? config.path : options.string(name) };
   const found = all ? await preflightAll(config, named) : await preflightHere(config, named);
-  const pace = all ? undefined : await measurePace([config.stateDir, dirname(config.stateDir)]);
+  const pace = all ? undefined : await measureLatency([config.stateDir, dirname(config.stateDir)]);
   return printPreflight(config, found, pace, options);
 }
 
 function printPreflight(
   config: ClusterConfig,
   found: PreflightState,
-  pace: Pace | undefined,
+  pace: MachineLatency | undefined,
   options: Options,
 ): number {
   const all = options.boolean("all");
@@ -62,13 +62,13 @@ function printPreflight(
   // Nothing is known about a server whose agent did not respond, so the result can't be "all ok".
   const silent = all ? config.servers.filter(({ name }) => !reports.some(({ server }) => server === name)) : [];
   const data = { reports, silent: silent.map(({ name }) => name), readiness: found.readiness };
-  printResult(options, { ...data, ...pace && { pace: { ...pace, detectionMs: bornMs(pace) } } }, () => {
+  printResult(options, { ...data, ...pace && { pace: { ...pace, detectionMs: sustainableDetectionMs(pace) } } }, () => {
     const style = styleFor(Deno.stdout.isTerminal());
     const known = found.readiness.filter(({ server }) => all || server === found.own?.server);
     return [
       ...reports.flatMap((report) => renderReport(report, style)).map((line) => folded(line)),
       ...silent.map(({ name }) => folded(`${style.bold(name)}: ${style.warn("its agent did not respond")}`)),
-      ...pace ? [folded(paceText(pace, config.timing.detectionMs))] : [],
+      ...pace ? [folded(latencyText(pace, config.timing.detectionMs))] : [],
       ...renderReadiness(known, style),
     ].join("\n");
   });
@@ -78,11 +78,11 @@ function printPreflight(
 /** Runs a preflight of this server: through its agent, which has more information, or else without one. */
 export async function preflightHere(config: ClusterConfig, options: Options): Promise<PreflightState> {
   const { client, status } = await runningAgent(config, options) ?? {};
-  if (status && !runs(status, config)) {
+  if (status && !runsConfig(status, config)) {
     printMessage(`The agent runs another configuration, so ${config.path} is checked without the other servers.`);
   } else if (client !== undefined) {
     try {
-      const found = await askAgent(client, false);
+      const found = await requestPreflight(client, false);
       // The agent checks only whether its own version can read the witness's records, so check them for this version
       // too.
       const other = found.own !== null && found.own.version !== VERSION ? found.own.server : undefined;
@@ -112,23 +112,23 @@ export async function preflightAll(config: ClusterConfig, options: Options): Pro
       FAULT_CODES.noAgent,
     );
   }
-  if (status && !runs(status, config)) {
+  if (status && !runsConfig(status, config)) {
     throw new WorkError(
       `the agents can check only the configuration that they run, and ${config.path} differs from it. To test it on ` +
         `all servers, run baton apply ${config.path} --dry-run`,
     );
   }
-  return await askAgent(client, true);
+  return await requestPreflight(client, true);
 }
 
 /** Returns whether the agent runs this configuration, or is about to. */
-function runs({ configDigest, file }: Status, { digest }: ClusterConfig): boolean {
+function runsConfig({ configDigest, file }: Status, { digest }: ClusterConfig): boolean {
   return configDigest === undefined || digest === configDigest || digest === file?.digest;
 }
 
-async function askAgent(client: AgentClient, all: boolean): Promise<PreflightState> {
+async function requestPreflight(client: AgentClient, all: boolean): Promise<PreflightState> {
   const what = all ? "the preflight checks of all servers" : "the preflight checks of this server";
-  return await client.post("preflight", { all }, { timeoutMs: PREFLIGHT_MS, what }) as PreflightState;
+  return await client.post("preflight", { all }, { timeoutMs: PREFLIGHT_TIMEOUT_MS, what }) as PreflightState;
 }
 
 /**
@@ -153,13 +153,13 @@ async function runningAgent(
  * Runs a preflight of this server without its agent. `agentStatus` is the status of an agent that is nevertheless
  * running here.
  */
-export function preflightAlone(path: string, options: Options, beside?: Status): Promise<PreflightState> {
-  return withParts(path, options.string("server") ?? beside?.server, async (parts, contexts) => {
+export function preflightAlone(path: string, options: Options, agentStatus?: Status): Promise<PreflightState> {
+  return withParts(path, options.string("server") ?? agentStatus?.server, async (parts, contexts) => {
     const { config, server } = parts;
     if (usesEc2(config)) await contexts.warmUp(new AbortController().signal);
     const isOnline = (group: string): boolean =>
-      beside!.view.groups.some(({ name, status }) => name === group && status === "online");
-    const own = await runPreflight({ ...parts, ...beside && { isOnline } });
+      agentStatus!.view.groups.some(({ name, status }) => name === group && status === "online");
+    const own = await runPreflight({ ...parts, ...agentStatus && { isOnline } });
     const groups = config.groups.filter(({ servers }) => servers.includes(server));
     return { own, peers: {}, readiness: groups.map(({ name }) => readinessOf(name, server, own)) };
   });
@@ -201,7 +201,7 @@ async function withLocalParts<Result>(
   work: Work<Result>,
 ): Promise<Result> {
   const os = await createOs();
-  const nics = await os.nics(AbortSignal.timeout(IDENTIFY_MS));
+  const nics = await os.nics(AbortSignal.timeout(IDENTIFY_TIMEOUT_MS));
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, named);
   const { signal } = new AbortController();

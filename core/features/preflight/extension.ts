@@ -21,7 +21,7 @@ export function extend(host: ExtensionHost): Extension {
     version: parts.version ?? "unknown",
     os: parts.os,
     contexts,
-    ask: (peer, asked, signal) => ask(peer, preflightRpc, asked, signal),
+    ask: (peer, request, signal) => ask(peer, preflightRpc, request, signal),
     paths: () => pathViews(interconnect()?.paths() ?? []),
     unclear: () => unclearServers(engine.view()),
     view: () => engine.view(),

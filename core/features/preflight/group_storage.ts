@@ -38,8 +38,8 @@ export async function withGroupStorage(
   return await Promise.all(findings.map(async (found) => {
     if (!found?.missing) return found;
     const { missing, ...finding } = found;
-    const path = typeof missing === "string" ? await followed(missing) : undefined;
-    return await excused(finding, path, values, absent, parts.server);
+    const path = typeof missing === "string" ? await resolveLinks(missing) : undefined;
+    return await downgradeIfUnmounted(finding, path, values, absent, parts.server);
   }));
 }
 
@@ -55,7 +55,7 @@ function startedBefore({ config: { groups } }: Parts, subject: ResourceConfig | 
  * Returns the finding, downgraded if one of the `absent` (offline) resources may provide the missing file. `path` is
  * that file. If it is not known, it may be any path among the option `values`.
  */
-async function excused(
+async function downgradeIfUnmounted(
   finding: Finding,
   path: string | undefined,
   values: readonly unknown[],
@@ -106,10 +106,12 @@ async function mayBeUnmounted(path: string): Promise<boolean> {
 }
 
 /** Follows the symbolic links in a path that does not exist, which `realPath` can't. */
-async function followed(path: string, links: number = MAX_LINKS): Promise<string> {
+async function resolveLinks(path: string, links: number = MAX_LINKS): Promise<string> {
   for (let part = path; links > 0 && isAbsolute(part) && part !== dirname(part); part = dirname(part)) {
     const target = await Deno.readLink(part).catch(() => undefined);
-    if (target !== undefined) return await followed(resolve(dirname(part), target, relative(part, path)), links - 1);
+    if (target !== undefined) {
+      return await resolveLinks(resolve(dirname(part), target, relative(part, path)), links - 1);
+    }
   }
   return path;
 }

@@ -35,7 +35,7 @@ export async function machineFindings(
   return [
     ...await stateFindings(stateDir, slowDiskMs, running),
     await keyFinding(keyFile),
-    ...await ownedFindings(path),
+    ...await permissionFindings(path),
   ];
 }
 
@@ -43,7 +43,7 @@ export async function machineFindings(
  * Checks the permissions of the configuration and the drop-ins. An agent refuses to start if other users could modify
  * them.
  */
-async function ownedFindings(path: string): Promise<Finding[]> {
+async function permissionFindings(path: string): Promise<Finding[]> {
   const findings = [
     await exposedFinding(path, path, FAULT_CODES.fileText) ??
       fine(path, "the configuration file has safe permissions: only its owner can modify it"),
@@ -73,16 +73,16 @@ async function exposedFinding(what: string, path: string, code: FaultCode): Prom
 }
 
 async function stateFindings(directory: string, limitMs: number, running: boolean): Promise<Finding[]> {
-  const makes = !running && await Deno.lstat(directory).then(() => false, () => true);
+  const mustCreate = !running && await Deno.lstat(directory).then(() => false, () => true);
   try {
-    return await writtenFindings(directory, limitMs, makes);
+    return await writeTestFindings(directory, limitMs, mustCreate);
   } finally {
     // Remove the test directory, so that the agent creates it under its own account.
-    if (makes) await Deno.remove(directory).catch(() => {});
+    if (mustCreate) await Deno.remove(directory).catch(() => {});
   }
 }
 
-async function writtenFindings(directory: string, limitMs: number, makes: boolean): Promise<Finding[]> {
+async function writeTestFindings(directory: string, limitMs: number, mustCreate: boolean): Promise<Finding[]> {
   const open = await exposedFinding(`state ${directory}`, directory, FAULT_CODES.stateDirectory);
   if (open !== undefined) return [open];
   const probe = join(directory, `.preflight-${crypto.randomUUID()}`);
@@ -90,7 +90,7 @@ async function writtenFindings(directory: string, limitMs: number, makes: boolea
   const startedMs = performance.now();
   let tookMs = 0;
   try {
-    if (makes) await makePrivateDirectory(directory);
+    if (mustCreate) await makePrivateDirectory(directory);
     using file = await Deno.open(probe, { write: true, createNew: true, mode: 0o600 });
     await file.write(new TextEncoder().encode("preflight\n"));
     await file.syncData();
@@ -144,10 +144,10 @@ async function keyFinding(path: string): Promise<Finding> {
   const open = await exposedFinding(what, path, FAULT_CODES.key);
   if (open !== undefined) return open;
   try {
-    const hiding = await hidingCommand(path);
+    const fixCommand = await hidingCommand(path);
     const length = (await Deno.readTextFile(path)).trim().length;
-    if (hiding !== undefined) {
-      return broken(what, FAULT_CODES.key, "other users can read the cluster key", `to fix this, run: ${hiding}`);
+    if (fixCommand !== undefined) {
+      return broken(what, FAULT_CODES.key, "other users can read the cluster key", `to fix this, run: ${fixCommand}`);
     }
     if (length < KEY_CHARACTERS) {
       return broken(

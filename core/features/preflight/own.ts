@@ -28,7 +28,7 @@ const STEPS = {
 } as const;
 
 /** Runs all three checks. */
-export async function ownFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
+export async function prerequisiteFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
   const found = await Promise.all([addressFindings(parts), watchdogFindings(parts), scriptFindings(parts)]);
   return found.flat();
 }

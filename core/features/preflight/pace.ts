@@ -10,7 +10,7 @@ import { atMost, elapsed } from "../../base/deadline.ts";
 import { MIN_DETECTION_MS } from "../../cluster/timing.ts";
 
 /** The worst latencies that were measured, in milliseconds. */
-export interface Pace {
+export interface MachineLatency {
   /** How late a timer fired. */
   lateMs: number;
   /** How long a synced write took. */
@@ -20,7 +20,7 @@ export interface Pace {
 const MEASURE_MS = 500;
 const TICK_MS = 10;
 const WRITES = 5;
-const WRITES_MS = 10_000;
+const WRITES_TIMEOUT_MS = 10_000;
 /** A safety factor, because a short measurement misses the worst moments. */
 const MARGIN = 2;
 
@@ -28,7 +28,7 @@ const MARGIN = 2;
  * Measures the timers for half a second. Then times writes to a temporary file in the first of `directories` that is
  * writable.
  */
-export async function measurePace(directories: readonly string[]): Promise<Pace> {
+export async function measureLatency(directories: readonly string[]): Promise<MachineLatency> {
   let lateMs = 0;
   for (const endMs = performance.now() + MEASURE_MS; performance.now() < endMs;) {
     const dueMs = performance.now() + TICK_MS;
@@ -37,7 +37,7 @@ export async function measurePace(directories: readonly string[]): Promise<Pace>
   }
   for (const directory of directories) {
     const writing = slowestWrite(join(directory, `.preflight-${crypto.randomUUID()}`));
-    if (!await atMost(WRITES_MS, writing)) return { lateMs, writeMs: WRITES_MS / WRITES };
+    if (!await atMost(WRITES_TIMEOUT_MS, writing)) return { lateMs, writeMs: WRITES_TIMEOUT_MS / WRITES };
     const writeMs = await writing.catch(() => undefined);
     if (writeMs !== undefined) return { lateMs, writeMs };
   }
@@ -65,13 +65,17 @@ async function slowestWrite(path: string): Promise<number> {
  * Returns the shortest detection time that tolerates these latencies. A detection time allows a stall of a tenth of it,
  * and a write of an eighth (`timingFor`, `slowMs`).
  */
-export function bornMs({ lateMs, writeMs }: Pace): number {
+export function sustainableDetectionMs({ lateMs, writeMs }: MachineLatency): number {
   return Math.max(MIN_DETECTION_MS, 100 * Math.ceil(MARGIN * Math.max(10 * lateMs, 8 * writeMs) / 100));
 }
 
 /** Formats the measurement for the operator. `detectionMs` is the configured detection time. */
-export function paceText(pace: Pace, detectionMs: number): string {
-  return `At its current load, this machine can sustain a detection time of ${duration(bornMs(pace))} or more; ` +
-    `the configured time is ${bornMs(pace) > detectionMs ? "only " : ""}${duration(detectionMs)}. Timers fired up to ` +
-    `${measured(pace.lateMs)} late, and a synced disk write took up to ${measured(pace.writeMs)}.`;
+export function latencyText(latency: MachineLatency, detectionMs: number): string {
+  return `At its current load, this machine can sustain a detection time of ${
+    duration(sustainableDetectionMs(latency))
+  } or more; ` +
+    `the configured time is ${sustainableDetectionMs(latency) > detectionMs ? "only " : ""}${
+      duration(detectionMs)
+    }. Timers fired up to ` +
+    `${measured(latency.lateMs)} late, and a synced disk write took up to ${measured(latency.writeMs)}.`;
 }

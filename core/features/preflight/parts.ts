@@ -11,7 +11,7 @@ import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { ClusterConfig, PerServer } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import type { FenceContext, PreflightContext } from "../../plugin/contract.ts";
-import type { PeerNews } from "./peers.ts";
+import type { PeerSurvey } from "./peers.ts";
 
 /** The inputs of a preflight. */
 export interface PreflightParts {
@@ -28,7 +28,7 @@ export interface PreflightParts {
   /** A synced write that takes longer counts as slow, in milliseconds. */
   slowDiskMs: number;
   /** The responses of the other servers. Undefined without an agent, because only an agent can query them. */
-  peers: PeerNews | undefined;
+  peers: PeerSurvey | undefined;
   context(subject: PreflightSubject, signal: AbortSignal): PreflightContext;
   fenceContext(subject: PreflightSubject, target: string, signal: AbortSignal): FenceContext;
   inspection(): Promise<Ec2Inspection>;

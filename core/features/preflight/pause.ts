@@ -15,7 +15,7 @@ import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { PreflightParts } from "./parts.ts";
 
 /** The timeout for the queries about one resource. */
-const ASK_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 
 type Parts = Pick<PreflightParts, "config" | "server" | "os" | "bounded" | "troubles">;
 
@@ -32,7 +32,7 @@ export async function pauseFindings(parts: Parts): Promise<ReportedFinding[]> {
       if (fencedBy !== "processes") continue;
       // The preflight of the resource itself reports a service manager that does not answer.
       const why = troubles?.().find(({ kind, name }) => kind === "unpausable" && name === resource.name)?.message ??
-        await bounded(ASK_MS, (signal) => os.whyUnpausable!(occupies?.name, signal)).catch(() => undefined);
+        await bounded(QUERY_TIMEOUT_MS, (signal) => os.whyUnpausable!(occupies?.name, signal)).catch(() => undefined);
       if (why !== undefined) findings.push(findingOf(parts, group, resource.name, why));
     }
   }

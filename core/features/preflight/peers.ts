@@ -10,7 +10,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
 
 /** A path of the interconnect that this server should receive heartbeats on. */
-export interface HeardPath {
+export interface InboundPath {
   server: string;
   path: number;
   /** The address that the sender listens on. */
@@ -29,20 +29,20 @@ export interface PeerAnswer {
   /** The part of that difference that the network may have caused, in milliseconds. */
   uncertaintyMs: number;
   /** The paths on which it receives. */
-  paths: HeardPath[];
+  paths: InboundPath[];
   /** Its latest preflight; null until there was one. */
   report: PreflightReport | null;
 }
 
 /** This server's own state, and what it has collected from the other servers. */
-export interface PeerNews {
+export interface PeerSurvey {
   server: string;
   version: string;
   digest: string;
   /** How long a path must be silent to count as down, in milliseconds. */
   deadMs: number;
   /** The paths on which this server receives. */
-  paths: HeardPath[];
+  paths: InboundPath[];
   /** Servers whose packets arrive but can't be used, each with the reason. */
   unclear: ReadonlyMap<string, string>;
   /** The answers of the other servers, or the reason why one did not answer. */
@@ -50,18 +50,18 @@ export interface PeerNews {
 }
 
 /** With a larger clock difference, the timestamps in the servers' journals can't be compared. */
-const SKEWED_MS = 2_000;
+const SKEW_WARNING_MS = 2_000;
 /** Just below the clock error of five minutes at which AWS rejects requests. */
-const REFUSED_MS = 240_000;
+const SKEW_ERROR_MS = 240_000;
 
 /** Returns the findings of this server about the others. */
-export function peerFindings(news: PeerNews): Finding[] {
-  return [...news.answers].flatMap(([server, answer]) => [
-    ...unclearFindings(news, server),
-    ...pathFindings(news, server, answer),
+export function peerFindings(survey: PeerSurvey): Finding[] {
+  return [...survey.answers].flatMap(([server, answer]) => [
+    ...unusablePacketFindings(survey, server),
+    ...pathFindings(survey, server, answer),
     ...(typeof answer === "string"
-      ? [silenceFinding(news, server, answer)]
-      : [clockFinding(answer), ...sameFindings(news, answer)]),
+      ? [noResponseFinding(survey, server, answer)]
+      : [clockFinding(answer), ...configAndVersionFindings(survey, answer)]),
   ]);
 }
 
@@ -69,9 +69,9 @@ export function peerFindings(news: PeerNews): Finding[] {
  * Reports a server that did not respond. Heartbeats use UDP and requests TCP, and a firewall may block only one of
  * them.
  */
-function silenceFinding(news: PeerNews, server: string, why: string): Finding {
+function noResponseFinding(survey: PeerSurvey, server: string, why: string): Finding {
   const unknown = "its clock, configuration and interconnect paths can't be checked";
-  if (!news.paths.some((path) => path.server === server && !isDead(news, path))) {
+  if (!survey.paths.some((path) => path.server === server && !isDead(survey, path))) {
     return unclear(
       server,
       FAULT_CODES.path,
@@ -89,8 +89,8 @@ function silenceFinding(news: PeerNews, server: string, why: string): Finding {
   );
 }
 
-function unclearFindings(news: PeerNews, server: string): Finding[] {
-  const why = news.unclear.get(server);
+function unusablePacketFindings(survey: PeerSurvey, server: string): Finding[] {
+  const why = survey.unclear.get(server);
   if (why === undefined) return [];
   const remedy = `fix this soon: ${server} does not count towards quorum while its packets can't be used. If quorum ` +
     `relies on a tie-breaker, the groups on ${server} also can't fail over, because ` +
@@ -98,42 +98,42 @@ function unclearFindings(news: PeerNews, server: string): Finding[] {
   return [broken(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
 }
 
-function pathFindings(news: PeerNews, server: string, answer: PeerAnswer | string): Finding[] {
-  const inbound = news.paths.filter((path) => path.server === server).map((path) =>
-    [server, news.server, path] as const
+function pathFindings(survey: PeerSurvey, server: string, answer: PeerAnswer | string): Finding[] {
+  const inbound = survey.paths.filter((path) => path.server === server).map((path) =>
+    [server, survey.server, path] as const
   );
   const silent = typeof answer === "string";
-  const outbound = (silent ? [] : answer.paths).filter((path) => path.server === news.server)
-    .map((path) => [news.server, server, path] as const);
+  const outbound = (silent ? [] : answer.paths).filter((path) => path.server === survey.server)
+    .map((path) => [survey.server, server, path] as const);
   // A server that is down is silent on all paths, and is reported as down instead.
-  const away = silent && inbound.every(([, , path]) => isDead(news, path));
-  if (away) return [];
+  const isDown = silent && inbound.every(([, , path]) => isDead(survey, path));
+  if (isDown) return [];
   return [...inbound, ...outbound].map(([from, to, path]) => {
     const subject = `${from} -> ${to}`;
-    const place = `interconnect path ${path.path + 1} (from ${path.address}, UDP)`;
-    if (!isDead(news, path)) return fine(subject, `${place} is up`);
+    const pathName = `interconnect path ${path.path + 1} (from ${path.address}, UDP)`;
+    if (!isDead(survey, path)) return fine(subject, `${pathName} is up`);
     const since = path.silentMs === null
       ? "no heartbeat has ever arrived"
       : `no heartbeat has arrived for ${measured(path.silentMs)}`;
     return doubtful(
       subject,
       FAULT_CODES.path,
-      `${place} is down: ${since}`,
+      `${pathName} is down: ${since}`,
       `allow UDP to the interconnect port of ${to} in security groups, network ACLs, and the firewalls of both ` +
         "servers",
     );
   });
 }
 
-function isDead({ deadMs }: PeerNews, { silentMs }: HeardPath): boolean {
+function isDead({ deadMs }: PeerSurvey, { silentMs }: InboundPath): boolean {
   return silentMs === null || silentMs > deadMs;
 }
 
 function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding {
-  const sureMs = Math.max(0, Math.abs(offsetMs) - uncertaintyMs);
+  const minSkewMs = Math.max(0, Math.abs(offsetMs) - uncertaintyMs);
   const shown = `the clock of ${server} is ${measured(Math.abs(offsetMs))} ${offsetMs >= 0 ? "ahead" : "behind"}`;
   const remedy = "run an NTP client on both servers; on EC2 the time service is at 169.254.169.123";
-  if (sureMs >= REFUSED_MS) {
+  if (minSkewMs >= SKEW_ERROR_MS) {
     return broken(
       server,
       FAULT_CODES.clock,
@@ -141,29 +141,29 @@ function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding 
       remedy,
     );
   }
-  if (sureMs >= SKEWED_MS) {
+  if (minSkewMs >= SKEW_WARNING_MS) {
     const harmless = "Baton's decisions are not affected, but the servers' journal timestamps can't be compared";
     return doubtful(server, FAULT_CODES.clock, `${shown}; ${harmless}`, remedy);
   }
   return fine(server, `${shown} (measurement uncertainty ${measured(uncertaintyMs)})`);
 }
 
-function sameFindings(news: PeerNews, { server, digest, version }: PeerAnswer): Finding[] {
+function configAndVersionFindings(survey: PeerSurvey, { server, digest, version }: PeerAnswer): Finding[] {
   return [
-    digest === news.digest ? fine(server, `${server} has the same cluster.yaml as ${news.server}`) : doubtful(
+    digest === survey.digest ? fine(server, `${server} has the same cluster.yaml as ${survey.server}`) : doubtful(
       server,
       FAULT_CODES.differs,
-      `cluster.yaml differs between ${server} (checksum ${digest.slice(0, 12)}) and ${news.server} ` +
-        `(checksum ${news.digest.slice(0, 12)})`,
+      `cluster.yaml differs between ${server} (checksum ${digest.slice(0, 12)}) and ${survey.server} ` +
+        `(checksum ${survey.digest.slice(0, 12)})`,
       "copy the same cluster.yaml to all servers and restart their agents; put options that differ between servers " +
         "under `individually`",
     ),
-    version === news.version
-      ? fine(server, `${server} runs the same version of Baton as ${news.server} (${version})`)
+    version === survey.version
+      ? fine(server, `${server} runs the same version of Baton as ${survey.server} (${version})`)
       : doubtful(
         server,
         FAULT_CODES.differs,
-        `${server} runs Baton ${version}, but ${news.server} runs ${news.version}`,
+        `${server} runs Baton ${version}, but ${survey.server} runs ${survey.version}`,
         "finish the upgrade: all servers should run the same version",
       ),
   ];

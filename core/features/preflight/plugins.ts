@@ -21,7 +21,7 @@ const CHECK_TIMEOUT_MS = 20_000;
  * The concurrency limit for checks: EC2 also limits bursts of calls, and running many programs must not delay
  * heartbeats.
  */
-const AT_ONCE = 4;
+const MAX_CONCURRENT_CHECKS = 4;
 /** The maximum number of findings that are kept from one check. */
 const MAX_FINDINGS = 64;
 
@@ -75,7 +75,7 @@ async function executeAll(parts: ResourceParts, checks: readonly Check[]): Promi
   const worker = async () => {
     for (let at = next++; at < checks.length; at = next++) found[at] = await execute(parts, checks[at]!);
   };
-  await Promise.all(Array.from({ length: Math.min(AT_ONCE, checks.length) }, worker));
+  await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_CHECKS, checks.length) }, worker));
   return found.flat();
 }
 

@@ -7,7 +7,7 @@
 import * as z from "zod/mini";
 import type { PreflightReport } from "../../agent/reports.ts";
 import { MAX_COUNT } from "../../cluster/numbers.ts";
-import type { HeardPath } from "./peers.ts";
+import type { InboundPath } from "./peers.ts";
 import type { AnyRpc } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
@@ -29,7 +29,7 @@ const MAX_TEXT = 600;
 const text = z.string().check(z.maxLength(4_096));
 /** A code for `baton explain`, or one that a drop-in defines. */
 const code = z.int().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
-const pathSchema = schemaOf<HeardPath>()(
+const pathSchema = schemaOf<InboundPath>()(
   z.object({ server: text, path: count, address: text, silentMs: z.nullable(clockMs) }),
 );
 const reportSchema = schemaOf<PreflightReport>()(z.object({
@@ -85,15 +85,15 @@ export function preflightAnswer(state: PeerState): PreflightAnswer {
  * Calls `send` and estimates the clock offset. Resolves with the error message if there is no response. The peer read
  * its clock between request and response; the estimate assumes the midpoint.
  */
-export async function askPreflight(ask: () => Promise<PreflightAnswer>): Promise<PeerReply | string> {
-  const askedMs = performance.now();
+export async function queryPreflight(send: () => Promise<PreflightAnswer>): Promise<PeerReply | string> {
+  const sentMs = performance.now();
   let answer: PreflightAnswer;
   try {
-    answer = await ask();
+    answer = await send();
   } catch (error) {
     return (error as Error).message;
   }
-  const tripMs = performance.now() - askedMs;
+  const tripMs = performance.now() - sentMs;
   const { wallMs, state } = answer;
   const offsetMs = Math.round(wallMs - (Date.now() - tripMs / 2));
   return { ...state, offsetMs, uncertaintyMs: Math.ceil(tripMs / 2) };

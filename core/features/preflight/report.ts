@@ -79,13 +79,13 @@ function troublesOf(report: PreflightReport): PreflightReport["findings"] {
  * there is none. `group` is the group as this agent's engine sees it.
  */
 export function readyNow(
-  foreseen: Readiness,
+  predicted: Readiness,
   group: GroupView | undefined,
   ageMs: number | null,
   obstacle?: Obstacle,
 ): Readiness {
-  const { server, ready, message } = foreseen;
-  const aged = ageMs === null ? foreseen : { ...foreseen, message: `${message} (checked ${ago(ageMs)})` };
+  const { server, ready, message } = predicted;
+  const aged = ageMs === null ? predicted : { ...predicted, message: `${message} (checked ${ago(ageMs)})` };
   const now = group?.servers.find(({ name }) => name === server);
   if (ready === false || group === undefined || now === undefined) return aged;
   if (group.carrier === server) {

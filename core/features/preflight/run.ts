@@ -12,10 +12,10 @@ import { broken, doubtful, type Finding, findingOfThrown, fine, type VolumeSize 
 import { bootFindings } from "./boot.ts";
 import { cloudFindings } from "./cloud.ts";
 import { machineFindings } from "./machine.ts";
-import { ownFindings } from "./own.ts";
+import { prerequisiteFindings } from "./own.ts";
 import type { PreflightParts } from "./parts.ts";
 import { pauseFindings } from "./pause.ts";
-import { peerFindings, type PeerNews } from "./peers.ts";
+import { peerFindings, type PeerSurvey } from "./peers.ts";
 import { pluginFindings } from "./plugins.ts";
 import { sorted } from "./report.ts";
 import { unitFindings } from "./unit.ts";
@@ -31,7 +31,7 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
     pluginFindings(parts),
     machineFindings(config, parts.slowDiskMs, parts.isOnline !== undefined),
     unitFindings(parts),
-    ownFindings(parts),
+    prerequisiteFindings(parts),
     cloudFindings(parts),
     pauseFindings(parts),
   ]);
@@ -59,7 +59,7 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
 }
 
 /** The timeout for finding the network interfaces of the other servers. */
-const OTHERS_MS = 10_000;
+const PEER_DISCOVERY_TIMEOUT_MS = 10_000;
 
 /** Reports the AWS IDs that this server discovered because the configuration omits them. */
 async function idFindings({ config, discovery, inspection, bounded }: PreflightParts): Promise<Finding[]> {
@@ -67,7 +67,9 @@ async function idFindings({ config, discovery, inspection, bounded }: PreflightP
     const ids = await discovery?.find(config, false) ?? [];
     if (ids.length === 0) return [];
     // A failure is harmless: without the other servers' interfaces, the preflight just reports no interface as foreign.
-    await bounded(OTHERS_MS, (signal) => discovery!.findOthers(config, inspection, signal)).catch(() => {});
+    await bounded(PEER_DISCOVERY_TIMEOUT_MS, (signal) => discovery!.findOthers(config, inspection, signal)).catch(
+      () => {},
+    );
     return [fine("found", `this server has ${ids.join(" in ")}`)];
   } catch (thrown) {
     return [{ ...findingOfThrown("found", thrown), status: "error" }];
@@ -80,7 +82,7 @@ async function idFindings({ config, discovery, inspection, bounded }: PreflightP
 /**
  * Returns the findings about this server's partitions, by comparing its own findings with those of the other servers.
  */
-export function volumeFindings(own: readonly ReportedFinding[], answers: PeerNews["answers"]): ReportedFinding[] {
+export function volumeFindings(own: readonly ReportedFinding[], answers: PeerSurvey["answers"]): ReportedFinding[] {
   return own.flatMap(({ subject, group, volume }) =>
     volume === undefined ? [] : [...answers].flatMap(([server, answer]) => {
       const others = typeof answer === "string" ? [] : answer.report?.findings ?? [];

@@ -18,14 +18,14 @@ import type { Os } from "../../os/os.ts";
 import { obstacleOf } from "../../problems/reserve.ts";
 import { bootTime } from "./boot.ts";
 import { obstaclesOf, withWriteFailure } from "./obstacles.ts";
-import type { HeardPath, PeerAnswer, PeerNews } from "./peers.ts";
+import type { InboundPath, PeerAnswer, PeerSurvey } from "./peers.ts";
 import { readinessOf, readyNow } from "./report.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import type { Contexts } from "../../agent/contexts.ts";
 import { type Handler, handler } from "../../agent/channel/question.ts";
 import { pathDownMs } from "../../agent/interconnect/interconnect.ts";
-import { askPreflight, type PeerReply, type PreflightAnswer, preflightAnswer, preflightRpc } from "./question.ts";
+import { type PeerReply, type PreflightAnswer, preflightAnswer, preflightRpc, queryPreflight } from "./question.ts";
 import { readRecord } from "../../agent/votes/witness_record.ts";
 
 /** The dependencies of a runner. */
@@ -39,9 +39,9 @@ export interface PreflightRunnerParts {
    * Requests another agent's latest report. With `fresh`, that agent starts a new preflight. Rejects if there is no
    * response in time.
    */
-  ask(server: string, asked: { fresh: boolean }, signal: AbortSignal): Promise<PreflightAnswer>;
+  ask(server: string, request: { fresh: boolean }, signal: AbortSignal): Promise<PreflightAnswer>;
   /** Returns the current state of this server's inbound heartbeat paths. */
-  paths(): HeardPath[];
+  paths(): InboundPath[];
   /** Returns the servers whose packets arrive but can't be used, each with the reason. */
   unclear(): ReadonlyMap<string, string>;
   /** Returns the cluster as the engine of this server sees it. */
@@ -59,27 +59,27 @@ export interface PreflightRunnerParts {
 }
 
 /** The delay from the agent's start to the first preflight, which lets the groups settle. */
-const FIRST_MS = 10_000;
+const INITIAL_DELAY_MS = 10_000;
 /**
  * The maximum random variation of an interval, as a fraction. It keeps the servers from calling EC2 at the same time.
  */
 const JITTER = 0.1;
 /** The minimum time between two preflights, unless the first found an obstacle. */
-const APART_MS = 10_000;
+const MIN_INTERVAL_MS = 10_000;
 /** The timeouts for a peer's response, and for a peer to complete a preflight that an operator is waiting for. */
-const ANSWER_MS = 1_500;
-const FRESH_MS = 25_000;
+const RESPONSE_TIMEOUT_MS = 1_500;
+const FRESH_REPORT_TIMEOUT_MS = 25_000;
 /** The interval at which a peer is polled for a fresh report. */
-const POLL_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** The interval at which the peers' reports are fetched between preflights. */
-const NEWS_MS = 60_000;
+const PEER_REFRESH_INTERVAL_MS = 60_000;
 /** The time after which the obstacles of a preflight expire, if no schedule repeats it. */
-const VALID_MS = 600_000;
+const OBSTACLE_TTL_MS = 600_000;
 
 /** Runs the preflights of one agent. */
 export class PreflightRunner {
   /** Handles the RPCs of other agents. */
-  readonly handler: Handler = handler(preflightRpc, (asked) => this.answer(asked));
+  readonly handler: Handler = handler(preflightRpc, (request) => this.answer(request));
   /** The latest report of each peer, and how far its wall clock is ahead of ours. */
   readonly #peers = new Map<string, { report: PreflightReport; offsetMs: number }>();
   readonly #reportedReadiness = new Map<string, boolean | null>();
@@ -91,7 +91,7 @@ export class PreflightRunner {
   #endedMs = -Infinity;
   #obstacles: readonly Obstacle[] = [];
   /** The preflight obstacles in the latest heartbeat of each server, as text. */
-  readonly #heard = new Map<string, string>();
+  readonly #peerObstacles = new Map<string, string>();
   #runs = 0;
   #ended: Promise<void> = Promise.resolve();
 
@@ -104,17 +104,18 @@ export class PreflightRunner {
     return {
       own: this.#own,
       peers: Object.fromEntries([...this.#peers].map(([name, { report }]) => [name, report])),
-      readiness: this.#foreseen().map((foreseen) => {
-        const { server } = foreseen;
-        const group = views.get(foreseen.group);
-        return readyNow(foreseen, group, ages.get(server) ?? null, group && obstacleOf(view, group, server));
+      readiness: this.#predictedReadiness().map((predicted) => {
+        const { server } = predicted;
+        const group = views.get(predicted.group);
+        return readyNow(predicted, group, ages.get(server) ?? null, group && obstacleOf(view, group, server));
       }),
     };
   }
 
   /** Returns the obstacles from the latest preflight, unless it is too old or tested another configuration. */
   obstacles(): readonly Obstacle[] {
-    const isCurrent = this.#own?.digest === this.parts.config.digest && performance.now() - this.#endedMs < VALID_MS;
+    const isCurrent = this.#own?.digest === this.parts.config.digest &&
+      performance.now() - this.#endedMs < OBSTACLE_TTL_MS;
     return isCurrent ? this.#obstacles : [];
   }
 
@@ -125,7 +126,7 @@ export class PreflightRunner {
   async recheck(): Promise<void> {
     await this.#running;
     if (this.obstacles().length > 0) await this.#run(false);
-    this.#settle();
+    this.#recordChanges();
   }
 
   /**
@@ -135,13 +136,13 @@ export class PreflightRunner {
   receive(server: string, obstacles: readonly Obstacle[] = []): Promise<void> | undefined {
     const text = obstacles.filter(({ kind }) => kind === "preflight").map(({ group, name }) => `${group} ${name}`)
       .join();
-    if (text === (this.#heard.get(server) ?? "")) return undefined;
-    this.#heard.set(server, text);
-    return this.#askPeer(server).then(() => this.#settle());
+    if (text === (this.#peerObstacles.get(server) ?? "")) return undefined;
+    this.#peerObstacles.set(server, text);
+    return this.#queryPeer(server).then(() => this.#recordChanges());
   }
 
   /** Returns the readiness according to the latest preflights, ignoring what has happened since. */
-  #foreseen(): Readiness[] {
+  #predictedReadiness(): Readiness[] {
     return this.parts.config.groups.flatMap((group) =>
       group.servers.map((name) => readinessOf(group.name, name, this.#reportOf(name)))
     );
@@ -180,14 +181,14 @@ export class PreflightRunner {
 
   /** Runs a new preflight of this server, and of the others if `all` is set, for an operator who is waiting for it. */
   async now(all: boolean): Promise<PreflightState> {
-    const others = all ? this.#others.map((server) => this.#freshly(server)) : [];
+    const others = all ? this.#others.map((server) => this.#awaitFreshReport(server)) : [];
     const [own, probed] = await Promise.all([this.#run(true), this.parts.probeWitness(), ...others]);
     this.parts.publish();
-    this.#settle();
+    this.#recordChanges();
     return { ...this.state, own: withWriteFailure(own, probed) };
   }
 
-  get #isInDoubt(): boolean {
+  get #needsRerun(): boolean {
     return this.#obstacles.length > 0 || this.#own?.digest !== this.parts.config.digest;
   }
 
@@ -195,18 +196,18 @@ export class PreflightRunner {
     const { signal } = this.#stop;
     const { intervalMs } = this.parts.config.preflight;
     if (intervalMs === 0) return;
-    if (!await elapsed(Math.min(FIRST_MS, intervalMs) * (1 + Math.random() * JITTER), signal)) return;
+    if (!await elapsed(Math.min(INITIAL_DELAY_MS, intervalMs) * (1 + Math.random() * JITTER), signal)) return;
     for (let nextMs = performance.now(); !signal.aborted;) {
       await this.parts.calm?.(signal);
       if (signal.aborted) return;
       // Rerun early if needed, so that a fix, or a mistake in a new configuration, shows soon.
-      if (performance.now() >= nextMs || this.#isInDoubt) {
+      if (performance.now() >= nextMs || this.#needsRerun) {
         await this.#run(false);
         nextMs = performance.now() + intervalMs * (1 + (Math.random() * 2 - 1) * JITTER);
       }
-      await Promise.all(this.#others.map((server) => this.#askPeer(server)));
-      this.#settle();
-      if (!await elapsed(Math.min(NEWS_MS, Math.max(0, nextMs - performance.now())), signal)) return;
+      await Promise.all(this.#others.map((server) => this.#queryPeer(server)));
+      this.#recordChanges();
+      if (!await elapsed(Math.min(PEER_REFRESH_INTERVAL_MS, Math.max(0, nextMs - performance.now())), signal)) return;
     }
   }
 
@@ -216,7 +217,7 @@ export class PreflightRunner {
    */
   #run(thorough: boolean): Promise<PreflightReport> {
     if (this.#running !== null) return this.#running;
-    if (this.#own !== null && !this.#isInDoubt && performance.now() - this.#startedMs < APART_MS) {
+    if (this.#own !== null && !this.#needsRerun && performance.now() - this.#startedMs < MIN_INTERVAL_MS) {
       return Promise.resolve(this.#own);
     }
     this.#startedMs = performance.now();
@@ -236,7 +237,7 @@ export class PreflightRunner {
     const { signal } = this.#stop;
     // Loaded lazily, so that startup does not wait for it, and an agent with `preflight.interval: 0` does without it.
     const { runPreflight } = await import("./run.ts");
-    const peers = await this.#askAll();
+    const peers = await this.#queryAllPeers();
     return await runPreflight({
       readRecord,
       isOnline: (group) => this.parts.isOnline(group),
@@ -259,9 +260,9 @@ export class PreflightRunner {
     });
   }
 
-  async #askAll(): Promise<PeerNews> {
+  async #queryAllPeers(): Promise<PeerSurvey> {
     const { config, server, version } = this.parts;
-    const replies = await Promise.all(this.#others.map(async (name) => [name, await this.#askPeer(name)] as const));
+    const replies = await Promise.all(this.#others.map(async (name) => [name, await this.#queryPeer(name)] as const));
     return {
       server,
       version,
@@ -275,9 +276,9 @@ export class PreflightRunner {
     };
   }
 
-  async #askPeer(server: string, fresh = false): Promise<PeerReply | string> {
-    const within = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(ANSWER_MS)]);
-    const reply = await askPreflight(() => this.parts.ask(server, { fresh }, within));
+  async #queryPeer(server: string, fresh = false): Promise<PeerReply | string> {
+    const within = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]);
+    const reply = await queryPreflight(() => this.parts.ask(server, { fresh }, within));
     if (typeof reply !== "string" && reply.report?.server === server) {
       this.#peers.set(server, { report: reply.report, offsetMs: reply.offsetMs });
     }
@@ -285,24 +286,25 @@ export class PreflightRunner {
   }
 
   /** Waits until the server has a new report. If none arrives in time, the previous one is kept. */
-  async #freshly(server: string): Promise<void> {
+  async #awaitFreshReport(server: string): Promise<void> {
     const { signal } = this.#stop;
-    const first = await this.#askPeer(server, true);
+    const first = await this.#queryPeer(server, true);
     if (typeof first === "string") return void this.#peers.delete(server);
     const before = first.report?.run ?? 0;
     // A recent report without obstacles is fresh enough, and the server does not make a new one.
     const ageMs = first.report === null ? Infinity : Date.now() - Date.parse(first.report.at);
-    const endsMs = performance.now() + (ageMs > APART_MS || this.#heard.get(server) ? FRESH_MS : 0);
+    const endsMs = performance.now() +
+      (ageMs > MIN_INTERVAL_MS || this.#peerObstacles.get(server) ? FRESH_REPORT_TIMEOUT_MS : 0);
     while (performance.now() < endsMs && (this.#peers.get(server)?.report.run ?? 0) === before) {
-      if (!await elapsed(POLL_MS, signal)) return;
-      await this.#askPeer(server);
+      if (!await elapsed(POLL_INTERVAL_MS, signal)) return;
+      await this.#queryPeer(server);
     }
   }
 
   /** Writes each change of readiness to the journal, once. */
-  #settle(): void {
+  #recordChanges(): void {
     const reasons: Reason[] = [];
-    for (const { group, server, ready, message } of this.#foreseen()) {
+    for (const { group, server, ready, message } of this.#predictedReadiness()) {
       const key = `${group} ${server}`;
       const before = this.#reportedReadiness.get(key);
       if (before === ready || ready === null) continue;

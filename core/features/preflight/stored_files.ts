@@ -6,7 +6,7 @@
  * @module
  */
 import type { PreflightState, ReportedFinding } from "../../agent/reports.ts";
-import { strangeVersionIn } from "../history/store.ts";
+import { versionMismatchIn } from "../history/store.ts";
 import { FrozenDefinitions } from "../../agent/groups/frozen_definitions.ts";
 import { StateError } from "../../agent/state/state_folder.ts";
 import { storedState } from "../../agent/state/state_file.ts";
@@ -56,7 +56,7 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
       "other servers";
     return damage.map((problem) => doubtful(subject, FAULT_CODES.stateDirectory, problem, remedy));
   } catch (thrown) {
-    if (!(thrown instanceof StateError)) return unread(subject, thrown, version);
+    if (!(thrown instanceof StateError)) return unreadableFindings(subject, thrown, version);
     return [broken(subject, FAULT_CODES.stateDirectory, thrown.what, thrown.remedy)];
   }
 }
@@ -65,13 +65,13 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
 function historyFindings(stateDir: string, version: string): Finding[] {
   const subject = `history ${stateDir}`;
   try {
-    const strange = strangeVersionIn(stateDir);
-    if (strange === undefined) return [];
+    const versionProblem = versionMismatchIn(stateDir);
+    if (versionProblem === undefined) return [];
     const remedy = "rename or move this history file, so that this version of Baton can create a new one. Until " +
       "then, this version can't record any history";
-    return [doubtful(subject, FAULT_CODES.stateDirectory, strange, remedy)];
+    return [doubtful(subject, FAULT_CODES.stateDirectory, versionProblem, remedy)];
   } catch (thrown) {
-    return unread(subject, thrown, version);
+    return unreadableFindings(subject, thrown, version);
   }
 }
 
@@ -79,7 +79,7 @@ function historyFindings(stateDir: string, version: string): Finding[] {
  * Reports files that could not be read. `version` is the version that ran the preflight. If that is this version,
  * denied access is ignored, because the agent can use its own files.
  */
-function unread(subject: string, thrown: unknown, version: string): Finding[] {
+function unreadableFindings(subject: string, thrown: unknown, version: string): Finding[] {
   if (thrown instanceof Deno.errors.PermissionDenied && version === VERSION) return [];
   const message = `can't check whether this version of Baton can use the files in the agent's state directory: ` +
     (thrown as Error).message;

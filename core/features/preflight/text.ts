@@ -14,7 +14,7 @@ import { folded, type Style } from "../../base/style.ts";
 /** A report older than this was not made for the current request. */
 const CACHED_MS = 2_000;
 /** The indentation of wrapped lines: the column after the status. */
-const HANG = 11;
+const HANGING_INDENT = 11;
 
 /**
  * Returns a line with the totals, and one text for each finding, the worst first. `nowMs` is the wall clock time; an
@@ -29,7 +29,7 @@ export function renderReport(report: PreflightReport, style: Style, nowMs = Date
   const aged = ageMs < CACHED_MS ? "" : `; ${measured(ageMs)} ago`;
   return [
     `${style.bold(server)}: ${sum || "nothing to check"} (${localTime(at)}, took ${measured(elapsedMs)}${aged})`,
-    ...findings.map((finding) => folded(renderFinding(finding, style), HANG)),
+    ...findings.map((finding) => folded(renderFinding(finding, style), HANGING_INDENT)),
   ];
 }
 

@@ -13,11 +13,11 @@ import { doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
 import type { PreflightParts } from "./parts.ts";
 
 /** The unit that is checked when no agent runs. The example unit has this name. */
-const USUAL_UNIT = "baton.service";
+const DEFAULT_UNIT = "baton.service";
 /** A directory that exists when systemd manages the machine. */
 const SYSTEMD = "/run/systemd/system";
 /** The timeout for queries to the service manager. */
-const ASK_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 
 /** The exit status of an agent after a final action, as in `baton run --help`. */
 const FINAL_ACTION = "3";
@@ -54,14 +54,16 @@ export async function unitFindings(
   { config, os, bounded, peers }: Pick<PreflightParts, "config" | "os" | "bounded" | "peers">,
   systemd = SYSTEMD,
 ): Promise<Finding[]> {
-  if (os.name === "windows") return await bounded(ASK_MS, (signal) => windowsFindings(os, signal)).catch(() => []);
+  if (os.name === "windows") {
+    return await bounded(QUERY_TIMEOUT_MS, (signal) => windowsFindings(os, signal)).catch(() => []);
+  }
   if (os.name !== "linux" || !await Deno.stat(systemd).then(() => true, () => false)) return [];
   // Only an agent (which has `peers`) uses its own unit. A command runs in an unrelated one, such as that of cloud-init
   // or Session Manager.
-  const unit = (peers && await os.ownService?.()) ?? USUAL_UNIT;
+  const unit = (peers && await os.ownService?.()) ?? DEFAULT_UNIT;
   try {
     const { status, stdout, stderr } = await bounded(
-      ASK_MS,
+      QUERY_TIMEOUT_MS,
       (signal) => os.exec(["systemctl", "show", unit, `--property=${PROPERTIES.join(",")}`], { signal }),
     );
     if (status !== 0) throw new Error(stderr.trim().split("\n").at(-1) || `systemctl exited with status ${status}`);
@@ -69,7 +71,7 @@ export async function unitFindings(
       0,
       ...config.groups.map(({ resources }) => resources.reduce((sum, one) => sum + one.deactivateTimeoutMs, 0)),
     );
-    return judgedUnit(unit, propertiesIn(stdout), longestMs);
+    return checkUnitProperties(unit, propertiesIn(stdout), longestMs);
   } catch (error) {
     return [
       unclear(unit, FAULT_CODES.unit, `can't read the unit's settings from systemd: ${(error as Error).message}`),
@@ -78,17 +80,17 @@ export async function unitFindings(
 }
 
 /** Returns what is wrong with a unit. `longestMs` is the longest time that a group may take to stop. */
-export function judgedUnit(unit: string, properties: UnitProperties, longestMs: number): Finding[] {
+export function checkUnitProperties(unit: string, properties: UnitProperties, longestMs: number): Finding[] {
   if (properties.LoadState !== "loaded") return [];
-  const { User: user, KillMode: kill, OOMPolicy: oom, TimeoutStopUSec: stop, RuntimeMaxUSec: most } = properties;
+  const { User: user, KillMode: kill, OOMPolicy: oom, TimeoutStopUSec: stop, RuntimeMaxUSec: maxRuntime } = properties;
   const wrong: Finding[] = [];
-  const warn = (line: string, message: string, right: string) =>
+  const warn = (line: string, message: string, correctSetting: string) =>
     wrong.push(
       doubtful(
         unit,
         FAULT_CODES.unit,
         `with \`${line}\`, ${message}`,
-        `set \`${right}\` in ${unit}, then run systemctl daemon-reload`,
+        `set \`${correctSetting}\` in ${unit}, then run systemctl daemon-reload`,
       ),
     );
   if (kill === "control-group" || kill === "mixed") {
@@ -117,9 +119,9 @@ export function judgedUnit(unit: string, properties: UnitProperties, longestMs: 
       `TimeoutStopSec=${Math.ceil(longestMs / 1_000) + 60}`,
     );
   }
-  if (most !== undefined && spanMs(most) !== undefined) {
+  if (maxRuntime !== undefined && spanMs(maxRuntime) !== undefined) {
     warn(
-      `RuntimeMaxSec=${most}`,
+      `RuntimeMaxSec=${maxRuntime}`,
       "systemd stops the agent once it has run for that long, even when nothing is wrong",
       "RuntimeMaxSec=infinity",
     );

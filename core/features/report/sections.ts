@@ -34,11 +34,11 @@ export interface Section {
 /** No colors, because the output goes to a file. */
 const style = styleFor(false);
 /** The default for `--since`. */
-const SINCE = "1d";
+const DEFAULT_SINCE = "1d";
 
 /** Returns the sections and the name of the cluster. */
 export async function collect(options: Options): Promise<{ cluster: string; sections: Section[] }> {
-  const since = timeOption("since", options.string("since") ?? SINCE);
+  const since = timeOption("since", options.string("since") ?? DEFAULT_SINCE);
   const path = await configPath(options.string("config"));
   let found: Promise<AgentClient> | undefined;
   // Find the agent lazily, because an invalid configuration must not prevent the report, and only once, so that any
@@ -50,7 +50,7 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
   let records: Promise<JoinedHistory> | undefined;
   const history = () => records ??= client().then((agent) => historyOf(agent, { limit: ALL_RECORDS, fromMs: since }));
   let cluster = "unknown";
-  const works: [string, () => Promise<string>][] = [
+  const collectors: [string, () => Promise<string>][] = [
     ["Versions", async () => `${versionText()}\n${await system()}`],
     ["cluster.yaml without secrets and comments", async () => {
       const config = await openConfig(path);
@@ -67,7 +67,7 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
       const others = Object.entries(statuses).filter(([server]) => server !== me);
       return [
         ...missing.map(({ server, why }) => `${server} did not respond: ${why}.`),
-        ...others.map(([server, status]) => `-- ${server}\n\n${foreignText(server, status)}`),
+        ...others.map(([server, status]) => `-- ${server}\n\n${peerStatusText(server, status)}`),
       ].join("\n\n");
     }],
     ["Status of all servers as JSON", async () => JSON.stringify((await all()).statuses)],
@@ -96,7 +96,7 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
     ["Network of this server", async () => await networkText(await createOs())],
   ];
   const sections: Section[] = [];
-  for (const [title, work] of works) {
+  for (const [title, work] of collectors) {
     // A report is usually made when something is broken, so a failure becomes part of the report.
     const text = await work().catch((error: Error) => `not available: ${error.message}`);
     sections.push({ title, text });
@@ -124,7 +124,7 @@ function statusText(status: Status): string {
 }
 
 /** Formats the status of another server, which may run another version. */
-function foreignText(server: string, status: Status): string {
+function peerStatusText(server: string, status: Status): string {
   try {
     return statusText(status);
   } catch {
@@ -144,11 +144,11 @@ async function system(): Promise<string> {
 
 // The part of `baton report` about the network: that of this server, and the paths between the servers.
 
-const LIMIT_MS = 5_000;
+const OS_QUERY_TIMEOUT_MS = 5_000;
 
 /** Returns the interfaces and the routes of this server. */
 export async function networkText(os: Pick<Os, "nics" | "routes">): Promise<string> {
-  const signal = AbortSignal.timeout(LIMIT_MS);
+  const signal = AbortSignal.timeout(OS_QUERY_TIMEOUT_MS);
   const nics = await os.nics(signal);
   const routes = await os.routes?.(signal).catch((error: Error) => `The routes are not available: ${error.message}`);
   return [
@@ -163,8 +163,8 @@ export async function networkText(os: Pick<Os, "nics" | "routes">): Promise<stri
 export function pathsText({ statuses }: AllStatuses): string {
   return Object.values(statuses).flatMap(({ server: me, paths }) =>
     paths.map(({ server, path, address, silentMs, down }) => {
-      const heard = silentMs === null ? "no heartbeat received" : `last heartbeat ${measured(silentMs)} ago`;
-      return `${me} - ${server}, path ${path + 1}, ${address}: ${down ? "down, " : ""}${heard}`;
+      const lastHeartbeat = silentMs === null ? "no heartbeat received" : `last heartbeat ${measured(silentMs)} ago`;
+      return `${me} - ${server}, path ${path + 1}, ${address}: ${down ? "down, " : ""}${lastHeartbeat}`;
     })
   ).join("\n");
 }

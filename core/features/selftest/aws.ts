@@ -8,24 +8,24 @@ import { createImds } from "../../aws/imds_client.ts";
 import { createInspection } from "../../aws/inspection_client.ts";
 import { readInterfaces } from "../../aws/own_interfaces.ts";
 import { Fault } from "../../base/fault.ts";
-import type { Trial } from "./machine.ts";
+import type { SelfTest } from "./machine.ts";
 
-const CALL_MS = 10_000;
+const CALL_TIMEOUT_MS = 10_000;
 
 /** Returns the tests by name, and a function that closes their connections. */
-export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
+export function awsTests(): { trials: Record<string, SelfTest>; close(): void } {
   const imds = createImds();
-  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, imds });
+  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_TIMEOUT_MS, imds });
   const ec2 = createInspection(sdk);
 
-  const metadata: Trial = async ({ signal }) => {
+  const metadata: SelfTest = async ({ signal }) => {
     const [zone, own] = await Promise.all([imds.availabilityZone({ signal }), readInterfaces(imds, signal)]);
     return `this machine is an EC2 instance in ${zone} with ${
       own.map(({ id, vpcId }) => `${id} in ${vpcId}`).join(", ")
     }`;
   };
 
-  const reading: Trial = async ({ signal }) => {
+  const reading: SelfTest = async ({ signal }) => {
     const { kind } = await ec2.credentials({ signal });
     const own = await ec2.interfaces({ ids: (await readInterfaces(imds, signal)).map(({ id }) => id) }, { signal });
     const checks = own.map(({ id, sourceDestCheck }) => `${sourceDestCheck ? "on" : "off"} for ${id}`);
@@ -33,7 +33,7 @@ export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
   };
 
   /** The role may be meant for other resource types, so a denial is reported as a result, not as a failure. */
-  const dryRuns: Trial = async ({ signal }) => {
+  const dryRuns: SelfTest = async ({ signal }) => {
     const [own] = await readInterfaces(imds, signal);
     if (own === undefined) throw new Error("the test failed, because this machine has no EC2 network interface");
     const tables = await ec2.tables(own.vpcId, { signal });

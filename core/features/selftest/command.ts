@@ -14,10 +14,10 @@ import { JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printWhole } from "../../cli/result.ts";
 import { versionText } from "../../cli/version.ts";
 import { createOs } from "../../os/mod.ts";
-import { MACHINE_TRIALS, type Place, type Trial } from "./machine.ts";
+import { MACHINE_TESTS, type SelfTest, type TestEnvironment } from "./machine.ts";
 
 /** The timeout of one test. */
-const TRIAL_MS = 60_000;
+const TEST_TIMEOUT_MS = 60_000;
 
 /** The result of a test. */
 interface Row {
@@ -55,8 +55,8 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
     const os = await createOs();
     const dir = options.string("dir");
     const scratch = await Deno.makeTempDir({ prefix: "baton-selftest-", ...dir !== undefined && { dir } });
-    const place = { os, directory: `${scratch}/work`, name: `baton-selftest-${crypto.randomUUID().slice(0, 8)}` };
-    const aws = options.boolean("aws") ? (await import("./aws.ts")).awsTrials() : undefined;
+    const environment = { os, directory: `${scratch}/work`, name: `baton-selftest-${crypto.randomUUID().slice(0, 8)}` };
+    const aws = options.boolean("aws") ? (await import("./aws.ts")).awsTests() : undefined;
     // Ctrl-C aborts the current test, which then undoes its changes.
     const interrupt = new AbortController();
     const stop = () => interrupt.abort(new Error("interrupted"));
@@ -65,9 +65,9 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
     printLine(`${system}\n\n| test | result | time | details |\n| --- | --- | --- | --- |`);
     const rows: Row[] = [];
     try {
-      await makePrivateDirectory(place.directory);
-      for (const [name, trial] of Object.entries({ ...MACHINE_TRIALS, ...aws?.trials })) {
-        const row = await attempt(name, trial, place, interrupt.signal);
+      await makePrivateDirectory(environment.directory);
+      for (const [name, test] of Object.entries({ ...MACHINE_TESTS, ...aws?.trials })) {
+        const row = await runTest(name, test, environment, interrupt.signal);
         rows.push(row);
         const cells = [name.padEnd(9), (row.ok ? "ok" : "FAILED").padEnd(6), measured(row.ms).padStart(6), row.message];
         printLine(`| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`);
@@ -85,7 +85,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
   },
 };
 
-async function attempt(name: string, trial: Trial, place: Place, signal: AbortSignal): Promise<Row> {
+async function runTest(name: string, test: SelfTest, environment: TestEnvironment, signal: AbortSignal): Promise<Row> {
   const begunMs = performance.now();
   const undo: ((signal: AbortSignal) => Promise<unknown>)[] = [];
   const [details, failed]: [string[], string[]] = [[], []];
@@ -93,11 +93,15 @@ async function attempt(name: string, trial: Trial, place: Place, signal: AbortSi
     const remedy = thrown instanceof Fault && thrown.remedy ? `; ${thrown.remedy}` : "";
     failed.push(`${before}${thrown instanceof Error ? thrown.message : String(thrown)}${remedy}`);
   };
-  await bounded(signal, TRIAL_MS, async (within) => details.push(await trial({ ...place, signal: within, undo })))
+  await bounded(
+    signal,
+    TEST_TIMEOUT_MS,
+    async (within) => details.push(await test({ ...environment, signal: within, undo })),
+  )
     .catch(fail(""));
   const ms = Math.round(performance.now() - begunMs);
   for (const step of undo.reverse()) {
-    await bounded(new AbortController().signal, TRIAL_MS, step).catch(fail("cleanup failed: "));
+    await bounded(new AbortController().signal, TEST_TIMEOUT_MS, step).catch(fail("cleanup failed: "));
   }
   return { name, ok: failed.length === 0, ms, message: plainText([...details, ...failed].join(". "), 1_000) };
 }

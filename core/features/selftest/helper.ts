@@ -12,14 +12,14 @@ import { print } from "../../cli/command.ts";
 import { createOs } from "../../os/mod.ts";
 
 /** How long a helper runs if nothing kills it. */
-const LIFE_MS = 120_000;
+const MAX_LIFETIME_MS = 120_000;
 /** The timeout for each step of the dead man's switch. */
-const STEP_MS = 20_000;
+const STEP_TIMEOUT_MS = 20_000;
 
 /** Runs the helper that the first argument names. Returns the exit status. */
 export async function main([role, directory = ""]: string[]): Promise<number> {
   const stop = new AbortController();
-  if (role === "wait") await elapsed(LIFE_MS, stop.signal);
+  if (role === "wait") await elapsed(MAX_LIFETIME_MS, stop.signal);
   else if (role === "fired") await Deno.writeTextFile(join(directory, "fired"), "fired");
   else if (role === "fork") {
     const [program, ...args] = ownCommand([SELFTEST_COMMAND, "wait"]);
@@ -28,7 +28,7 @@ export async function main([role, directory = ""]: string[]): Promise<number> {
   else if (role === "service") {
     const manager = await (await import("../../os/windows/service_host.ts")).joinServiceManager(() => stop.abort());
     manager?.ready();
-    await elapsed(LIFE_MS, stop.signal);
+    await elapsed(MAX_LIFETIME_MS, stop.signal);
     await manager?.ended(0);
   } else return 2;
   return 0;
@@ -44,9 +44,9 @@ async function dieArmed(directory: string): Promise<void> {
   const stop = [ownCommand([SELFTEST_COMMAND, "fired", directory])];
   const { tied } = await os.deadMansSwitch({
     group: "selftest",
-    resources: [{ name: "selftest", fencedBy: "stop", address: false, timeoutMs: STEP_MS, stop, kill: [] }],
-    sharesMs: 2 * STEP_MS,
-    overtimeMs: STEP_MS,
+    resources: [{ name: "selftest", fencedBy: "stop", address: false, timeoutMs: STEP_TIMEOUT_MS, stop, kill: [] }],
+    sharesMs: 2 * STEP_TIMEOUT_MS,
+    overtimeMs: STEP_TIMEOUT_MS,
   });
   print(`armed ${tied ?? ""}`);
   Deno.kill(Deno.pid, "SIGKILL");

@@ -13,30 +13,30 @@ import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
 import { SANDBOX_VARIABLE } from "../../os/mod.ts";
 import type { Os } from "../../os/os.ts";
 import { commandLine } from "../../win32/command_line.ts";
-import { bornMs, measurePace } from "../preflight/pace.ts";
+import { measureLatency, sustainableDetectionMs } from "../preflight/pace.ts";
 
 /** What all tests share. `name` is unique to this run. */
-export interface Place {
+export interface TestEnvironment {
   os: Os;
   directory: string;
   name: string;
 }
 
-interface Context extends Place {
+interface Context extends TestEnvironment {
   signal: AbortSignal;
   /** Cleanup steps that always run after the test, in reverse order. */
   undo: ((signal: AbortSignal) => Promise<unknown>)[];
 }
 
 /** A test. Returns a description of what it observed, and throws if it fails. */
-export type Trial = (context: Context) => Promise<string>;
+export type SelfTest = (context: Context) => Promise<string>;
 
 const POLL_INTERVAL_MS = 20;
 /** The detection time of `timing: standard`, in milliseconds. */
-const STANDARD_MS = 10_000;
+const STANDARD_DETECTION_MS = 10_000;
 
 /** The tests by name, in the order in which they run. */
-export const MACHINE_TRIALS: Readonly<Record<string, Trial>> = { address, service, processes, switch: deadMan, pace };
+export const MACHINE_TESTS: Readonly<Record<string, SelfTest>> = { address, service, processes, switch: deadMan, pace };
 
 function expect(holds: boolean, otherwise: string): asserts holds {
   if (!holds) throw new Error(otherwise);
@@ -129,9 +129,14 @@ async function deadMan({ os, directory, signal }: Context): Promise<string> {
 }
 
 async function pace({ directory }: Context): Promise<string> {
-  const found = await measurePace([directory]);
+  const found = await measureLatency([directory]);
   const seen = `a synced disk write took up to ${measured(found.writeMs)}, and timers fired up to ` +
-    `${measured(found.lateMs)} late; this machine needs a detection time of at least ${duration(bornMs(found))}`;
-  expect(bornMs(found) <= STANDARD_MS, `${seen}, so it is too slow for the setting \`timing: standard\``);
+    `${measured(found.lateMs)} late; this machine needs a detection time of at least ${
+      duration(sustainableDetectionMs(found))
+    }`;
+  expect(
+    sustainableDetectionMs(found) <= STANDARD_DETECTION_MS,
+    `${seen}, so it is too slow for the setting \`timing: standard\``,
+  );
   return seen;
 }

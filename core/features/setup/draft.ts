@@ -33,9 +33,9 @@ export class Draft {
 
   /** Returns the text that results from the form's values, with its errors or its changes. */
   review(values: unknown): Promise<Review> {
-    return this.#tried(values, async (trial, text) => {
+    return this.#withTempFile(values, async (tempPath, text) => {
       try {
-        const config = await openConfig(trial);
+        const config = await openConfig(tempPath);
         const notes = config.warnings.map(noteOfWarning);
         return { text, valid: true, notes, changes: await this.#changes(config, text) };
       } catch (thrown) {
@@ -48,13 +48,13 @@ export class Draft {
 
   /** Returns the findings of `baton check --here`, each at the key that it is about. */
   preflight(values: unknown): Promise<Note[]> {
-    return this.#tried(values, async (trial) => {
-      const places = placesIn(await openConfig(trial));
-      const { own } = await preflightAlone(trial, this.options);
+    return this.#withTempFile(values, async (tempPath) => {
+      const keyPaths = keyPathsByName(await openConfig(tempPath));
+      const { own } = await preflightAlone(tempPath, this.options);
       // Ignore findings about the key of a new cluster, which is only created together with the file.
       return own!.findings.filter(({ subject }) => this.base !== null || !subject.startsWith("key ")).map((finding) => {
         const { subject, status, message, remedy } = finding;
-        const keyPath = places.get(subject.split(" ")[0]!) ?? "";
+        const keyPath = keyPaths.get(subject.split(" ")[0]!) ?? "";
         return { keyPath, status, message: `${keyPath ? "" : `${subject}: `}${message}${remedy && `; ${remedy}`}` };
       });
     });
@@ -75,7 +75,7 @@ export class Draft {
     }
     const url = options.string("url");
     const more = [...url === undefined ? [] : ["--url", url], ...mayRestart ? ["--allow-restart"] : []];
-    await this.#tried(values, (trial) => apply.run([trial, "-c", path, "--wait", "0", ...more]));
+    await this.#withTempFile(values, (tempPath) => apply.run([tempPath, "-c", path, "--wait", "0", ...more]));
     return "The servers have received the new configuration and are applying it. Run baton status to see the progress.";
   }
 
@@ -91,14 +91,17 @@ export class Draft {
    * Runs `work` on a temporary file with these values. It is in the same directory as the real file, because relative
    * paths and drop-ins are resolved from there.
    */
-  async #tried<Result>(values: unknown, work: (trial: string, text: string) => Promise<Result>): Promise<Result> {
+  async #withTempFile<Result>(
+    values: unknown,
+    work: (tempPath: string, text: string) => Promise<Result>,
+  ): Promise<Result> {
     const text = editedText(this.base ?? "", values);
-    const trial = join(dirname(this.path), `setup-${crypto.randomUUID().slice(0, 8)}.trial`);
-    await writePrivate(trial, text, { createNew: true });
+    const tempPath = join(dirname(this.path), `setup-${crypto.randomUUID().slice(0, 8)}.trial`);
+    await writePrivate(tempPath, text, { createNew: true });
     try {
-      return await work(trial, text);
+      return await work(tempPath, text);
     } finally {
-      await Deno.remove(trial);
+      await Deno.remove(tempPath);
     }
   }
 }
@@ -119,7 +122,7 @@ function noteOfWarning(warning: string): Note {
 }
 
 /** Returns the key path of each thing that a finding can be about, by name. */
-function placesIn({ groups, monitors, quorum, witness }: ClusterConfig): Map<string, string> {
+function keyPathsByName({ groups, monitors, quorum, witness }: ClusterConfig): Map<string, string> {
   return new Map([
     ["fence", "fence"],
     ...[...quorum, ...witness ? [witness] : []].map(({ name }) => [name, `quorum.${name}`] as const),

@@ -15,8 +15,8 @@ import { usesAws } from "../preflight/plugins.ts";
 import { fileText } from "./init/file_text.ts";
 import { LinePrompter, OptionPrompter, type Prompter } from "./init/prompter.ts";
 import { askPlan } from "./init/questions.ts";
-import { askIngredients } from "./init/recipe_questions.ts";
-import { cooked, recipeNamed, RECIPES } from "./init/recipes.ts";
+import { askRecipeValues } from "./init/recipe_questions.ts";
+import { fillRecipe, recipeNamed, RECIPES } from "./init/recipes.ts";
 import { Survey } from "./init/survey.ts";
 import type { InitPlan } from "./init/plan.ts";
 import { refuseExisting, writeCluster, type Written } from "./init/write.ts";
@@ -43,11 +43,11 @@ const ANSWERS = [
 ] as const;
 
 /** The timeout for reading the account. */
-const ACCOUNT_MS = 60_000;
+const ACCOUNT_TIMEOUT_MS = 60_000;
 /** The timeout of one call, long enough for a slow connection. */
-const CALL_MS = 20_000;
+const CALL_TIMEOUT_MS = 20_000;
 /** The timeout for reading this machine's instance ID. */
-const IMDS_MS = 3_000;
+const IMDS_TIMEOUT_MS = 3_000;
 
 /** The command. */
 export const init: Command = {
@@ -108,7 +108,7 @@ Exit status: 0 success, 1 failure, 2 a value is missing or invalid.`,
     if (recipe !== undefined) return await fromRecipe(recipe, path, options);
     const waiting = new Waiting(options.boolean("json"));
     const survey = await waiting.for("the inventory of your AWS account", () => surveyAccount(options));
-    const plan = await asking(options, (prompter, show) => askPlan(prompter, survey, show));
+    const plan = await withPrompter(options, (prompter, show) => askPlan(prompter, survey, show));
     const text = fileText(plan);
     const written = await writeCluster(path, text, openConfig);
     printNextSteps(options, written, text, plan);
@@ -117,7 +117,7 @@ Exit status: 0 success, 1 failure, 2 a value is missing or invalid.`,
 };
 
 /** Gets answers from a person at a terminal, or else from the options. */
-function asking<Answers>(
+function withPrompter<Answers>(
   options: Options,
   ask: (prompter: Prompter, show: (text: string) => void) => Promise<Answers>,
 ): Promise<Answers> {
@@ -132,9 +132,13 @@ async function fromRecipe(name: string, path: string, options: Options): Promise
   if (recipe === undefined) {
     throw new UsageError(`there is no recipe ${name}; specify one of ${Object.keys(RECIPES).join(", ")}`);
   }
-  const odd = ["vpc", "timing", "interconnect", "group", "final-action", "region"].find((one) => options.string(one));
-  if (odd !== undefined) throw new UsageError(`--${odd} can't be used with --recipe; edit the generated file instead`);
-  const text = cooked(recipe, await asking(options, (prompter) => askIngredients(prompter, recipe)));
+  const conflicting = ["vpc", "timing", "interconnect", "group", "final-action", "region"].find((one) =>
+    options.string(one)
+  );
+  if (conflicting !== undefined) {
+    throw new UsageError(`--${conflicting} can't be used with --recipe; edit the generated file instead`);
+  }
+  const text = fillRecipe(recipe, await withPrompter(options, (prompter) => askRecipeValues(prompter, recipe)));
   const { file, key, keptKey, config } = await writeCluster(path, text, openConfig);
   const warnings = warningLines(file, text, config.warnings);
   printStep(options, `Wrote ${file} and ${keptKey ? "kept the existing" : "a new"} cluster key ${key}.`);
@@ -157,10 +161,10 @@ async function fromRecipe(name: string, path: string, options: Options): Promise
 /** Reads the account, and finds out which of its instances this machine is. */
 async function surveyAccount(options: Options): Promise<Survey> {
   const region = options.string("region");
-  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, ...defined({ region }) });
+  const sdk = new Ec2Sdk({ callTimeoutMs: CALL_TIMEOUT_MS, ...defined({ region }) });
   try {
-    const own = createImds().instanceId({ signal: AbortSignal.timeout(IMDS_MS) }).catch(() => undefined);
-    const account = await readAccount(sdk, { signal: AbortSignal.timeout(ACCOUNT_MS) });
+    const own = createImds().instanceId({ signal: AbortSignal.timeout(IMDS_TIMEOUT_MS) }).catch(() => undefined);
+    const account = await readAccount(sdk, { signal: AbortSignal.timeout(ACCOUNT_TIMEOUT_MS) });
     return new Survey(account, await own);
   } catch (error) {
     // The original message refers to a cluster.yaml, which does not exist yet.

@@ -44,27 +44,33 @@ export interface SetupParts {
   /** Every request must present this secret, except those for static files. */
   secret: string;
   finished(message: string): void;
-  wordsOf(thrown: unknown): string;
+  errorMessageOf(thrown: unknown): string;
 }
 
 /** Returns the routes. */
-export function setupRoutes({ draft, start, secret, finished, wordsOf }: SetupParts): Hono {
+export function setupRoutes({ draft, start, secret, finished, errorMessageOf }: SetupParts): Hono {
   const app = new Hono();
   app.get("/setup", ({ req }) => fileAnswer("index.html", req.raw.headers)!);
-  app.get("/console/:name", (asked) => fileAnswer(asked.req.param("name"), asked.req.raw.headers) ?? asked.notFound());
-  app.post("/setup/*", async (asked, next) => {
-    if (hashOf(asked.req.header("Baton-Proof") ?? "") === hashOf(secret)) return await next();
-    return asked.json({ error: "Open the complete URL that baton setup printed, including the part after #." }, 401);
+  app.get(
+    "/console/:name",
+    (context) => fileAnswer(context.req.param("name"), context.req.raw.headers) ?? context.notFound(),
+  );
+  app.post("/setup/*", async (context, next) => {
+    if (hashOf(context.req.header("Baton-Proof") ?? "") === hashOf(secret)) return await next();
+    return context.json({ error: "Open the complete URL that baton setup printed, including the part after #." }, 401);
   });
-  app.post("/setup/start", (asked) => asked.json(start as object));
-  app.post("/setup/review", async (asked) => asked.json(await draft.review((await asked.req.json()).values)));
-  app.post("/setup/preflight", async (asked) => asked.json(await draft.preflight((await asked.req.json()).values)));
-  app.post("/setup/finish", async (asked) => {
-    const { values, mayRestart } = await asked.req.json();
+  app.post("/setup/start", (context) => context.json(start as object));
+  app.post("/setup/review", async (context) => context.json(await draft.review((await context.req.json()).values)));
+  app.post(
+    "/setup/preflight",
+    async (context) => context.json(await draft.preflight((await context.req.json()).values)),
+  );
+  app.post("/setup/finish", async (context) => {
+    const { values, mayRestart } = await context.req.json();
     const message = await draft.finish(values, mayRestart === true);
     finished(message);
-    return asked.json(message);
+    return context.json(message);
   });
-  app.onError((thrown, asked) => asked.json({ error: wordsOf(thrown) }, 409));
+  app.onError((thrown, context) => context.json({ error: errorMessageOf(thrown) }, 409));
   return app;
 }

@@ -57,14 +57,14 @@ Exit status: 0 written or applied, 1 exited without saving, 2 usage error.`,
       start: await startOf(draft),
       secret,
       finished: ended.resolve,
-      wordsOf: (thrown) => describeFailure(thrown).text,
+      errorMessageOf: (thrown) => describeFailure(thrown).text,
     });
     const server = listen(port, app.fetch);
-    const ignore = onSignals(() => ended.resolve(undefined));
+    const stopListening = onSignals(() => ended.resolve(undefined));
     const url = `http://127.0.0.1:${server.addr.port}/setup#${secret}`;
     printResult(options, { url }, () => `Open this URL in a browser, or press Ctrl-C to exit without changes:\n${url}`);
     const done = await ended.promise;
-    ignore();
+    stopListening();
     await server.shutdown();
     if (done !== undefined && !options.boolean("json")) printFolded(done);
     return done === undefined ? 1 : 0;

@@ -15,7 +15,7 @@ import { bucketNameProblem, newBucketName } from "./init/plan.ts";
 import { refuseExisting } from "./init/write.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
-import { scriptData, stackCommands, type StackPlace } from "./witness_stack.ts";
+import { scriptData, stackCommands, type StackParameters } from "./witness_stack.ts";
 import { folded } from "../../base/style.ts";
 import { withVote, witnessLines } from "../../config/quorum.ts";
 
@@ -53,16 +53,16 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const text = await Deno.readTextFile(config.path);
     const { region } = config.aws;
     const entry = { name: freeName(config), bucket, ...defined({ region }) };
-    const out = options.string("out") ?? besides(path, "witness");
+    const out = options.string("out") ?? siblingPath(path, "witness");
     const lines = witnessLines(entry);
     await writeChecked(out, withVote(text, lines) ?? refuseForm(path, lines));
     // A running cluster changes only one voter at a time, so the tie-breaker is removed before the witness is added.
-    const between = config.quorum.length === 0 ? undefined : besides(path, "without-vote");
-    if (between !== undefined) await writeChecked(between, withVote(text)!);
-    const script = stackCommands(out, config.cluster, placeOf(config));
-    const apply = between === undefined ? [out] : [between, out];
+    const intermediateFile = config.quorum.length === 0 ? undefined : siblingPath(path, "without-vote");
+    if (intermediateFile !== undefined) await writeChecked(intermediateFile, withVote(text)!);
+    const script = stackCommands(out, config.cluster, stackParametersOf(config));
+    const apply = intermediateFile === undefined ? [out] : [intermediateFile, out];
     const data = { file: out, bucket, apply, ...scriptData(script) };
-    printResult(options, data, () => nextSteps(config, out, between, script));
+    printResult(options, data, () => nextSteps(config, out, intermediateFile, script));
     return 0;
   },
 };
@@ -102,7 +102,7 @@ function freeName({ groups, monitors }: ClusterConfig): string {
   return candidates.find((name) => !taken.has(name))!;
 }
 
-function besides(path: string, word: string): string {
+function siblingPath(path: string, word: string): string {
   const name = path.split(/[/\\]/).at(-1)!.replace(/\.ya?ml$/, "");
   return join(dirname(path), `${name}.${word}.yaml`);
 }
@@ -130,7 +130,7 @@ async function writeChecked(path: string, text: string): Promise<void> {
 }
 
 /** Returns the parameters for the witness's stack that the configuration provides. */
-function placeOf({ groups }: ClusterConfig): StackPlace {
+function stackParametersOf({ groups }: ClusterConfig): StackParameters {
   const vip = groups.flatMap(({ resources }) => resources).find(({ type }) => type === "aws-vip");
   const vpc = String([...vip?.options.values() ?? []][0]?.vpc ?? AUTO_VPC);
   return vpc === AUTO_VPC ? {} : { vpc };
@@ -139,7 +139,7 @@ function placeOf({ groups }: ClusterConfig): StackPlace {
 function nextSteps(
   config: ClusterConfig,
   out: string,
-  between: string | undefined,
+  intermediateFile: string | undefined,
   script: readonly string[],
 ): string {
   const halves = config.servers.length / 2;
@@ -153,14 +153,14 @@ function nextSteps(
     "Then check on each server that it can use the witness:",
     `  baton check --here -c ${out}`,
     "",
-    ...(between === undefined ? ["To apply the new configuration to a running cluster:"] : [
+    ...(intermediateFile === undefined ? ["To apply the new configuration to a running cluster:"] : [
       "A running cluster can add or remove only one voter at a time, so first remove",
       "the old tie-breaker (a ping, TCP or HTTP check), and then add the witness (the",
       "vote stored in S3):",
-      `  baton apply ${between}`,
+      `  baton apply ${intermediateFile}`,
     ]),
     `  baton apply ${out}`,
-    ...(between === undefined ? [] : [
+    ...(intermediateFile === undefined ? [] : [
       `Between these steps, the cluster can't survive the loss of ${
         halves === 1 ? "one server" : `${halves} servers`
       }.`,

@@ -5,7 +5,7 @@
  */
 
 /** The known parameters of the witness's stack. Unknown ones are printed as uppercase placeholders. */
-export interface StackPlace {
+export interface StackParameters {
   vpc?: string;
   tables?: readonly string[];
   roles?: readonly string[];
@@ -17,7 +17,7 @@ export function scriptData(commands: readonly string[]): { script?: string } {
 }
 
 /** Returns the commands that create the bucket, endpoint and policy for the witness of `file`. */
-export function stackCommands(file: string, cluster: string, { vpc, tables, roles }: StackPlace): string[] {
+export function stackCommands(file: string, cluster: string, { vpc, tables, roles }: StackParameters): string[] {
   const stack = `${cluster.replace(/[^A-Za-z0-9]+/g, "-").replace(/^[^A-Za-z]+|-$/g, "") || "baton"}-witness`;
   return [
     `  baton cloudformation --witness -c ${file} > ${stack}.yaml`,

@@ -14,16 +14,16 @@ import { toSpec } from "../../config/spec.ts";
 import { ownProgram } from "../../os/own_program.ts";
 import { may } from "../../http/access.ts";
 import type { ConsoleQuery } from "../../http/feature.ts";
-import { faultsIn, type Foreseen, type WhatIf } from "./question.ts";
+import { faultsIn, type WhatIf, type WhatIfResult } from "./question.ts";
 import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";
-import { presentOf } from "./model/present.ts";
+import { startingStateOf } from "./model/present.ts";
 import { DEFAULT_TIMES, type Scenario } from "./model/question.ts";
 
 declare module "../../agent/extension.ts" {
   interface AgentApi {
     /** Simulates faults in the cluster as it is now. */
-    whatIf(request: WhatIf): Promise<Foreseen>;
+    whatIf(request: WhatIf): Promise<WhatIfResult>;
   }
 }
 
@@ -45,19 +45,19 @@ export const whatIfQuery: ConsoleQuery = async ({ agent, caller, historyQueryLim
 };
 
 /** The timeout of a simulation. The console waits for a minute. */
-const SIMULATION_MS = 50_000;
+const SIMULATION_TIMEOUT_MS = 50_000;
 
 /** Simulates the faults in the cluster of `view`. Throws a {@linkcode Refused} if the simulation fails. */
-export async function askWhatIf(config: ClusterConfig, view: View, { faults, group }: WhatIf): Promise<Foreseen> {
+export async function runWhatIf(config: ClusterConfig, view: View, { faults, group }: WhatIf): Promise<WhatIfResult> {
   const question: Scenario = {
     spec: toSpec(config),
-    present: presentOf(view),
+    present: startingStateOf(view),
     faults: faults.map((fault) => ({ atMs: 0, fault })),
     seed: 1,
     times: { ...DEFAULT_TIMES, fenceTimeoutMs: config.fence?.timeoutMs ?? DEFAULT_TIMES.fenceTimeoutMs },
     monitorIntervals: new Map(config.monitors.map(({ name, intervalMs }) => [name, intervalMs])),
   };
-  const signal = AbortSignal.timeout(SIMULATION_MS);
+  const signal = AbortSignal.timeout(SIMULATION_TIMEOUT_MS);
   const failed = (why: string) => new Refused(500, `the simulation ${why}; run baton simulate --running instead`);
   const { status, stdout, stderr, truncated } = await exec(ownCommand([WHAT_IF_COMMAND], ownProgram()), {
     stdin: serialize({ question, group }).toString("base64"),
@@ -65,7 +65,9 @@ export async function askWhatIf(config: ClusterConfig, view: View, { faults, gro
     signal,
     spared: true,
   }).catch((error: Error) => {
-    throw failed(signal.aborted ? `took longer than ${duration(SIMULATION_MS)}` : `did not start: ${error.message}`);
+    throw failed(
+      signal.aborted ? `took longer than ${duration(SIMULATION_TIMEOUT_MS)}` : `did not start: ${error.message}`,
+    );
   });
   if (status !== 0) throw failed(`exited with status ${status}: ${stderr.trim().split("\n")[0]}`);
   if (truncated) throw failed("produced too much output");

@@ -9,10 +9,10 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { describeAgentDeath } from "../../config/group_times.ts";
 import { toSpec } from "../../config/spec.ts";
 import { zonesOf } from "../../config/servers.ts";
-import { type Present, presentOf } from "./model/present.ts";
+import { type StartingState, startingStateOf } from "./model/present.ts";
 import type { Scenario } from "./model/question.ts";
 import { type Report, report } from "./model/report.ts";
-import { askedServers, MAX_ASKED, standardFaults } from "./model/standard.ts";
+import { MAX_FULLY_SIMULATED, simulatedServers, standardFaults } from "./model/standard.ts";
 import { presentOptions, previewScenario } from "../../compat/commands.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, print, printMessage, UsageError } from "../../cli/command.ts";
@@ -104,17 +104,20 @@ export async function simulated(
   const argv = presentOptions("simulate", written);
   const config = await openConfig(options.string("config"));
   const present = options.boolean("running")
-    ? presentOf((await (await AgentClient.find(options)).status()).view)
+    ? startingStateOf((await (await AgentClient.find(options)).status()).view)
     : undefined;
-  const scenarios = ask(argv, options, config, present);
+  const scenarios = scenariosOf(argv, options, config, present);
   const file: SimulatedFile = {
     label: options.string("config") ?? basename(config.path),
     text: await Deno.readTextFile(config.path),
   };
   // With many servers each simulation is slow, so each piece of advice is tested only with the first scenario in which
   // it helps.
-  const made = config.servers.length > MAX_ASKED ? new Set<string>() : undefined;
-  const reports = await new Waiting(options.boolean("json")).for("the simulation", () => reportsOf(scenarios, made));
+  const givenAdvice = config.servers.length > MAX_FULLY_SIMULATED ? new Set<string>() : undefined;
+  const reports = await new Waiting(options.boolean("json")).for(
+    "the simulation",
+    () => reportsOf(scenarios, givenAdvice),
+  );
   const status = reports.some(({ failed }) => failed) ? 1 : 0;
   const trace = options.boolean("trace");
   if (options.boolean("json")) {
@@ -123,14 +126,14 @@ export async function simulated(
     return { text: JSON.stringify({ file: file.label, seed: scenarios[0]?.seed, questions: data }, null, 2), status };
   }
   const releases = releaseLines(config, scenarios).map((line) => `\n${folded(line)}`).join("");
-  if (asksFaults(argv)) {
+  if (hasFaultOptions(argv)) {
     return { text: reports.map((each) => renderReport(each, file, style, trace)).join("\n\n") + releases, status };
   }
   const count = config.servers.length;
-  const asked = askedServers(toSpec(config)).length;
-  const note = `Faults were simulated on only ${asked} of ${count} servers; ` +
+  const simulatedCount = simulatedServers(toSpec(config)).length;
+  const note = `Faults were simulated on only ${simulatedCount} of ${count} servers; ` +
     "select others with --crash and similar options.";
-  return { text: renderList(reports, file, style) + releases, ...(asked < count ? { note } : {}), status };
+  return { text: renderList(reports, file, style) + releases, ...(simulatedCount < count ? { note } : {}), status };
 }
 
 /**
@@ -147,10 +150,10 @@ function releaseLines(config: ClusterConfig, scenarios: readonly Scenario[]): st
   ];
 }
 
-async function reportsOf(scenarios: readonly Scenario[], made: Set<string> | undefined): Promise<Report[]> {
+async function reportsOf(scenarios: readonly Scenario[], givenAdvice: Set<string> | undefined): Promise<Report[]> {
   const reports: Report[] = [];
   for (const scenario of scenarios) {
-    reports.push(report(scenario, made));
+    reports.push(report(scenario, givenAdvice));
     // Yield between two simulations, so that timers can fire.
     await new Promise((resolve) => setTimeout(resolve));
   }
@@ -162,7 +165,12 @@ export function simulateOptions(argv: readonly string[]): Options {
   return readOptions("simulate", presentOptions("simulate", argv), simulate.options);
 }
 
-function ask(argv: readonly string[], options: Options, config: ClusterConfig, present?: Present): Scenario[] {
+function scenariosOf(
+  argv: readonly string[],
+  options: Options,
+  config: ClusterConfig,
+  present?: StartingState,
+): Scenario[] {
   const spec = toSpec(config);
   const seed = Number(options.string("seed") ?? 1);
   if (!Number.isSafeInteger(seed) || seed < 0) {
@@ -201,7 +209,7 @@ function ask(argv: readonly string[], options: Options, config: ClusterConfig, p
   }];
 }
 
-function asksFaults(argv: readonly string[]): boolean {
+function hasFaultOptions(argv: readonly string[]): boolean {
   const names: readonly string[] = [...FAULT_OPTIONS, ...FAULT_FLAGS];
   return argv.some((arg) => arg.startsWith("--") && names.includes(arg.slice(2).split("=")[0] ?? ""));
 }

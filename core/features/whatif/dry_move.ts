@@ -7,8 +7,8 @@
 import { measured } from "../../base/durations.ts";
 import { toSpec } from "../../config/spec.ts";
 import type { Took } from "../../agent/operations.ts";
-import { answer } from "./model/outcome.ts";
-import { presentOf } from "./model/present.ts";
+import { simulateScenario } from "./model/outcome.ts";
+import { startingStateOf } from "./model/present.ts";
 import { DEFAULT_TIMES, type Scenario } from "./model/question.ts";
 import { outageText } from "./model/tell.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
@@ -31,13 +31,13 @@ export async function dryMove(options: Options): Promise<number> {
   const each = (ms: number | null) => ms === null ? null : Math.round(ms / resources);
   const scenario: Scenario = {
     spec,
-    present: presentOf(view),
+    present: startingStateOf(view),
     faults: [{ atMs: 0, fault: { kind: "move", group, to } }],
     seed: 1,
     times: { ...DEFAULT_TIMES, activationMs: each(took.startMs), deactivationMs: each(took.stopMs) },
     monitorIntervals: new Map(),
   };
-  const outcome = answer(scenario);
+  const outcome = simulateScenario(scenario);
   const moved = outcome.groups.find((each) => each.group === group);
   const activeServer = view.groups.find(({ name }) => name === group)?.carrier ?? null;
   const outage = moved ? outageText(moved) : "unknown";

@@ -16,6 +16,6 @@ export default {
   queries: { "what-if": async (call, query) => (await import("./ask.ts")).whatIfQuery(call, query) },
   hidden: { [WHAT_IF_COMMAND]: async () => (await import("./hidden_command.ts")).main() },
   agent: ({ parts, view }) => ({
-    api: { whatIf: async (asked) => (await import("./ask.ts")).askWhatIf(parts.config, view().view, asked) },
+    api: { whatIf: async (request) => (await import("./ask.ts")).runWhatIf(parts.config, view().view, request) },
   }),
 } satisfies Feature;

@@ -14,16 +14,16 @@ import { Recorder } from "../history/recorder.ts";
 import type { HistoryRecord } from "../history/story/record.ts";
 import { buildWhyReport } from "../history/story/story.ts";
 import { describeOutage } from "../history/story/text.ts";
-import { answer } from "./model/outcome.ts";
+import { simulateScenario } from "./model/outcome.ts";
 import { nameOf, type Scenario } from "./model/question.ts";
-import { afterText, outageText, twoText } from "./model/tell.ts";
-import type { Foreseen } from "./question.ts";
+import { afterText, outageText, splitBrainText } from "./model/tell.ts";
+import type { WhatIfResult } from "./question.ts";
 
 /** Runs the command. Returns the exit status. */
 export async function main(): Promise<number> {
   os.setPriority(0, os.constants.priority.PRIORITY_LOW);
   const { question, group } = deserialize(Uint8Array.fromBase64(await new Response(Deno.stdin.readable).text()));
-  await new Blob([JSON.stringify(foresee(question, group))]).stream().pipeTo(Deno.stdout.writable);
+  await new Blob([JSON.stringify(simulateWhatIf(question, group))]).stream().pipeTo(Deno.stdout.writable);
   return 0;
 }
 
@@ -31,9 +31,9 @@ export async function main(): Promise<number> {
  * Simulates a scenario, and returns the outcome for each group. `wanted`: the group that gets an outage report;
  * default: the worst affected one.
  */
-export function foresee(scenario: Scenario, wanted?: string): Foreseen {
+export function simulateWhatIf(scenario: Scenario, wanted?: string): WhatIfResult {
   const history = new SimulatedHistory(() => 0);
-  const { groups, runMs, off } = answer(scenario, (world) => history.follow(world));
+  const { groups, runMs, off } = simulateScenario(scenario, (world) => history.follow(world));
   const harm = ({ two, down, stopped, outageMs }: typeof groups[number]) =>
     two !== null ? 3 * runMs : stopped ? 0 : down ? 2 * runMs : outageMs;
   const chosen = groups.find(({ group }) => group === wanted) ?? groups.toSorted((a, b) => harm(b) - harm(a))[0];
@@ -52,7 +52,7 @@ export function foresee(scenario: Scenario, wanted?: string): Foreseen {
       before: one.before.join(" and ") || "no server",
       after: afterText(one),
       outage: outageText(one),
-      two: twoText(one.two),
+      two: splitBrainText(one.two),
       verdict: one.two !== null || (one.down && !one.stopped) ? "critical" : one.outageMs > 0 ? "warning" : "ok",
     })),
     chosen: chosen === undefined ? null : {

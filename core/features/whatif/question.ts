@@ -14,7 +14,7 @@ export interface WhatIf {
 }
 
 /** The result of the simulation, as text. `question` describes the faults. */
-export interface Foreseen {
+export interface WhatIfResult {
   question: string;
   groups: {
     name: string;

@@ -12,11 +12,19 @@ import { clause } from "../../sentences/why.ts";
 import { textOf } from "../../simulation/trace.ts";
 import type { Outcome } from "./model/outcome.ts";
 import { gather, type Report } from "./model/report.ts";
-import { adviceText, afterText, briefly, outageText, splitBrainGroups, traceLines, twoText } from "./model/tell.ts";
+import {
+  adviceText,
+  afterText,
+  outageText,
+  outcomeSummary,
+  splitBrainGroups,
+  splitBrainText,
+  traceLines,
+} from "./model/tell.ts";
 import { folded, type Style } from "../../base/style.ts";
 
 /** The indentation of wrapped trace lines: past the time and the beginning of the server's name. */
-const TRACE_HANG = 14;
+const TRACE_INDENT = 14;
 
 /** The configuration file that advice refers to. */
 export interface SimulatedFile {
@@ -27,7 +35,7 @@ export interface SimulatedFile {
 
 /** Returns the lines of the trace, broken to fit a terminal. `all`: includes those that are usually left out. */
 export function traceText(outcome: Outcome, all: boolean): string[] {
-  return traceLines(outcome, { all }).map((line) => folded(`  ${line}`, TRACE_HANG));
+  return traceLines(outcome, { all }).map((line) => folded(`  ${line}`, TRACE_INDENT));
 }
 
 /** Returns the trace and the result of one simulation. */
@@ -52,13 +60,13 @@ export function renderReport(report: Report, file: SimulatedFile, style: Style, 
         afterText(group)
       } after ${duration(outcome.runMs)}`,
       `  outage: ${(group.down && !group.stopped ? style.bad : style.good)(outageText(group))}`,
-      `  split brain: ${(group.two ? style.bad : style.good)(twoText(group.two))}`,
+      `  split brain: ${(group.two ? style.bad : style.good)(splitBrainText(group.two))}`,
       `  explanation: ${group.decides}`,
     );
   }
-  lines.push(...broken(report, style));
-  const twice = splitBrainGroups(outcome);
-  push(...advice.map((each) => `advice: ${placed(each, file)}: ${adviceText(each, twice)}`));
+  lines.push(...violationLines(report, style));
+  const splitGroups = splitBrainGroups(outcome);
+  push(...advice.map((each) => `advice: ${locationText(each, file)}: ${adviceText(each, splitGroups)}`));
   return lines.join("\n");
 }
 
@@ -73,17 +81,19 @@ export function renderList(reports: readonly Report[], file: SimulatedFile, styl
     for (const group of groups) {
       const bad = group.two !== null || (group.down && !group.stopped);
       const result = `${groups.length === 1 ? "" : `${group.group}: `}outage: ${outageText(group)}; split brain: ${
-        twoText(group.two)
+        splitBrainText(group.two)
       }; active afterwards: ${afterText(group)}`;
       lines.push(folded(`  ${bad ? style.warn(result) : result}`), folded(`    ${group.decides}`, 4));
     }
-    lines.push(...broken(report, style));
+    lines.push(...violationLines(report, style));
   }
   for (const [index, advice] of common.entries()) {
-    lines.push("", folded(`[${index + 1}] ${placed(advice, file)}: ${advice.text}`, 4));
+    lines.push("", folded(`[${index + 1}] ${locationText(advice, file)}: ${advice.text}`, 4));
     for (const { label, tried } of advice.changes) {
       lines.push(folded(`    ${label}:`));
-      for (const { name, outcome, twice } of tried) lines.push(folded(`      ${name}: ${briefly(outcome, twice)}`));
+      for (const { name, outcome, splitGroups } of tried) {
+        lines.push(folded(`      ${name}: ${outcomeSummary(outcome, splitGroups)}`));
+      }
     }
   }
   return lines.join("\n");
@@ -129,12 +139,12 @@ export function reportData(report: Report, file: SimulatedFile, trace: boolean):
 /**
  * Returns the place in the file, such as `cluster.yaml:23: groups.failover1.failover`, or where a missing key would be.
  */
-function placed({ keyPath, near }: Pick<Advice, "keyPath" | "near">, file: SimulatedFile): string {
+function locationText({ keyPath, near }: Pick<Advice, "keyPath" | "near">, file: SimulatedFile): string {
   const place = placeOf(file.text, keyPath, near);
   const key = keyPath.join(".");
   return `${file.label}:${place.line}: ${key}${place.keyPath === key ? "" : " (not set yet)"}`;
 }
 
-function broken({ outcome }: Report, style: Style): string[] {
+function violationLines({ outcome }: Report, style: Style): string[] {
   return outcome.broken.map((text) => folded(style.bad(`The simulation violated one of Baton's guarantees: ${text}.`)));
 }

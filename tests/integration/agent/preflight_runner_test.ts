@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Agent } from "../../../core/agent/agent.ts";
-import { askPreflight, preflightAnswer, preflightRpc } from "../../../core/features/preflight/question.ts";
+import { preflightAnswer, preflightRpc, queryPreflight } from "../../../core/features/preflight/question.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
@@ -162,7 +162,7 @@ Deno.test("a peer's malformed response is rejected, and overlong text is truncat
     findings: Array(500).fill(finding),
   };
   const answer = preflightAnswer({ version: "1", digest: "d", paths: [], report });
-  const reply = await askPreflight(() => Promise.resolve(answer));
+  const reply = await queryPreflight(() => Promise.resolve(answer));
   assert.ok(typeof reply !== "string");
   assert.equal(reply.report?.findings.length, 300);
   assert.equal(reply.report?.findings[0]?.message.length, 600);
@@ -170,7 +170,7 @@ Deno.test("a peer's malformed response is rejected, and overlong text is truncat
   for (const strange of [null, {}, { wallMs: "now" }, { wallMs: 1, state: { version: 1 } }]) {
     assert.equal(preflightRpc.answered.safeParse(strange).success, false);
   }
-  assert.equal(await askPreflight(() => Promise.reject(new Error("no"))), "no");
+  assert.equal(await queryPreflight(() => Promise.reject(new Error("no"))), "no");
 });
 
 Deno.test("a move to a server that fails its preflight is refused, and accepted right after the fix", () =>

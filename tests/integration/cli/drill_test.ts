@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type DrillWish, rehearse } from "../../../core/features/drill/rehearsal.ts";
+import { type DrillParams, runDrill } from "../../../core/features/drill/rehearsal.ts";
 import { Waiting } from "../../../core/cli/waiting.ts";
 import { Probe } from "../../../core/features/drill/probe.ts";
 import { info } from "../../../core/cluster/reasons.ts";
@@ -10,7 +10,7 @@ import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { Recorded } from "../../unit/history/recorded.ts";
 import { untilClosed } from "../../until_closed.ts";
 
-const WISH: DrillWish = { group: "web", how: "move", consentPower: false, maxOutageMs: 300, promisedMs: 60_000 };
+const WISH: DrillParams = { group: "web", how: "move", consentPower: false, maxOutageMs: 300, promisedMs: 60_000 };
 
 const NEVER = new AbortController().signal;
 
@@ -39,13 +39,13 @@ function agent() {
     },
     history: () => Promise.resolve({ server: "server1", nowMs: Date.now(), records: cluster.records, missing: [] }),
     waiting: new Waiting(true),
-  } as unknown as Parameters<typeof rehearse>[0];
+  } as unknown as Parameters<typeof runDrill>[0];
   return { client, asked, seen, cluster };
 }
 
 Deno.test("drill: a group that stays down for too long is moved back, once", async () => {
   const { client, asked } = agent();
-  const { movedBack, carrier: activeServer, whyReport, probe } = await rehearse(client, WISH, undefined, NEVER);
+  const { movedBack, carrier: activeServer, whyReport, probe } = await runDrill(client, WISH, undefined, NEVER);
   assert.deepEqual([movedBack, activeServer, probe], [true, "server1", null]);
   assert.deepEqual(asked, ["move web server1"]);
   assert.equal(whyReport!.story!.drill!.by, "ann");
@@ -68,7 +68,7 @@ Deno.test("drill: does not begin while clients are not served, whether the probe
   for (const text of [`tcp:127.0.0.1:${port}`, "false"]) {
     const { client, seen } = agent();
     await assert.rejects(
-      rehearse(client, WISH, new Probe(text), NEVER),
+      runDrill(client, WISH, new Probe(text), NEVER),
       /drill refused: the probe .* is already failing/,
     );
     assert.ok(seen.online);
@@ -166,7 +166,7 @@ Deno.test("drill: the result of fencing comes from this drill, not from an earli
     for (const reason of reasons) cluster.recorders.get("server2")!.reason(reason);
     const begin = client.drill;
     client.drill = (asked) => begin(asked).finally(() => Object.assign(seen, { epoch: 2, online: true }));
-    return (await rehearse(client, { ...WISH, how: "power" }, undefined, NEVER)).fencing;
+    return (await runDrill(client, { ...WISH, how: "power" }, undefined, NEVER)).fencing;
   };
   assert.deepEqual(await fencingAfter(drill, confirmed, drill, failed), { confirmed: false, message: "denied" });
   assert.deepEqual(await fencingAfter(drill, failed, confirmed), { confirmed: true, message: "off" });

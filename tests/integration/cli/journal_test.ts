@@ -4,7 +4,7 @@ import { AgentHistory } from "../../../core/features/history/agent_history.ts";
 import { history as route } from "../../../core/features/history/history_route.ts";
 import { Store } from "../../../core/features/history/store.ts";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
-import { ALL_RECORDS, askedHistory } from "../../../core/features/history/client.ts";
+import { ALL_RECORDS, fetchHistory } from "../../../core/features/history/client.ts";
 import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { healthy } from "../../unit/problems/healthy.ts";
 
@@ -41,7 +41,7 @@ async function withHistory(records: readonly HistoryRecord[], work: (client: Age
 
 Deno.test("history: a server that does not exist is missing, and those that exist are named", async () => {
   await withHistory([], async (client) => {
-    const { missing, records } = await askedHistory(client, { limit: 10, servers: ["sevrer2"] });
+    const { missing, records } = await fetchHistory(client, { limit: 10, servers: ["sevrer2"] });
     assert.deepEqual(records, []);
     assert.deepEqual(missing.map(({ server }) => server), ["sevrer2"]);
     assert.match(missing[0]!.why, /server1, server2$/);
@@ -60,7 +60,7 @@ Deno.test("history: a server returns one page at a time, and is queried until th
   }));
   await withHistory(records, async (client) => {
     const numbersSince = async (fromMs: number, limit: number) => {
-      const joined = await askedHistory(client, { limit, fromMs, servers: ["server1"] });
+      const joined = await fetchHistory(client, { limit, fromMs, servers: ["server1"] });
       return joined.records.filter(({ event }) => event.type !== "alive").map(({ number }) => number)
         .sort((a, b) => a - b);
     };

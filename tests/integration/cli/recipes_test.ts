@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { parse } from "yaml";
-import { cooked, RECIPES } from "../../../core/features/setup/init/recipes.ts";
+import { fillRecipe, RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { baton } from "./willing_agent.ts";
 
@@ -90,8 +90,8 @@ Deno.test("recipes: volumes by ID, the address in commands, Windows line endings
     assert.equal((await written("redis", "--ip", "10.2.0.7")).match(/replicaof 10\.2\.0\.7 /g)?.length, 2);
     assert.match(await written("windows-service"), /service: WAS[^]*service: W3SVC/);
     const values = { cluster: "c", servers: "{}", quorum: "{}", vip: "{}" };
-    assert.equal(cooked(RECIPES.nginx.replaceAll("\n", "\r\n"), values), cooked(RECIPES.nginx, values));
-    assert.throws(() => cooked("cluster: a\n", values), /no line for servers/);
+    assert.equal(fillRecipe(RECIPES.nginx.replaceAll("\n", "\r\n"), values), fillRecipe(RECIPES.nginx, values));
+    assert.throws(() => fillRecipe("cluster: a\n", values), /no line for servers/);
   }));
 
 Deno.test("stack: the operating system fits the service, each server can be logged into, and no update touches an instance", () =>

@@ -34,7 +34,7 @@ class Servers implements AsyncDisposable {
       server,
       askOthers: async (own, signal) => {
         await elapsed(5 * Math.random(), signal);
-        if (own) this.all.forEach((one, name) => name !== server && one.hear(new Map([[server, own]])));
+        if (own) this.all.forEach((one, name) => name !== server && one.mergeLedgers(new Map([[server, own]])));
         const states = [...this.all].filter(([name]) => name !== server).map(([name, one]) =>
           [name, one.state] as const
         );

@@ -48,7 +48,7 @@ class Server implements AsyncDisposable {
   remove(...named: string[]): Promise<void> {
     const parts: RemovedMirrors = {
       directory: join(this.directory, "mirrors"),
-      isNamed: (name) => named.includes(name),
+      isConfigured: (name) => named.includes(name),
       exec: async (command, signal) => await (await createOs()).exec(command, { signal }),
       record: (reasons) => {
         this.reported.push(...reasons);

@@ -11,7 +11,7 @@ import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import type { FindingStatus } from "../../../core/plugin/finding.ts";
-import type { PeerNews } from "../../../core/features/preflight/peers.ts";
+import type { PeerSurvey } from "../../../core/features/preflight/peers.ts";
 import { runPreflight } from "../../../core/features/preflight/run.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { wayTo } from "../../conformance/sandbox_way.ts";
@@ -44,7 +44,7 @@ export interface PreflightBench {
   config: ClusterConfig;
   /** Holds cluster.yaml, baton.key, start.sh, state and machine. */
   directory: string;
-  run(more?: { peers?: PeerNews; bootMs?: number; thorough?: boolean }): Promise<PreflightReport>;
+  run(more?: { peers?: PeerSurvey; bootMs?: number; thorough?: boolean }): Promise<PreflightReport>;
 }
 
 /** The `cluster.yaml`, with the actions of every AWS type in it. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ClusterSpec, MonitorSpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { advise } from "../../../core/features/whatif/model/advice.ts";
-import { answer } from "../../../core/features/whatif/model/outcome.ts";
+import { simulateScenario } from "../../../core/features/whatif/model/outcome.ts";
 import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/question.ts";
 import { gather, report } from "../../../core/features/whatif/model/report.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
@@ -12,7 +12,7 @@ const wording = wordingOf(import.meta);
 
 /** Returns the changes that were tried and helped, by configuration key. */
 function adviceOn(question: Scenario): Record<string, string[]> {
-  const advice = advise(question, answer(question));
+  const advice = advise(question, simulateScenario(question));
   return Object.fromEntries(advice.map(({ keyPath, tried }) => [keyPath.join("."), tried.map(({ label }) => label)]));
 }
 
@@ -45,7 +45,7 @@ Deno.test("two servers without a third vote are advised to add one", async (t) =
 
 Deno.test("a weak vote that both sides got: the strong alternatives are named, and were simulated", async (t) => {
   const question = whatIf(specOf("two-and-tie-breaker"), [CUT]);
-  const [advice, ...others] = advise(question, answer(question));
+  const [advice, ...others] = advise(question, simulateScenario(question));
   assert.deepEqual(others, []);
   assert.deepEqual(advice?.keyPath, ["quorum"]);
   await wording(t, advice.tried.map(({ label }) => label));
@@ -61,7 +61,7 @@ Deno.test("a witness that was lost with the link: only a third server is advised
 
 Deno.test("slow detection: the faster timings are advised, with their results", () => {
   const relaxed = whatIf(specOf("three", { timing: TIMING_PRESETS.relaxed }), [CRASH]);
-  const [advice] = advise(relaxed, answer(relaxed));
+  const [advice] = advise(relaxed, simulateScenario(relaxed));
   assert.deepEqual(advice?.keyPath, ["timing"]);
   const outages = advice.tried.map(({ label, outcome }) => [label, outcome.groups[0]!.outageMs] as const);
   assert.deepEqual(outages.map(([label]) => label), ["with `timing: standard`", "with `timing: fast`"]);
@@ -95,7 +95,7 @@ Deno.test("settings that wait for an operator: the automatic ones are advised", 
   assert.deepEqual(adviceOn(byHand), { "groups.failover1.failover": ["with `failover: auto`"] });
   const started = whatIf(withGroup(specOf("three"), { startup: "manual" }), [CRASH]);
   assert.deepEqual(adviceOn(started), { "groups.failover1.startup": ["with `startup: auto`"] });
-  assert.deepEqual(answer(started).startedByHand.get("failover1"), { kind: "manual-startup" });
+  assert.deepEqual(simulateScenario(started).startedByHand.get("failover1"), { kind: "manual-startup" });
   const two = whatIf(specOf("two-and-tie-breaker"), [CUT], { healMs: 10_000 });
   assert.deepEqual(adviceOn(two)["survivor"], ["with `survivor: server1`"]);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { ROUND_TRIP_MS, type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { answer, failed, type GroupOutcome } from "../../../core/features/whatif/model/outcome.ts";
+import { failed, type GroupOutcome, simulateScenario } from "../../../core/features/whatif/model/outcome.ts";
 import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/question.ts";
 import type { Kind } from "../../sim/kinds.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
@@ -13,7 +13,7 @@ const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
 
 /** The outcome of the only group. */
 function groupOf(question: Scenario): GroupOutcome {
-  const { groups, broken } = answer(question);
+  const { groups, broken } = simulateScenario(question);
   assert.deepEqual(broken, []);
   assert.equal(groups.length, 1);
   return groups[0]!;
@@ -60,7 +60,7 @@ Deno.test("a cut link between two servers causes split brain only with a weak vo
       const group = groupOf(whatIf(specOf(kind), [CUT], { seed }));
       assert.deepEqual([group.two, group.outages, group.after.length], [null, [], 1], `${kind}, seed ${seed}`);
     }
-    const { groups: [group], trace } = answer(whatIf(specOf("two-and-tie-breaker"), [CUT], { seed }));
+    const { groups: [group], trace } = simulateScenario(whatIf(specOf("two-and-tie-breaker"), [CUT], { seed }));
     assert.ok(group);
     assert.equal(group.two?.why, "weak vote");
     const won = trace.map(({ reason }) => reason).findLast(({ kind }) => kind === "won");
@@ -72,7 +72,7 @@ Deno.test("a cut link between two servers causes split brain only with a weak vo
 });
 
 Deno.test("a split brain ends when the servers reach each other, and the group then stays down", async (t) => {
-  const outcome = answer(whatIf(specOf("two-and-tie-breaker"), [CUT], { healMs: 10_000 }));
+  const outcome = simulateScenario(whatIf(specOf("two-and-tie-breaker"), [CUT], { healMs: 10_000 }));
   const group = outcome.groups[0]!;
   assertNear(group.two?.untilMs ?? NaN, 10_000, 13_000, "the end");
   assert.equal(group.down, true);
@@ -82,10 +82,10 @@ Deno.test("a split brain ends when the servers reach each other, and the group t
 
 Deno.test("two servers without a third vote: no failover, and the group returns once the fault is repaired", async (t) => {
   const spec = specOf("two");
-  const down = answer(whatIf(spec, [CRASH]));
+  const down = simulateScenario(whatIf(spec, [CRASH]));
   assert.deepEqual([down.groups[0]?.down, down.off, failed(down)], [true, ["server1"], true]);
   await wording(t, down.groups[0]!.decides);
-  const healed = answer(whatIf(spec, [CRASH], { healMs: 5_000 }));
+  const healed = simulateScenario(whatIf(spec, [CRASH], { healMs: 5_000 }));
   assert.equal(failed(healed), false);
   assertNear(healed.groups[0]!.outageMs, 5_000, 15_000, "outage");
 });
@@ -141,9 +141,9 @@ Deno.test("operators: a move costs a stop and a start, a stop is no failure, a l
   assert.deepEqual(moved.after, ["server3"]);
   // Clients are gone once the first resource is down.
   assertNear(moved.outageMs, 700 * resources + 300 * (resources - 1), 1_000 * resources + 500, "outage");
-  const stopped = answer(whatIf(spec, [{ kind: "stop", group: "failover1" }]));
+  const stopped = simulateScenario(whatIf(spec, [{ kind: "stop", group: "failover1" }]));
   assert.deepEqual([stopped.groups[0]?.down, stopped.groups[0]?.stopped, failed(stopped)], [true, true, false]);
-  const left = answer(whatIf(spec, [{ kind: "leave", server: "server1" }]));
+  const left = simulateScenario(whatIf(spec, [{ kind: "leave", server: "server1" }]));
   assert.deepEqual([left.groups[0]?.after, left.off], [["server2"], ["server1"]]);
   assertNear(left.groups[0]!.outageMs, 0, 500, "outage");
 });
@@ -168,13 +168,13 @@ Deno.test("a failing monitor counts at its own interval, and a server that it re
     // The monitor recovers before the server comes back.
     faults: [{ atMs: 0, fault }, { atMs: 8_100, fault: { ...fault, status: "normal" } }],
   };
-  const outcome = answer(question);
+  const outcome = simulateScenario(question);
   const group = outcome.groups[0]!;
   assertNear(group.outages[0]!.fromMs, 8_000, 8_100, "the second check");
   assert.deepEqual([group.after, outcome.off], [["server2"], []]);
   const heard = outcome.trace.find(({ server, reason }) => server === "server2" && reason.code === "peer-heard");
   assertNear(heard?.ms ?? NaN, 68_000, 69_000, "the return");
-  const gone = answer({ ...question, runMs: 60_000 });
+  const gone = simulateScenario({ ...question, runMs: 60_000 });
   assert.deepEqual(gone.off, ["server1"]);
 });
 
@@ -190,10 +190,10 @@ Deno.test("later faults are timed from the beginning, and the same scenario give
     faults: [{ atMs: 0, fault: { kind: "tie-breaker" } }, { atMs: 20_000, fault: CRASH }],
     runMs: 40_000,
   };
-  const outcome = answer(question);
-  assert.deepEqual(outcome, answer(question));
+  const outcome = simulateScenario(question);
+  assert.deepEqual(outcome, simulateScenario(question));
   assert.deepEqual(outcome.groups[0]?.outages, [{ fromMs: 20_000, untilMs: null }]);
-  assert.notDeepEqual(outcome.trace, answer({ ...question, seed: 2 }).trace);
+  assert.notDeepEqual(outcome.trace, simulateScenario({ ...question, seed: 2 }).trace);
 });
 
 Deno.test("with strong votes and no stalls there is never split brain, whatever happens", () => {
@@ -221,7 +221,7 @@ Deno.test("with strong votes and no stalls there is never split brain, whatever 
       fc.nat(1_000),
       (kind, faults, seed) => {
         faults.sort((a, b) => a.atMs - b.atMs);
-        const outcome = answer({ ...whatIf(specOf(kind), []), faults, seed, times, healMs: 40_000 });
+        const outcome = simulateScenario({ ...whatIf(specOf(kind), []), faults, seed, times, healMs: 40_000 });
         assert.deepEqual([outcome.groups[0]?.two, outcome.broken], [null, []]);
         assert.deepEqual([outcome.groups[0]?.down, outcome.off], [false, []], "and all is well once it is mended");
       },

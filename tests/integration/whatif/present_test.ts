@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { OperatorRequest } from "../../../core/cluster/events.ts";
 import { World } from "../../../core/simulation/world.ts";
-import { answer } from "../../../core/features/whatif/model/outcome.ts";
-import { presentOf } from "../../../core/features/whatif/model/present.ts";
+import { simulateScenario } from "../../../core/features/whatif/model/outcome.ts";
+import { startingStateOf } from "../../../core/features/whatif/model/present.ts";
 import { DEFAULT_TIMES, type Fault } from "../../../core/features/whatif/model/question.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
@@ -16,8 +16,8 @@ function whatIf(before: (world: World, ask: (request: OperatorRequest) => void) 
     world.machine("server1").deliver({ type: "operator", request });
     world.run(5_000);
   });
-  const present = presentOf(world.machine("server1").engine!.view());
-  return answer({
+  const present = startingStateOf(world.machine("server1").engine!.view());
+  return simulateScenario({
     spec,
     present,
     faults: [{ atMs: 0, fault }],

@@ -18,7 +18,7 @@ const FIRES_MS = 1e12;
 const [home] = Deno.args;
 const stateDir = join(home, "state");
 const store = new ConfigStore(join(home, "cluster.yaml"), stateDir);
-const [applied, committed] = [await store.recall(), await store.committed()];
+const [applied, committed] = [await store.readApplied(), await store.committed()];
 const { digest, generation, plan } = applied;
 
 await noteInstallation({ stateDir, groups: [{ name: "running" }] });
@@ -26,7 +26,7 @@ await noteInstallation({ stateDir, groups: [{ name: "running" }] });
 const waiting = { boot: "boot", digest, pid: 4711, firesMs: FIRES_MS, fencedMs: FIRES_MS + 5_000 };
 await noteWaitingSwitch(new SwitchPidFiles(stateDir), "running", waiting);
 
-await Trial.announce(stateDir, digest);
+await Trial.create(stateDir, digest);
 const trial = await Trial.open(stateDir, digest);
 await trial.begin();
 await trial.failed("the port is in use");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Checking } from "../../../core/features/history/agent_history.ts";
+import { RecordValidator } from "../../../core/features/history/agent_history.ts";
 
 const NEVER = new AbortController().signal;
 
@@ -8,11 +8,11 @@ function recordOf(number: number) {
 }
 
 Deno.test("history: records from other servers are validated in slices, so that timers can run", async () => {
-  const checking = new Checking();
+  const checking = new RecordValidator();
   const many = Array.from({ length: 950 }, (_, number) => recordOf(number));
   let turns = 0;
   const timer = setInterval(() => turns += 1, 0);
-  const [first, second] = await Promise.all([checking.check(many, NEVER), checking.check([{}, ...many], NEVER)]);
+  const [first, second] = await Promise.all([checking.validate(many, NEVER), checking.validate([{}, ...many], NEVER)]);
   clearInterval(timer);
   assert.deepEqual([first.length, second.length], [950, 950], "what is no record is left out");
   assert.ok(turns >= 10, `${turns} turns`);
@@ -20,5 +20,5 @@ Deno.test("history: records from other servers are validated in slices, so that 
 
 Deno.test("history: the validation stops when the agent does", async () => {
   const signal = AbortSignal.abort();
-  assert.deepEqual(await new Checking().check([recordOf(1)], signal), []);
+  assert.deepEqual(await new RecordValidator().validate([recordOf(1)], signal), []);
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type Ask, Declined } from "../../../core/agent/channel/question.ts";
 import { type DrillRequest, Drills } from "../../../core/features/drill/drills.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { hindranceText } from "../../../core/features/drill/refusals.ts";
+import { drillRefusalText } from "../../../core/features/drill/refusals.ts";
 import { messageOf } from "../../../core/sentences/reason.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";
@@ -91,7 +91,7 @@ async function cluster({ noPower = "" } = {}) {
     const wish = { group: "failover1", how: "move", by: "ann", consentPower: false, dryRun: false, ...asked } as const;
     const begun = await all.get(on)!.begin(wish);
     await Promise.all(work.splice(0));
-    return "hindrance" in begun ? hindranceText(begun.hindrance) : begun;
+    return "hindrance" in begun ? drillRefusalText(begun.hindrance) : begun;
   };
   /** Sends a server its part of a drill, as the coordinating server would. */
   const hand = async (server: string, part: unknown) => {

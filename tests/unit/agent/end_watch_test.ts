@@ -1,6 +1,6 @@
 /** Tests how the history dates the exit of a peer's agent, by watching a connection to it. */
 import assert from "node:assert/strict";
-import { watchEnd } from "../../../core/features/history/agent_history.ts";
+import { watchPeerExit } from "../../../core/features/history/agent_history.ts";
 import { timerTest } from "../fake_clock.ts";
 
 Deno.test("exit watch: a server that is reachable again is soon watched, and its exit is reported once", async () => {
@@ -18,7 +18,7 @@ Deno.test("exit watch: a server that is reachable again is soon watched, and its
     ends += 1;
     stopped.abort();
   };
-  await watchEnd(hold, closed, stopped.signal);
+  await watchPeerExit(hold, closed, stopped.signal);
   assert.equal(ends, 1);
   // Three retry delays. A busy machine makes each of them longer.
   const waitedMs = calls.at(-1)! - calls[0]!;
@@ -32,6 +32,6 @@ timerTest("exit watch: no connection is attempted while the server is unreachabl
     attempts.push(performance.now() - startedMs);
     return Promise.resolve("closed");
   };
-  await watchEnd(hold, () => stopped.abort(), stopped.signal, () => performance.now() - startedMs >= 60_000);
+  await watchPeerExit(hold, () => stopped.abort(), stopped.signal, () => performance.now() - startedMs >= 60_000);
   assert.deepEqual(attempts, [60_000]);
 });

@@ -4,7 +4,7 @@ import { UsageError } from "../../../core/cli/command.ts";
 import { drill } from "../../../core/features/drill/command.ts";
 import { drillText, verdictOf } from "../../../core/features/drill/text.ts";
 import { type Check, measuredOutage } from "../../../core/features/drill/measured_outage.ts";
-import type { DrillWish, Rehearsed } from "../../../core/features/drill/rehearsal.ts";
+import type { DrillParams, DrillRun } from "../../../core/features/drill/rehearsal.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -30,12 +30,12 @@ Deno.test("probe: the outage lasts from the first failure to the first answer af
   assert.equal(measuredOutage(late).outageMs, 305);
 });
 
-const WISH: DrillWish = { group: "web", how: "move", consentPower: false, maxOutageMs: null, promisedMs: 30_000 };
+const WISH: DrillParams = { group: "web", how: "move", consentPower: false, maxOutageMs: null, promisedMs: 30_000 };
 const BEGAN = Date.parse("2026-01-01T14:02:03.400Z");
 const withoutTime = (text: string) =>
   text.replaceAll(localTime(BEGAN), "TIME").replaceAll(/\d\d:\d\d:\d\d\.\d+/g, "TIME");
 
-function rehearsed(more: Partial<Rehearsed> = {}): Rehearsed {
+function rehearsed(more: Partial<DrillRun> = {}): DrillRun {
   const [from, to] = [{ server: "server1", epoch: 1 }, { server: "server2", epoch: 2 }];
   return {
     carrier: "server1",
@@ -79,7 +79,7 @@ Deno.test("drill: the probe's measurement counts, or else what the servers recor
 });
 
 Deno.test("drill: the report has the phases, what was measured, the promise, and an early end", async (t) => {
-  const reportText = (label: string, wish: Partial<DrillWish>, more: Partial<Rehearsed> = {}) => {
+  const reportText = (label: string, wish: Partial<DrillParams>, more: Partial<DrillRun> = {}) => {
     const text = drillText({ ...WISH, ...wish }, rehearsed(more), styleFor(false));
     for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
     return `${label}: ${withoutTime(text).replaceAll(/\s+/g, " ")}`;
@@ -110,8 +110,8 @@ Deno.test("drill: invalid arguments are refused before any agent is contacted", 
 });
 
 Deno.test("drill: a server is reported as powered off only if fencing has confirmed it", () => {
-  const wish: DrillWish = { ...WISH, how: "power" };
-  const reportText = (more: Partial<Rehearsed>) =>
+  const wish: DrillParams = { ...WISH, how: "power" };
+  const reportText = (more: Partial<DrillRun>) =>
     drillText(wish, rehearsed(more), styleFor(false)).replaceAll(/\s+/g, " ");
   assert.match(reportText({ fencing: { confirmed: true, message: "off" } }), /server1 is powered off/);
   assert.match(reportText({}), /not confirmed .*server1/);

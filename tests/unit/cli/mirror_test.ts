@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
 import { WorkError } from "../../../core/cli/command.ts";
-import { agree } from "../../../core/features/mirror/command.ts";
+import { approveDiscard } from "../../../core/features/mirror/command.ts";
 
 /** Returns a fake agent with this view of the server that keeps its data, and the requests that it received. */
 function agentThat(seen: { activeServer?: string; ready?: boolean }, refusal?: string) {
@@ -16,7 +16,7 @@ function agentThat(seen: { activeServer?: string; ready?: boolean }, refusal?: s
       return refusal === undefined ? Promise.resolve({}) : Promise.reject(new WorkError(refusal));
     },
   } as unknown as Pick<AgentClient, "status" | "operate">;
-  return { asked, ask: () => agree(agent, "failover1", "server1", "server2") };
+  return { asked, ask: () => approveDiscard(agent, "failover1", "server1", "server2") };
 }
 
 Deno.test("mirror: the server that keeps its data is asked first, wherever the command is typed", async () => {

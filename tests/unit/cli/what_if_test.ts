@@ -1,7 +1,7 @@
 /** Tests the console's query "What if this fails now?". */
 import assert from "node:assert/strict";
-import { foresee } from "../../../core/features/whatif/hidden_command.ts";
-import { faultsIn, type Foreseen } from "../../../core/features/whatif/question.ts";
+import { simulateWhatIf } from "../../../core/features/whatif/hidden_command.ts";
+import { faultsIn, type WhatIfResult } from "../../../core/features/whatif/question.ts";
 import { DEFAULT_TIMES } from "../../../core/features/whatif/model/question.ts";
 import { Recorded } from "../history/recorded.ts";
 import { endpointOf } from "../http/endpoint.ts";
@@ -11,12 +11,12 @@ const wording = wordingOf(import.meta);
 
 const SERVERS = ["server1", "server2"];
 
-function ask(vote: string, text: string, group?: string): Foreseen {
+function ask(vote: string, text: string, group?: string): WhatIfResult {
   const cluster = new Recorded();
   const groups = ["group reports resources=web servers=server2,server1", "group orders resources=vip,db"];
   cluster.play(`cluster servers=${SERVERS} ${vote}`, ...groups, "start all", "run 1s");
   const faults = faultsIn(text, SERVERS).map((fault) => ({ atMs: 0, fault }));
-  return foresee(
+  return simulateWhatIf(
     { spec: cluster.world!.spec, faults, seed: 1, times: DEFAULT_TIMES, monitorIntervals: new Map() },
     group,
   );
@@ -47,7 +47,7 @@ Deno.test("what if: a group that stays down, or is active on two servers, is cri
 });
 
 Deno.test("what if: the endpoint refuses unknown faults, and a second simulation while one is running", async () => {
-  const [begun, running] = [Promise.withResolvers<void>(), Promise.withResolvers<Foreseen>()];
+  const [begun, running] = [Promise.withResolvers<void>(), Promise.withResolvers<WhatIfResult>()];
   const endpoint = endpointOf({
     layout: () => ({
       statusPort: 1,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { PeerClocks } from "../../../core/features/history/recorder.ts";
-import { inTimeOf } from "../../../core/features/history/questions.ts";
+import { toLocalClock } from "../../../core/features/history/questions.ts";
 import type { HistoryEvent, HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { timelineOf } from "../../../core/features/history/story/timeline.ts";
 
@@ -66,7 +66,7 @@ Deno.test("timeline: the incarnations of one server are ordered by its wall cloc
 
 Deno.test("a query means the same time on a server whose wall clock is an hour behind", () => {
   const asked = { nowMs: 10_000_000, fromMs: 9_000_000, limit: 5 };
-  assert.deepEqual(inTimeOf(10_000_000 - 3_600_000, asked), { fromMs: 5_400_000, limit: 5 });
+  assert.deepEqual(toLocalClock(10_000_000 - 3_600_000, asked), { fromMs: 5_400_000, limit: 5 });
 });
 
 Deno.test("peer clocks: the fastest heartbeat counts, and a change is reported again", () => {
@@ -76,7 +76,7 @@ Deno.test("peer clocks: the fastest heartbeat counts, and a change is reported a
   );
   const me = { server: "a", incarnation: "a1" };
   const hear = (nowMs: number, travelMs: number, aheadMs: number) =>
-    clocks.heard(
+    clocks.onHeartbeat(
       {
         from: "b",
         incarnation: "b1",

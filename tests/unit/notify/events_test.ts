@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import { reasonIn } from "../../../core/features/history/story/serving.ts";
-import { Events } from "../../../core/features/notify/events.ts";
+import { EventDetector } from "../../../core/features/notify/events.ts";
 import { Recorded } from "../history/recorded.ts";
 
 /** Returns the kinds of the events that server2 reports after `commands`. server1 ran the group before. */
@@ -16,7 +16,7 @@ function kindsAfter(commands: string[], askedToLeave = false): string[] {
     "run 15s",
   );
   const view = () => cluster.world!.machine("server2").engine!.view();
-  const events = new Events({ view, askedToLeave: () => askedToLeave });
+  const events = new EventDetector({ view, askedToLeave: () => askedToLeave });
   events.observe(view());
   cluster.play(...commands, "run 15s");
   return cluster.without("server1").flatMap((record) => {

@@ -4,7 +4,7 @@ import { withLogQuote } from "../../../core/base/log_quote.ts";
 import { notificationWaitMs } from "../../../core/agent/ending.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
-import { StoredMemory } from "../../../core/features/notify/memory.ts";
+import { SavedStateStore } from "../../../core/features/notify/memory.ts";
 import { Notifier } from "../../../core/features/notify/notifier.ts";
 import { sleep } from "../agent/helpers.ts";
 import { timerTest } from "../fake_clock.ts";
@@ -25,7 +25,7 @@ class Server implements AsyncDisposable {
   async start(): Promise<void> {
     await this[Symbol.asyncDispose]();
     this.#stop = new AbortController();
-    const kept = new StoredMemory({
+    const kept = new SavedStateStore({
       read: () => Promise.resolve(this.disk),
       replace: (text) => Promise.resolve(void (this.disk = text)),
     });
@@ -41,8 +41,8 @@ class Server implements AsyncDisposable {
         view: () => this.seen,
         ask: () => Promise.reject(new Error("no answer")),
         askedToLeave: () => false,
-        memory: await kept.recall(),
-        keep: (memory) => kept.keep(memory),
+        savedState: await kept.load(),
+        save: (memory) => kept.save(memory),
         openSender: () => ({ prepare: () => Promise.resolve(), send }),
         onTrouble() {},
       },
@@ -114,7 +114,7 @@ timerTest(
     await server.start();
     await sleep(120_000);
     assert.deepEqual(server.delivered, ["firing monitor-error"]);
-    const { seen } = server.notifier.answer({ name: "ops", ledger: null }, "server2")!;
+    const { seen } = server.notifier.handleRpc({ name: "ops", ledger: null }, "server2")!;
     assert.deepEqual(seen, ["monitor-error/monitor/tcp1/failover1"], "so no other server tells its end");
     server.monitor({ status: "normal" });
     await sleep(5_000);
@@ -132,7 +132,7 @@ timerTest("notifier: a final action is notified at once, and by the last server 
     await sleep(1);
     assert.deepEqual(server.delivered, ["event final-action"]);
     if (last) Object.assign(server.seen.view.servers[1]!, { status: "offline", left: true });
-    await server.notifier.farewell();
+    await server.notifier.flushBeforeExit();
     assert.deepEqual(server.delivered.slice(1), last ? ["firing monitor-error"] : []);
   }
 });
@@ -142,7 +142,7 @@ timerTest("notifier: a final action that could not be notified is notified after
   await server.start();
   server.works = false;
   server.line({ kind: "final-action", action: "reboot" });
-  await server.notifier.farewell();
+  await server.notifier.flushBeforeExit();
   server.works = true;
   await server.start();
   await sleep(2_000);
@@ -151,7 +151,7 @@ timerTest("notifier: a final action that could not be notified is notified after
 
 Deno.test("notifier: stored state of another format or shape is refused with the reason", async () => {
   const recall = (text: string) =>
-    new StoredMemory({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).recall();
+    new SavedStateStore({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).load();
   await assert.rejects(recall('{"format":2}'), /version 2\b.*version 1\b/);
   await assert.rejects(recall('{"format":1,"arrivals":[],"receivers":7}'), /the field receivers is invalid/);
 });

@@ -6,10 +6,10 @@ import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { bootFindings, bootTime } from "../../../core/features/preflight/boot.ts";
 import { pathFindings } from "../../../core/plugin/packet_filters.ts";
 import {
-  type HeardPath,
+  type InboundPath,
   type PeerAnswer,
   peerFindings,
-  type PeerNews,
+  type PeerSurvey,
 } from "../../../core/features/preflight/peers.ts";
 import { readinessOf, sorted, worstOf } from "../../../core/features/preflight/report.ts";
 import { broken, doubtful, fine, unclear } from "../../../core/plugin/finding.ts";
@@ -17,7 +17,7 @@ import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-const path = (server: string, silentMs: number | null, rank = 0): HeardPath => ({
+const path = (server: string, silentMs: number | null, rank = 0): InboundPath => ({
   server,
   path: rank,
   address: `10.0.0.${rank + 1}:7710`,
@@ -37,7 +37,7 @@ const news = (
   one: PeerAnswer | string,
   paths = [path("server1", 100)],
   unclear: readonly [string, string][] = [],
-): PeerNews => ({
+): PeerSurvey => ({
   server: "server2",
   version: "1",
   digest: "aa",
@@ -46,7 +46,7 @@ const news = (
   unclear: new Map(unclear),
   answers: new Map([["server1", one]]),
 });
-const bad = (one: PeerAnswer | string, paths?: HeardPath[]) =>
+const bad = (one: PeerAnswer | string, paths?: InboundPath[]) =>
   peerFindings(news(one, paths)).filter(({ status }) => status !== "ok");
 
 Deno.test("peers that agree in everything cause no findings", () => assert.deepEqual(bad(answer()), []));

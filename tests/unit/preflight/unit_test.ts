@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import type { Os } from "../../../core/os/os.ts";
-import { judgedUnit, unitFindings, type UnitProperties } from "../../../core/features/preflight/unit.ts";
+import { checkUnitProperties, unitFindings, type UnitProperties } from "../../../core/features/preflight/unit.ts";
 import { unitText } from "../../../core/os/linux/systemd_unit.ts";
 
 const GOOD: UnitProperties = {
@@ -16,7 +16,7 @@ const GOOD: UnitProperties = {
   RestartPreventExitStatus: "3",
 };
 const judge = (more: UnitProperties, longestMs = 120_000) =>
-  judgedUnit("baton.service", { ...GOOD, ...more }, longestMs);
+  checkUnitProperties("baton.service", { ...GOOD, ...more }, longestMs);
 
 Deno.test("unit: the example unit passes, and a missing unit has no findings", () => {
   assert.deepEqual(judge({}).map(({ status }) => status), ["ok"]);

@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import type { DrillMethod } from "../../../core/cluster/reasons/drill.ts";
-import { type DrillHindrance, hindranceText, planDrill } from "../../../core/features/drill/refusals.ts";
+import { type DrillRefusal, drillRefusalText, planDrill } from "../../../core/features/drill/refusals.ts";
 import type { Seen } from "../../../core/problems/seen.ts";
 import { healthy, viewAfter } from "./healthy.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-function hindrance(seen: Seen, how: DrillMethod = "move", group = "failover1"): DrillHindrance {
+function hindrance(seen: Seen, how: DrillMethod = "move", group = "failover1"): DrillRefusal {
   const plan = planDrill(seen, group, how);
   assert.ok("kind" in plan, JSON.stringify(plan));
   return plan;
 }
 
 function text(seen: Seen, how?: DrillMethod, group?: string): string {
-  return hindranceText(hindrance(seen, how, group));
+  return drillRefusalText(hindrance(seen, how, group));
 }
 
 const THREE = ["cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s"];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { nameOf } from "../../../core/features/whatif/model/question.ts";
-import { askedServers, MAX_ASKED, standardFaults } from "../../../core/features/whatif/model/standard.ts";
+import { MAX_FULLY_SIMULATED, simulatedServers, standardFaults } from "../../../core/features/whatif/model/standard.ts";
 import { specOf } from "./bench.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -22,7 +22,10 @@ Deno.test("in a large cluster, faults are simulated only for the first servers a
   const servers = Array.from({ length: 12 }, (_, index) => `server${index + 1}`);
   const spec = { ...specOf("three"), servers };
   const groups = spec.groups.map((group) => ({ ...group, servers: ["server9", "server2"] }));
-  const asked = askedServers({ ...spec, groups });
+  const asked = simulatedServers({ ...spec, groups });
   assert.deepEqual(asked, ["server1", "server2", "server9"]);
-  assert.deepEqual(askedServers({ ...spec, servers: servers.slice(0, MAX_ASKED) }), servers.slice(0, MAX_ASKED));
+  assert.deepEqual(
+    simulatedServers({ ...spec, servers: servers.slice(0, MAX_FULLY_SIMULATED) }),
+    servers.slice(0, MAX_FULLY_SIMULATED),
+  );
 });

@@ -1,8 +1,8 @@
 /** Finds the drill (a failover rehearsal by `baton drill`) that caused an outage, and its result. */
 import type { Reason } from "../../../cluster/reasons.ts";
 import type { DrillMethod } from "../../../cluster/reasons/drill.ts";
-import { reasonIn, type Served } from "./serving.ts";
-import type { Placed, Timeline } from "./timeline.ts";
+import { reasonIn, type ServiceStart } from "./serving.ts";
+import type { PlacedRecord, Timeline } from "./timeline.ts";
 
 /** A rehearsed failover, and who asked for it. */
 export interface Drill {
@@ -19,19 +19,19 @@ export interface Drill {
 }
 
 /** An outage that begins later than this after a drill has another cause. In milliseconds. */
-const SOON_MS = 60_000;
+const DRILL_WINDOW_MS = 60_000;
 /** The maximum error of a comparison between the clocks of two servers. */
-const CLOCKS_MS = 500;
+const CLOCK_TOLERANCE_MS = 500;
 
 /** Returns the drill that ended the period of service `served` at `endMs`; null if none did. */
-export function drillOf({ placed }: Timeline, group: string, served: Served, endMs: number): Drill | null {
+export function drillOf({ placed }: Timeline, group: string, served: ServiceStart, endMs: number): Drill | null {
   const line = placed.findLast(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.kind !== "drill" || reason.carrier !== served.server) return false;
     // A drill that takes an agent down affects all its groups.
     const concerns = reason.group === group || reason.how !== "move";
-    const withinMs = Math.max(SOON_MS, reason.forMs ?? 0);
-    return concerns && ms > served.onlineMs && ms < endMs + CLOCKS_MS && ms > endMs - withinMs;
+    const withinMs = Math.max(DRILL_WINDOW_MS, reason.forMs ?? 0);
+    return concerns && ms > served.onlineMs && ms < endMs + CLOCK_TOLERANCE_MS && ms > endMs - withinMs;
   });
   const reason = line && reasonIn(line.record);
   if (reason?.kind !== "drill") return null;
@@ -40,7 +40,7 @@ export function drillOf({ placed }: Timeline, group: string, served: Served, end
 }
 
 /** Returns the result that came first after a drill of `group`; null if another drill of it began before. */
-function resultIn(later: readonly Placed[], group: string): Drill["result"] {
+function resultIn(later: readonly PlacedRecord[], group: string): Drill["result"] {
   for (const { record } of later) {
     const reason = reasonIn(record);
     if (reason?.group !== group) continue;

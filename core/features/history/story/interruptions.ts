@@ -10,7 +10,7 @@
  */
 import type { Reason } from "../../../cluster/reasons.ts";
 import { groupOf, type HistoryRecord } from "./record.ts";
-import type { Placed, Timeline } from "./timeline.ts";
+import type { PlacedRecord, Timeline } from "./timeline.ts";
 
 /** A sign that clients were not served. Times are on the timeline. */
 interface Evidence {
@@ -29,7 +29,7 @@ export interface Interruption extends Evidence {
   record: HistoryRecord;
   ms: number;
   /** The record that ended it, and when clients were served. Absent: it goes on, or a start has ended it. */
-  over?: Placed & { servedMs: number };
+  over?: PlacedRecord & { servedMs: number };
 }
 
 /**
@@ -70,14 +70,14 @@ class Tracker {
 
   constructor(private readonly found: Interruption[]) {}
 
-  read(placed: Placed): void {
+  read(placed: PlacedRecord): void {
     const { event } = placed.record;
     if (event.type === "check-passed") this.#passed(event.monitor, placed);
     if (event.type === "reason") this.#readLine(event.reason, placed);
     this.#failed = event.type === "check-failed" ? event : undefined;
   }
 
-  #readLine(reason: Reason, placed: Placed): void {
+  #readLine(reason: Reason, placed: PlacedRecord): void {
     const evidence = (of: { epoch: number; passedAgoMs: number | null; failedAgoMs: number }): Evidence => ({
       epoch: of.epoch,
       passedMs: of.passedAgoMs === null ? null : placed.ms - of.passedAgoMs,
@@ -128,13 +128,13 @@ class Tracker {
     }
   }
 
-  #passed(monitor: string, placed: Placed): void {
+  #passed(monitor: string, placed: PlacedRecord): void {
     this.#suspicions.delete(monitor);
     this.#end([`path ${monitor}`, "unfinished"], placed);
   }
 
   /** Adds a cause, unless there is no evidence at all. */
-  #begin(cause: Cause, placed: Placed, own?: Evidence): void {
+  #begin(cause: Cause, placed: PlacedRecord, own?: Evidence): void {
     const [first] = [this.#open, own, ...this.#suspicions.values()].filter((one) => one !== undefined)
       .sort((a, b) => a.failedMs - b.failedMs);
     if (first === undefined) return;
@@ -143,7 +143,7 @@ class Tracker {
     else this.found.push(this.#open = { ...first, ...placed });
   }
 
-  #end(causes: readonly Cause[], placed: Placed, agoMs = 0): void {
+  #end(causes: readonly Cause[], placed: PlacedRecord, agoMs = 0): void {
     for (const cause of causes) this.#causes.delete(cause);
     if (this.#open === undefined || this.#causes.size > 0) return;
     this.#open.over = { ...placed, servedMs: placed.ms - agoMs };

@@ -8,7 +8,7 @@
 import type { Failure } from "../../../cluster/events.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 import { interruptionsOf } from "./interruptions.ts";
-import { outcomeOf, reasonIn, type Served } from "./serving.ts";
+import { outcomeOf, reasonIn, type ServiceStart } from "./serving.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** The causes to which time is attributed. docs/history.md explains them. */
@@ -59,7 +59,7 @@ export interface Phase {
 
 /** A phase of which only the end is known; it begins where the previous one ends. */
 export type Step = Omit<Phase, "fromMs">;
-type Booking = Pick<Phase, "kind" | "cause" | "reason">;
+type Attribution = Pick<Phase, "kind" | "cause" | "reason">;
 
 /** A shorter wait is part of the action that follows it. */
 const MIN_WAIT_MS = 1_000;
@@ -74,8 +74,8 @@ export interface Steps {
 export function stepsOf(
   timeline: Timeline,
   group: string,
-  before: Served | undefined,
-  next: Served | undefined,
+  before: ServiceStart | undefined,
+  next: ServiceStart | undefined,
 ): Steps {
   const { placed } = timeline;
   const interruptions = interruptionsOf(timeline, group);
@@ -133,15 +133,15 @@ export function stepsOf(
     if (reason.kind === "recovery" && wait?.server === server && wait.cause === "unrecovered") endWait(toMs);
     // A standby also releases the group, after a failed attempt to acquire it.
     if (reason.kind === "released" && steps.at(-1)?.server !== server) continue;
-    const booking = bookingOf(reason, before?.server, wait?.cause);
+    const attribution = attributionOf(reason, before?.server, wait?.cause);
     wait = waitAfter(reason, server, wait);
-    if (booking === undefined) continue;
-    if (booking.cause === undefined && booking.kind !== "votes") {
+    if (attribution === undefined) continue;
+    if (attribution.cause === undefined && attribution.kind !== "votes") {
       // Every other server detects the failure, but only the one that takes over has to wait for that.
       if (next === undefined ? detected : server !== next.server) continue;
-      detected ||= booking.kind === "detection";
+      detected ||= attribution.kind === "detection";
     }
-    add({ ...booking, server, reason, toMs: toMs - (reason.kind === "service-answers" ? reason.agoMs : 0) });
+    add({ ...attribution, server, reason, toMs: toMs - (reason.kind === "service-answers" ? reason.agoMs : 0) });
   }
   // The problem list explains why a group is down now; it may have been stopped on purpose.
   const waiting = wait?.cause === "no-server" ? undefined : wait;
@@ -173,7 +173,11 @@ function waitAfter(reason: Reason, server: string, wait: Omit<Step, "toMs"> | un
 }
 
 /** Returns the phase to which the time before a journal entry is attributed; undefined if the entry ends no phase. */
-function bookingOf(reason: Reason, former: string | undefined, waiting: PhaseCause | undefined): Booking | undefined {
+function attributionOf(
+  reason: Reason,
+  former: string | undefined,
+  waiting: PhaseCause | undefined,
+): Attribution | undefined {
   switch (reason.kind) {
     case "service-answers":
       return { kind: "start", cause: reason.again ? "unrecovered" : "check" };

@@ -46,7 +46,7 @@ export interface Order {
 }
 
 /** Identifies a heartbeat of another server, which may be the only evidence if that server is lost. */
-interface Heard {
+interface HeartbeatRef {
   peer: string;
   incarnation: string;
   /** When it was sent, on the clock of its sender. In milliseconds. */
@@ -83,12 +83,12 @@ export type HistoryEvent =
    */
   | { type: "outcome"; of: number; tookMs: number; changedMs?: number; failure?: Failure }
   /** Another server has reported a new status of a group in its heartbeat. */
-  | { type: "peer-group" } & Heard & { group: string; epoch: number; status: GroupStatus }
+  | { type: "peer-group" } & HeartbeatRef & { group: string; epoch: number; status: GroupStatus }
   /**
    * The last heartbeat of a server that has become unreachable, or whose agent has restarted. `intervalMs`: the
    * heartbeat interval.
    */
-  | { type: "last-heartbeat" } & Heard & { intervalMs: number }
+  | { type: "last-heartbeat" } & HeartbeatRef & { intervalMs: number }
   /** An unreachable server still wrote to the witness, at most `agoMs` before this record. */
   | { type: "last-write"; peer: string; incarnation: string; agoMs: number }
   /** The connection to the agent of `peer` was closed from its side. */
@@ -116,7 +116,7 @@ export function groupOf({ event }: Pick<HistoryRecord, "event">): string | undef
 }
 
 /** The journal entries that show where a group was online, and when it ran without an agent (frozen). */
-const LASTING: readonly string[] = [
+const LASTING_KINDS: readonly string[] = [
   "online",
   "online-without",
   "resumed",
@@ -133,5 +133,5 @@ const LASTING: readonly string[] = [
  */
 export function isLasting({ event }: Pick<HistoryRecord, "event">): boolean {
   if (event.type === "clock" || event.type === "peer-group") return true;
-  return event.type === "reason" && LASTING.includes(event.reason.kind);
+  return event.type === "reason" && LASTING_KINDS.includes(event.reason.kind);
 }

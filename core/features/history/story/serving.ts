@@ -9,7 +9,7 @@ import type { Why } from "../../../cluster/reasons/why.ts";
 import type { OutageEvidence } from "../../../sentences/outage.ts";
 import { interruptionsOf } from "./interruptions.ts";
 import { type HistoryRecord, recordKey } from "./record.ts";
-import type { Placed, Timeline } from "./timeline.ts";
+import type { PlacedRecord, Timeline } from "./timeline.ts";
 
 /** A server that ran a group, and under which epoch. */
 export interface Ownership {
@@ -20,7 +20,7 @@ export interface Ownership {
 }
 
 /** The start of a period in which a server served a group. */
-export interface Served extends Ownership {
+export interface ServiceStart extends Ownership {
   /** When Baton knew that everything was up. */
   onlineMs: number;
   /** When clients were first served, as far as Baton can know: see {@linkcode Outcome.effectMs}. */
@@ -34,7 +34,7 @@ export interface Served extends Ownership {
 }
 
 /** The end of a period in which a server served a group. */
-export interface End {
+export interface ServiceEnd {
   /** When the outage began, since 1970 by the clock of `reference`, in milliseconds. */
   ms: number;
   /**
@@ -67,13 +67,13 @@ export interface End {
 }
 
 /** A check that fails so soon after a start, and never passed, shows that the start did not serve. In milliseconds. */
-const AT_ONCE_MS = 2_000;
+const IMMEDIATE_FAILURE_MS = 2_000;
 
 /**
  * Returns each time that the group came online, the earliest first. For a server whose own records are missing, it uses
  * what the others recorded from its heartbeats.
  */
-export function servedTimes(timeline: Timeline, group: string): Served[] {
+export function servedTimes(timeline: Timeline, group: string): ServiceStart[] {
   const own = timeline.placed.flatMap(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.group !== group || (reason.kind !== "online" && reason.kind !== "online-without")) return [];
@@ -90,12 +90,12 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
   });
   const known = new Set([...own, ...raised].map(keyOf));
   const online = new Set<string>();
-  const heirs = heirsOf(timeline, group);
+  const inheritances = inheritancesOf(timeline, group);
   const reported = reportedStatuses(timeline, group).flatMap(({ server, epoch, status, ms, incarnation }) => {
     if (status !== "online") online.delete(incarnation);
     if (status !== "online" || online.has(incarnation) || known.has(keyOf({ server, epoch }))) return [];
     online.add(incarnation);
-    if (heirs.some((heir) => heir.incarnation === incarnation && heir.ms === ms)) return [];
+    if (inheritances.some((inheritance) => inheritance.incarnation === incarnation && inheritance.ms === ms)) return [];
     return [{ server, epoch, onlineMs: ms, ms, incarnation, without: [] }];
   });
   return [...own, ...reported, ...servedAgain(timeline, group), ...resumes(timeline, group)].sort((a, b) =>
@@ -104,7 +104,7 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
 }
 
 /** Returns when each agent was first known to have inherited the group, which its predecessor had left running. */
-function heirsOf(timeline: Timeline, group: string): (Ownership & Life & { ms: number })[] {
+function inheritancesOf(timeline: Timeline, group: string): (Ownership & AgentRun & { ms: number })[] {
   const own = timeline.placed.flatMap(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.kind !== "inherited" || reason.group !== group) return [];
@@ -120,7 +120,7 @@ function heirsOf(timeline: Timeline, group: string): (Ownership & Life & { ms: n
 }
 
 /** Returns when the group resumed after a pause. */
-function resumes({ placed }: Timeline, group: string): Served[] {
+function resumes({ placed }: Timeline, group: string): ServiceStart[] {
   return placed.flatMap(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.kind !== "resumed" || reason.group !== group) return [];
@@ -130,7 +130,7 @@ function resumes({ placed }: Timeline, group: string): Served[] {
 }
 
 /** Returns when a service that had failed came back without a start by Baton. */
-function servedAgain(timeline: Timeline, group: string): Served[] {
+function servedAgain(timeline: Timeline, group: string): ServiceStart[] {
   return interruptionsOf(timeline, group).flatMap(({ epoch, over }) => {
     if (over === undefined) return [];
     const { record: { server, incarnation }, ms: onlineMs, servedMs: ms } = over;
@@ -204,13 +204,18 @@ export function outcomeOf({ outcomes }: Timeline, { incarnation, number, event }
   return { ms: ended.ms, effectMs: ended.ms - tookMs + (changedMs ?? (starts ? tookMs : 0)), failure };
 }
 
-const stoppedThen = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
+const STOPPED_END = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
 
 /**
  * Returns how the period of service `served` ended; undefined if it has not, or if that is unknown. `next`: the group's
  * next period of service.
  */
-export function endOf(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
+export function endOf(
+  timeline: Timeline,
+  group: string,
+  served: ServiceStart,
+  next: ServiceStart | undefined,
+): ServiceEnd | undefined {
   const ownershipEnd = endOfOwnership(timeline, group, served, next);
   const untilMs = next?.server === served.server ? next.onlineMs : Infinity;
   for (const { record, ms, epoch, passedMs, failedMs, reason: evidence } of interruptionsOf(timeline, group)) {
@@ -219,7 +224,7 @@ export function endOf(timeline: Timeline, group: string, served: Served, next: S
     const fromMs = Math.max(served.ms, passedMs ?? -Infinity);
     if (ownershipEnd !== undefined && ownershipEnd.ms < fromMs) break;
     const laterMs = Math.max(0, failedMs - fromMs);
-    const never = passedMs === null && failedMs < served.onlineMs + AT_ONCE_MS;
+    const never = passedMs === null && failedMs < served.onlineMs + IMMEDIATE_FAILURE_MS;
     const stop = ownershipEnd?.how === "stopped" && ownershipEnd.ms < untilMs ? { stop: ownershipEnd.record } : {};
     return { ms: fromMs, how: "failed", laterMs, cutOffMs: 0, record, evidence, ...stop, ...(never ? { never } : {}) };
   }
@@ -227,7 +232,12 @@ export function endOf(timeline: Timeline, group: string, served: Served, next: S
 }
 
 /** Returns how the server stopped running the group, regardless of its checks. */
-function endOfOwnership(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
+function endOfOwnership(
+  timeline: Timeline,
+  group: string,
+  served: ServiceStart,
+  next: ServiceStart | undefined,
+): ServiceEnd | undefined {
   // Periods on two servers may overlap, but those of one agent don't.
   const untilMs = next?.incarnation === served.incarnation ? next.onlineMs : Infinity;
   const { placed } = timeline;
@@ -239,12 +249,12 @@ function endOfOwnership(timeline: Timeline, group: string, served: Served, next:
   if (stopped) {
     const { ms, record } = stopped;
     const reason = reasonIn(record);
-    const takenMs = firstTakenMs(timeline, group, served, ms, untilMs);
+    const impactMs = firstImpactMs(timeline, group, served, ms, untilMs);
     if (reason?.kind === "lease-lost") {
       const { switchAgoMs } = reason;
       if (switchAgoMs === null) {
         const heardAgoMs = cutOffMs(timeline, record, ms, reason.why);
-        return { ms: takenMs, how: "stopped", laterMs: 0, cutOffMs: heardAgoMs && heardAgoMs + takenMs - ms, record };
+        return { ms: impactMs, how: "stopped", laterMs: 0, cutOffMs: heardAgoMs && heardAgoMs + impactMs - ms, record };
       }
       return { ms: Math.max(served.ms, ms - switchAgoMs), how: "switch", laterMs: null, cutOffMs: 0, record };
     }
@@ -253,10 +263,10 @@ function endOfOwnership(timeline: Timeline, group: string, served: Served, next:
       incarnation === record.incarnation && number === record.cause
     );
     const suspended = suspension && reasonIn(suspension.record);
-    if (suspended?.kind !== "suspended") return { ms: takenMs, ...stoppedThen, record };
-    return { ms: Math.max(served.ms, ms - suspended.forMs), ...stoppedThen, record: suspension!.record };
+    if (suspended?.kind !== "suspended") return { ms: impactMs, ...STOPPED_END, record };
+    return { ms: Math.max(served.ms, ms - suspended.forMs), ...STOPPED_END, record: suspension!.record };
   }
-  const heir = heirsOf(timeline, group).find(({ server, incarnation, ms }) =>
+  const inheritance = inheritancesOf(timeline, group).find(({ server, incarnation, ms }) =>
     server === served.server && incarnation !== served.incarnation && ms > served.onlineMs &&
     ms < (next?.onlineMs ?? Infinity)
   );
@@ -270,39 +280,47 @@ function endOfOwnership(timeline: Timeline, group: string, served: Served, next:
     incarnation === served.incarnation && ms > served.onlineMs && ms < Math.min(untilMs, replacedMs) &&
     (silent ? status !== "online" : status.startsWith("offline"))
   );
-  if (reported) return { ms: reported.ms, ...stoppedThen, record: reported.record };
-  const life = lifeOf(timeline, group, served);
-  if (life === undefined) return undefined;
-  if (heir) {
-    return endOfOwnership(timeline, group, { ...served, incarnation: heir.incarnation, onlineMs: heir.ms }, next);
+  if (reported) return { ms: reported.ms, ...STOPPED_END, record: reported.record };
+  const run = responsibleRun(timeline, group, served);
+  if (run === undefined) return undefined;
+  if (inheritance) {
+    return endOfOwnership(timeline, group, {
+      ...served,
+      incarnation: inheritance.incarnation,
+      onlineMs: inheritance.ms,
+    }, next);
   }
-  const abandoned = failedRestart(timeline, group, life, next);
+  const abandoned = failedRestart(timeline, group, run, next);
   if (abandoned) return abandoned;
-  const death = deathOf(timeline, life, replacedMs);
+  const death = deathOf(timeline, run, replacedMs);
   if (death === undefined) return undefined;
-  const ended = death.how === "silent" && hasCompleteRecords(timeline, life, death.ms);
+  const ended = death.how === "silent" && hasCompleteRecords(timeline, run, death.ms);
   // If the group was frozen, it kept running without this agent.
-  const laterMs = lifeOf(timeline, group, served, death.ms) === undefined ? null : death.laterMs;
+  const laterMs = responsibleRun(timeline, group, served, death.ms) === undefined ? null : death.laterMs;
   return { ...death, ...(ended ? { how: "ended" } : {}), laterMs, cutOffMs: 0 };
 }
 
 /** Returns how the service ended if the agent left the group running for its own restart, and no agent inherited it. */
-function failedRestart({ placed }: Timeline, group: string, life: Served, next: Served | undefined): End | undefined {
-  const after = placed.filter(({ ms }) => ms > life.onlineMs && ms <= (next?.onlineMs ?? Infinity));
+function failedRestart(
+  { placed }: Timeline,
+  group: string,
+  run: ServiceStart,
+  next: ServiceStart | undefined,
+): ServiceEnd | undefined {
+  const after = placed.filter(({ ms }) => ms > run.onlineMs && ms <= (next?.onlineMs ?? Infinity));
   // An agent that can't inherit the group stops it, without waiting for the dead man's switch.
-  const returnedMs = after.find(({ record }) =>
-    record.server === life.server && record.incarnation !== life.incarnation
-  )?.ms;
+  const returnedMs = after.find(({ record }) => record.server === run.server && record.incarnation !== run.incarnation)
+    ?.ms;
   for (const { record, ms } of after) {
     const reason = reasonIn(record);
     if (reason?.group !== group) continue;
-    const firedMs = reason.kind === "restart-keeps" && record.incarnation === life.incarnation && next
+    const firedMs = reason.kind === "restart-keeps" && record.incarnation === run.incarnation && next
       ? ms + reason.switchMs
-      : reason.kind === "restart-expired" && reason.peer === life.server
+      : reason.kind === "restart-expired" && reason.peer === run.server
       ? ms - reason.switchAgoMs
       : undefined;
     if (firedMs === undefined) continue;
-    const endMs = Math.max(life.onlineMs, Math.min(firedMs, returnedMs ?? Infinity));
+    const endMs = Math.max(run.onlineMs, Math.min(firedMs, returnedMs ?? Infinity));
     return { ms: endMs, how: "switch", laterMs: null, cutOffMs: 0, record, evidence: reason };
   }
   return undefined;
@@ -312,7 +330,7 @@ function failedRestart({ placed }: Timeline, group: string, life: Served, next: 
  * Returns whether the server's own records are complete after `ms`. Fencing cuts its power and loses the last records,
  * which may have shown a stop.
  */
-function hasCompleteRecords({ placed }: Timeline, { server, incarnation }: Served, ms: number): boolean {
+function hasCompleteRecords({ placed }: Timeline, { server, incarnation }: ServiceStart, ms: number): boolean {
   const fenced = placed.some((one) => {
     const reason = reasonIn(one.record);
     const isOff = reason?.kind === "fence-confirmed" || reason?.kind === "fence-confirmed-by" ||
@@ -326,8 +344,8 @@ function hasCompleteRecords({ placed }: Timeline, { server, incarnation }: Serve
  * Returns when a stop that was decided at `decidedMs` first affected clients. `untilMs`: when the server served the
  * group again.
  */
-function firstTakenMs(timeline: Timeline, group: string, of: Ownership, decidedMs: number, untilMs: number): number {
-  const taken = timeline.placed.flatMap(({ record, ms }) => {
+function firstImpactMs(timeline: Timeline, group: string, of: Ownership, decidedMs: number, untilMs: number): number {
+  const impacts = timeline.placed.flatMap(({ record, ms }) => {
     const { event } = record;
     if (ms < decidedMs || ms >= untilMs || !isOf(record, group, of)) return [];
     // A pause interrupts the service immediately, however late the kill follows.
@@ -336,8 +354,8 @@ function firstTakenMs(timeline: Timeline, group: string, of: Ownership, decidedM
     return [{ ms, effectMs: outcomeOf(timeline, record)?.effectMs }];
   });
   // An order without an outcome was superseded by self-fencing. Its effect until then is unknown.
-  const known = taken.flatMap(({ effectMs }) => effectMs ?? []);
-  const times = known.length > 0 ? known : taken.map(({ ms }) => ms);
+  const known = impacts.flatMap(({ effectMs }) => effectMs ?? []);
+  const times = known.length > 0 ? known : impacts.map(({ ms }) => ms);
   return times.length === 0 ? decidedMs : Math.max(decidedMs, Math.min(...times));
 }
 
@@ -359,19 +377,24 @@ function cutOffMs({ placed, at }: Timeline, { incarnation }: HistoryRecord, endM
  * Returns the run of the agent on which the group depends: a later one may have adopted a frozen group. Undefined if
  * the group is frozen at `untilMs`, because then it serves without an agent.
  */
-function lifeOf({ placed }: Timeline, group: string, served: Served, untilMs = Infinity): Served | undefined {
-  let life = served;
+function responsibleRun(
+  { placed }: Timeline,
+  group: string,
+  served: ServiceStart,
+  untilMs = Infinity,
+): ServiceStart | undefined {
+  let run = served;
   let frozen = false;
   for (const { record, ms } of placed) {
     const reason = reasonIn(record);
     if (reason?.group !== group || ms < served.onlineMs || ms > untilMs) continue;
     if (reason.kind === "pin-ended" && reason.peer === served.server) frozen = false;
     if (record.server !== served.server) continue;
-    if (reason.kind === "adopted") life = { ...served, incarnation: record.incarnation };
+    if (reason.kind === "adopted") run = { ...served, incarnation: record.incarnation };
     if (reason.kind === "adopted" || reason.kind === "frozen") frozen = true;
     if (reason.kind === "thawed") frozen = false;
   }
-  return frozen ? undefined : life;
+  return frozen ? undefined : run;
 }
 
 /** Returns whether the given server wrote the record about `group` under the given epoch. */
@@ -392,7 +415,7 @@ export function reasonIn({ event }: HistoryRecord): Reason | undefined {
  * A connection that closes within this many heartbeat intervals of the last heartbeat has closed because the agent
  * died. If it closes later, the network may be the cause, and the agent may have kept serving.
  */
-const SOON = 5;
+const CLOSE_WINDOW_INTERVALS = 5;
 
 /** The death of an agent. */
 interface Death {
@@ -410,7 +433,7 @@ interface Death {
 }
 
 /** One run of an agent. */
-interface Life {
+interface AgentRun {
   server: string;
   incarnation: string;
 }
@@ -419,27 +442,27 @@ interface Life {
  * Returns the death of an agent; undefined if it is alive, or if that is unknown. `replacedMs`: when another server
  * took over, on the timeline; Infinity if none has.
  */
-function deathOf(timeline: Timeline, life: Life, replacedMs: number): Death | undefined {
+function deathOf(timeline: Timeline, run: AgentRun, replacedMs: number): Death | undefined {
   const signs = timeline.placed.flatMap((placed) => signOf(timeline, placed) ?? []);
-  const own = signs.filter(({ incarnation, ms }) => incarnation === life.incarnation && ms <= replacedMs);
+  const own = signs.filter(({ incarnation, ms }) => incarnation === run.incarnation && ms <= replacedMs);
   const last = latest(own);
   if (last === undefined) return undefined;
   const silence = latest(own.filter(({ record }) => record.event.type === "last-heartbeat"));
   const intervalMs = silence?.record.event.type === "last-heartbeat" ? silence.record.event.intervalMs : 0;
-  const silent = silence !== undefined && last.ms <= silence.ms + SOON * intervalMs;
-  const again = signs.some(({ server, incarnation, ms }) =>
-    server === life.server && incarnation !== life.incarnation && ms > last.ms
+  const silent = silence !== undefined && last.ms <= silence.ms + CLOSE_WINDOW_INTERVALS * intervalMs;
+  const hasRestarted = signs.some(({ server, incarnation, ms }) =>
+    server === run.server && incarnation !== run.incarnation && ms > last.ms
   );
-  if (!silent && !again && replacedMs === Infinity) return undefined;
+  if (!silent && !hasRestarted && replacedMs === Infinity) return undefined;
   const closed = timeline.placed.find(({ record: { event }, ms }) =>
-    event.type === "connection-closed" && event.peer === life.server &&
-    ms >= last.ms - intervalMs && ms <= last.ms + SOON * intervalMs
+    event.type === "connection-closed" && event.peer === run.server &&
+    ms >= last.ms - intervalMs && ms <= last.ms + CLOSE_WINDOW_INTERVALS * intervalMs
   );
   if (closed) {
     // A busy server may notice the closed connection only after the release by the dead man's switch.
     const released = timeline.placed.find(({ record, ms }) => {
       const reason = reasonIn(record);
-      return reason?.kind === "peer-died" && reason.peer === life.server && ms >= last.ms;
+      return reason?.kind === "peer-died" && reason.peer === run.server && ms >= last.ms;
     });
     return { ms: Math.min(closed.ms, released?.ms ?? Infinity), laterMs: 0, how: "agent-ended", record: closed.record };
   }
@@ -447,19 +470,19 @@ function deathOf(timeline: Timeline, life: Life, replacedMs: number): Death | un
   // the peer's packets were unusable (`peer-unclear`).
   const nextMs = silence === undefined ? -Infinity : silence.ms + intervalMs;
   const unclear = timeline.placed.some(({ record: { event }, ms }) =>
-    event.type === "reason" && event.reason.kind === "peer-unclear" && event.reason.peer === life.server && ms > last.ms
+    event.type === "reason" && event.reason.kind === "peer-unclear" && event.reason.peer === run.server && ms > last.ms
   );
   const laterMs = unclear || last.ms > nextMs ? null : nextMs - last.ms;
   return { ms: last.ms, laterMs, how: "silent", record: last.record };
 }
 
-interface Sign extends Life, Placed {}
+interface SignOfLife extends AgentRun, PlacedRecord {}
 
 /**
  * Returns which agent a record proves to be alive, and when: its writer, or the peer whose heartbeat or witness write
  * it describes.
  */
-function signOf({ at }: Timeline, { record, ms }: Placed): Sign | undefined {
+function signOf({ at }: Timeline, { record, ms }: PlacedRecord): SignOfLife | undefined {
   const { event, server, incarnation } = record;
   if (event.type === "last-write") {
     return { server: event.peer, incarnation: event.incarnation, record, ms: ms - event.agoMs };
@@ -468,6 +491,6 @@ function signOf({ at }: Timeline, { record, ms }: Placed): Sign | undefined {
   return { server: event.peer, incarnation: event.incarnation, record, ms: at(event.incarnation, event.sentMs) ?? ms };
 }
 
-function latest(signs: readonly Sign[]): Sign | undefined {
-  return signs.reduce<Sign | undefined>((last, sign) => last && last.ms >= sign.ms ? last : sign, undefined);
+function latest(signs: readonly SignOfLife[]): SignOfLife | undefined {
+  return signs.reduce<SignOfLife | undefined>((last, sign) => last && last.ms >= sign.ms ? last : sign, undefined);
 }

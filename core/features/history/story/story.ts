@@ -11,8 +11,8 @@ import type { Reason } from "../../../cluster/reasons.ts";
 import { type Drill, drillOf } from "./drill.ts";
 import { type Phase, stepsOf } from "./phases.ts";
 import type { HistoryRecord } from "./record.ts";
-import { type End, endOf, type Ownership, reasonIn, type Served, servedTimes } from "./serving.ts";
-import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./timeline.ts";
+import { endOf, type Ownership, reasonIn, servedTimes, type ServiceEnd, type ServiceStart } from "./serving.ts";
+import { type ClockDifference, type PlacedRecord, type Timeline, timelineOf } from "./timeline.ts";
 
 /** The report of a period in which a group served no clients. */
 export interface OutageReport {
@@ -25,7 +25,7 @@ export interface OutageReport {
   /** The drill that caused the change; null if there was none. */
   drill: Drill | null;
   /** The start of the outage; null if the history does not show it. */
-  began: Pick<End, "ms" | "how" | "laterMs" | "cutOffMs"> | null;
+  began: Pick<ServiceEnd, "ms" | "how" | "laterMs" | "cutOffMs"> | null;
   /** Resources that could not be started on the new active server. */
   without: readonly string[];
   /** True: the group was only paused, and its processes resumed. */
@@ -66,10 +66,10 @@ export interface WhyReport {
 }
 
 /** The number of earlier changes that are listed with a report. */
-const EARLIER = 5;
+const MAX_EARLIER_CHANGES = 5;
 
 /** Selects the outage to report. */
-export interface Wanted {
+export interface ReportQuery {
   group?: string;
   /**
    * Selects the outage at this time, or else the latest one before it. In milliseconds since 1970, as on the timeline.
@@ -82,9 +82,9 @@ export interface Wanted {
 /** The time between two periods in which a group served clients. */
 interface Gap {
   group: string;
-  before?: Served;
-  end?: End;
-  next?: Served;
+  before?: ServiceStart;
+  end?: ServiceEnd;
+  next?: ServiceStart;
   /** The beginning of the gap or, if that is unknown, an upper bound for it. */
   beganMs: number;
 }
@@ -93,7 +93,7 @@ interface Gap {
 export function buildWhyReport(
   records: readonly HistoryRecord[],
   reference: string,
-  { group, atMs, nowMs }: Wanted,
+  { group, atMs, nowMs }: ReportQuery,
 ): WhyReport {
   const timeline = timelineOf(records, reference);
   const known = new Set(timeline.placed.flatMap(({ record }) => reasonIn(record)?.group ?? []));
@@ -101,7 +101,9 @@ export function buildWhyReport(
   const gaps = groups.flat().sort((a, b) => a.beganMs - b.beganMs);
   const at = gaps.findLastIndex(({ beganMs }) => beganMs <= (atMs ?? Infinity));
   const gap = gaps[at];
-  const earlier = gaps.slice(0, Math.max(0, at)).filter(({ before }) => before !== undefined).slice(-EARLIER).reverse();
+  const earlier = gaps.slice(0, Math.max(0, at)).filter(({ before }) => before !== undefined).slice(
+    -MAX_EARLIER_CHANGES,
+  ).reverse();
   const now = groups.flatMap((its) => {
     const last = its.at(-1);
     const { next } = last ?? {};
@@ -126,10 +128,10 @@ export function changesOf(records: readonly HistoryRecord[], reference: string, 
 
 function gapsOf(timeline: Timeline, group: string): Gap[] {
   const gaps: Gap[] = [];
-  let before: Served | undefined;
-  let end: End | undefined;
+  let before: ServiceStart | undefined;
+  let end: ServiceEnd | undefined;
   /** The period of service before the latest one. Two servers may have served at once. */
-  let other: { served: Served; end: End | undefined } | undefined;
+  let other: { served: ServiceStart; end: ServiceEnd | undefined } | undefined;
   const times = servedTimes(timeline, group);
   for (const [index, next] of times.entries()) {
     const ended = endOf(timeline, group, next, times[index + 1]);
@@ -137,22 +139,22 @@ function gapsOf(timeline: Timeline, group: string): Gap[] {
     if (ended?.never && end !== undefined) continue;
     // A resource that had failed may come up without an outage of the others.
     const same = end === undefined && before?.incarnation === next.incarnation && before.epoch === next.epoch;
-    if (!same) gaps.push({ group, ...given(before, end), next, beganMs: Math.min(end?.ms ?? next.ms, next.ms) });
+    if (!same) gaps.push({ group, ...gapBounds(before, end), next, beganMs: Math.min(end?.ms ?? next.ms, next.ms) });
     other = before && { served: before, end };
     before = next;
     end = ended;
   }
   if (!end || (other && !other.end && isAlive(timeline, other.served, end.ms))) return gaps;
-  const last = other?.end && other.end.ms > end.ms ? given(other.served, other.end) : given(before, end);
+  const last = other?.end && other.end.ms > end.ms ? gapBounds(other.served, other.end) : gapBounds(before, end);
   return [...gaps, { group, ...last, beganMs: last.end!.ms }];
 }
 
 /** Returns whether the agent that started the group has written anything after `ms`. */
-function isAlive({ placed }: Timeline, { incarnation }: Served, ms: number): boolean {
+function isAlive({ placed }: Timeline, { incarnation }: ServiceStart, ms: number): boolean {
   return placed.some((one) => one.record.incarnation === incarnation && one.ms > ms);
 }
 
-function given(before: Served | undefined, end: End | undefined): Pick<Gap, "before" | "end"> {
+function gapBounds(before: ServiceStart | undefined, end: ServiceEnd | undefined): Pick<Gap, "before" | "end"> {
   return { ...(before ? { before } : {}), ...(end ? { end } : {}) };
 }
 
@@ -194,25 +196,27 @@ function outageReportOf(timeline: Timeline, gap: Gap, nowMs: number): OutageRepo
     ...change,
     onlineMs: next?.onlineMs ?? null,
     phases,
-    because: end === undefined ? [] : [...causesOf(timeline, end, before!.onlineMs), ...keptIn(timeline, end, next)],
+    because: end === undefined
+      ? []
+      : [...causesOf(timeline, end, before!.onlineMs), ...distrustedCheckReason(timeline, end, next)],
   };
 }
 
 /** Returns the journal entry that says so if an outage ended only because Baton stopped trusting the check. */
-function keptIn({ placed }: Timeline, end: End, next: Served | undefined): Reason[] {
+function distrustedCheckReason({ placed }: Timeline, end: ServiceEnd, next: ServiceStart | undefined): Reason[] {
   return placed.flatMap(({ record, ms }) => {
     const reason = record.server === next?.server && ms > end.ms && ms <= next.onlineMs ? reasonIn(record) : undefined;
     return reason?.kind === "service-kept" && reason.monitor === end.evidence?.monitor ? [reason] : [];
   }).slice(-1);
 }
 
-function causesOf({ placed }: Timeline, { how, record, evidence, stop }: End, sinceMs: number): Reason[] {
+function causesOf({ placed }: Timeline, { how, record, evidence, stop }: ServiceEnd, sinceMs: number): Reason[] {
   if (how === "stopped") return chainOf(placed, record, sinceMs);
   return evidence ? [...new Set([evidence, ...(stop ? chainOf(placed, stop, sinceMs) : [])])] : [];
 }
 
 /** Returns the reasons after `sinceMs` that led to `record`, and its own, the first cause first. */
-function chainOf(placed: readonly Placed[], record: HistoryRecord, sinceMs: number): Reason[] {
+function chainOf(placed: readonly PlacedRecord[], record: HistoryRecord, sinceMs: number): Reason[] {
   const reasons: Reason[] = [];
   for (let at: HistoryRecord | undefined = record; at !== undefined;) {
     const reason = reasonIn(at);

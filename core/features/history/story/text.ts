@@ -129,8 +129,8 @@ export function phaseText(phase: Phase, outageReport: OutageReport): string {
 
 /** Returns the message for a phase in which Baton neither started nor stopped anything. */
 function waitText({ kind, cause, server, reason }: Phase, { group }: OutageReport): string | undefined {
-  const goesOn = kind === "waiting";
-  const waited = `${server} ${goesOn ? "is waiting" : "waited"} for`;
+  const isOngoing = kind === "waiting";
+  const waited = `${server} ${isOngoing ? "is waiting" : "waited"} for`;
   switch (cause) {
     case "check":
       if (reason?.kind === "service-answers") return `${group} passed the check ${reason.monitor} on ${server}.`;
@@ -149,8 +149,8 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: OutageRepor
         return messageOf(reason);
       }
       if (kind === "start") return `${group} recovered on ${server} without a restart by Baton.`;
-      return `Group ${group} ${goesOn ? "is" : "was"} still failing on ${server}, and Baton ${
-        goesOn ? "has" : "had"
+      return `Group ${group} ${isOngoing ? "is" : "was"} still failing on ${server}, and Baton ${
+        isOngoing ? "has" : "had"
       } ` +
         "not yet begun a restart or failover.";
     case "no-server":

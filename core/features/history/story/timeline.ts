@@ -8,7 +8,7 @@
 import { type HistoryRecord, recordKey } from "./record.ts";
 
 /** A record with its time on the timeline, in milliseconds since 1970 by the wall clock of the reference server. */
-export interface Placed {
+export interface PlacedRecord {
   record: HistoryRecord;
   ms: number;
 }
@@ -27,81 +27,81 @@ export interface ClockDifference {
 export interface Timeline {
   /** The server whose wall clock the times are given in. */
   reference: string;
-  placed: Placed[];
+  placed: PlacedRecord[];
   /** The outcome record of each order (a start or stop), by the order's {@linkcode recordKey}. */
-  outcomes: ReadonlyMap<string, Placed>;
+  outcomes: ReadonlyMap<string, PlacedRecord>;
   clocks: ClockDifference[];
   /** Returns the time at which the clock of an incarnation showed `atMs`; undefined for an unknown incarnation. */
   at(incarnation: string, atMs: number): number | undefined;
 }
 
 /** Ties an incarnation's clock to the timeline: around the clock value `ranMs`, timeline time = clock + `originMs`. */
-interface Fix {
+interface ClockAnchor {
   ranMs: number;
   originMs: number;
 }
 
-interface Life {
+interface AgentRun {
   server: string;
   records: HistoryRecord[];
-  fixes: Fix[];
+  anchors: ClockAnchor[];
   /** When the machine slept, and for how long. Its monotonic clock stood still meanwhile. */
-  stops: { atMs: number; forMs: number }[];
+  sleeps: { atMs: number; forMs: number }[];
 }
 
 /** Merges the records. Times are given by the wall clock of the server `reference`. */
 export function timelineOf(records: readonly HistoryRecord[], reference: string): Timeline {
-  const lives = new Map<string, Life>();
-  const lifeOf = (incarnation: string, server: string) => {
-    const life = lives.get(incarnation) ?? { server, records: [], fixes: [], stops: [] };
-    lives.set(incarnation, life);
-    return life;
+  const runs = new Map<string, AgentRun>();
+  const runOf = (incarnation: string, server: string) => {
+    const run = runs.get(incarnation) ?? { server, records: [], anchors: [], sleeps: [] };
+    runs.set(incarnation, run);
+    return run;
   };
   for (const record of records) {
-    const { records, stops } = lifeOf(record.incarnation, record.server);
+    const { records, sleeps } = runOf(record.incarnation, record.server);
     records.push(record);
     if (record.event.type === "reason" && record.event.reason.kind === "suspended") {
-      stops.push({ atMs: record.atMs, forMs: record.event.reason.forMs });
+      sleeps.push({ atMs: record.atMs, forMs: record.event.reason.forMs });
     }
     // A server whose clock was measured may be unreachable, and have no records here.
-    if (record.event.type === "clock") lifeOf(record.event.incarnation, record.event.peer);
+    if (record.event.type === "clock") runOf(record.event.incarnation, record.event.peer);
   }
-  const fixed = [...lives.values()].filter(({ server, records }) => server === reference && records.length > 0);
-  for (const life of fixed) life.fixes = ownFixes(life);
+  const anchored = [...runs.values()].filter(({ server, records }) => server === reference && records.length > 0);
+  for (const run of anchored) run.anchors = wallClockAnchors(run);
   // An incarnation that an anchored one has measured becomes anchored itself, and may have measured others.
-  for (const life of fixed) {
-    for (const [incarnation, fixes] of measuredBy(life, lives)) {
-      const other = lives.get(incarnation);
-      if (!other || fixed.includes(other)) continue;
-      other.fixes = fixes;
-      fixed.push(other);
+  for (const run of anchored) {
+    for (const [incarnation, anchors] of measuredBy(run, runs)) {
+      const other = runs.get(incarnation);
+      if (!other || anchored.includes(other)) continue;
+      other.anchors = anchors;
+      anchored.push(other);
     }
   }
-  const measured = new Set(fixed);
-  for (const life of lives.values()) {
-    if (measured.has(life) || life.records.length === 0) continue;
+  const measured = new Set(anchored);
+  for (const run of runs.values()) {
+    if (measured.has(run) || run.records.length === 0) continue;
     // A server's wall clock is continuous across restarts of its agent.
-    const known = fixed.findLast(({ server, records }) => server === life.server && records.length > 0);
-    const [{ ranMs, originMs }] = ownFixes(life);
-    life.fixes = [{ ranMs, originMs: originMs - (known ? aheadOf(known) : 0) }];
-    if (known) measured.add(life);
+    const known = anchored.findLast(({ server, records }) => server === run.server && records.length > 0);
+    const [{ ranMs, originMs }] = wallClockAnchors(run);
+    run.anchors = [{ ranMs, originMs: originMs - (known ? aheadOf(known) : 0) }];
+    if (known) measured.add(run);
   }
 
   const at = (incarnation: string, atMs: number) => {
-    const life = lives.get(incarnation);
-    return life === undefined || life.fixes.length === 0 ? undefined : placeOf(life, atMs);
+    const run = runs.get(incarnation);
+    return run === undefined || run.anchors.length === 0 ? undefined : toTimelineMs(run, atMs);
   };
   // An agent may die before its clock was measured, and never supply its records. A peer's group status is recorded on
   // arrival, so that record can serve as the anchor.
   for (const { event, incarnation, atMs } of records) {
     if (event.type !== "peer-group" || at(event.incarnation, 0) !== undefined) continue;
-    lifeOf(event.incarnation, event.peer).fixes = [{
+    runOf(event.incarnation, event.peer).anchors = [{
       ranMs: event.sentMs,
       originMs: at(incarnation, atMs)! - event.sentMs,
     }];
   }
-  const placed = [...lives].flatMap(([incarnation, life]) =>
-    life.records.map((record) => ({ record, ms: at(incarnation, record.atMs)! }))
+  const placed = [...runs].flatMap(([incarnation, run]) =>
+    run.records.map((record) => ({ record, ms: at(incarnation, record.atMs)! }))
   );
   placed.sort((a, b) =>
     a.ms - b.ms || (a.record.incarnation === b.record.incarnation ? a.record.number - b.record.number : 0)
@@ -113,27 +113,27 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
   const clocks = new Map<string, ClockDifference>();
   for (const { record, ms } of placed) {
     if (record.server === reference) continue;
-    const life = lives.get(record.incarnation)!;
+    const run = runs.get(record.incarnation)!;
     clocks.set(record.server, {
       server: record.server,
       aheadMs: Math.round(record.wallMs - ms),
-      measured: measured.has(life),
+      measured: measured.has(run),
     });
   }
   return { reference, placed, outcomes, clocks: [...clocks.values()], at };
 }
 
 /** The wall clock may be adjusted while an agent runs. Its latest value is the one that users see. */
-function ownFixes(life: Life): [Fix] {
-  const { atMs, wallMs } = latestOf(life.records);
-  const ranMs = ranFor(life, atMs);
+function wallClockAnchors(run: AgentRun): [ClockAnchor] {
+  const { atMs, wallMs } = latestOf(run.records);
+  const ranMs = ranFor(run, atMs);
   return [{ ranMs, originMs: wallMs - ranMs }];
 }
 
 /** Returns how far the wall clock was ahead of the timeline at the end of an anchored run. */
-function aheadOf(life: Life): number {
-  const { atMs, wallMs } = latestOf(life.records);
-  return wallMs - placeOf(life, atMs);
+function aheadOf(run: AgentRun): number {
+  const { atMs, wallMs } = latestOf(run.records);
+  return wallMs - toTimelineMs(run, atMs);
 }
 
 function latestOf(records: readonly HistoryRecord[]): HistoryRecord {
@@ -141,34 +141,35 @@ function latestOf(records: readonly HistoryRecord[]): HistoryRecord {
 }
 
 /** Returns anchors for the incarnations that `run` has measured, or that have measured it. */
-function measuredBy(life: Life, lives: ReadonlyMap<string, Life>): Map<string, Fix[]> {
-  const found = new Map<string, Fix[]>();
+function measuredBy(run: AgentRun, runs: ReadonlyMap<string, AgentRun>): Map<string, ClockAnchor[]> {
+  const found = new Map<string, ClockAnchor[]>();
   /** The clock of `incarnation` showed `atMs` when that of `run` showed `ownMs`. */
   const add = (incarnation: string, atMs: number, ownMs: number) => {
-    const ranMs = ranFor(lives.get(incarnation)!, atMs);
-    const fix = { ranMs, originMs: placeOf(life, ownMs) - ranMs };
-    found.set(incarnation, [...found.get(incarnation) ?? [], fix]);
+    const ranMs = ranFor(runs.get(incarnation)!, atMs);
+    const anchor = { ranMs, originMs: toTimelineMs(run, ownMs) - ranMs };
+    found.set(incarnation, [...found.get(incarnation) ?? [], anchor]);
   };
-  for (const { atMs, event } of life.records) {
+  for (const { atMs, event } of run.records) {
     if (event.type === "clock") add(event.incarnation, atMs + event.aheadMs, atMs);
   }
-  for (const [incarnation, { records }] of lives) {
+  for (const [incarnation, { records }] of runs) {
     if (found.has(incarnation)) continue;
     for (const { atMs, event } of records) {
-      if (event.type === "clock" && lives.get(event.incarnation) === life) add(incarnation, atMs, atMs + event.aheadMs);
+      if (event.type === "clock" && runs.get(event.incarnation) === run) add(incarnation, atMs, atMs + event.aheadMs);
     }
   }
   return found;
 }
 
 /** Returns the clock value `atMs` plus the time for which the machine had slept until then. */
-function ranFor({ stops }: Life, atMs: number): number {
-  return stops.reduce((sumMs, stop) => stop.atMs <= atMs ? sumMs + stop.forMs : sumMs, atMs);
+function ranFor({ sleeps }: AgentRun, atMs: number): number {
+  return sleeps.reduce((sumMs, sleep) => sleep.atMs <= atMs ? sumMs + sleep.forMs : sumMs, atMs);
 }
 
 /** Converts the clock value `atMs` of `run` to timeline time. It uses the nearest anchor, because clocks drift. */
-function placeOf(life: Life, atMs: number): number {
-  const ranMs = ranFor(life, atMs);
-  const distance = (fix: Fix) => Math.abs(fix.ranMs - ranMs);
-  return ranMs + life.fixes.reduce((nearest, fix) => distance(fix) < distance(nearest) ? fix : nearest).originMs;
+function toTimelineMs(run: AgentRun, atMs: number): number {
+  const ranMs = ranFor(run, atMs);
+  const distance = (anchor: ClockAnchor) => Math.abs(anchor.ranMs - ranMs);
+  return ranMs +
+    run.anchors.reduce((nearest, anchor) => distance(anchor) < distance(nearest) ? anchor : nearest).originMs;
 }

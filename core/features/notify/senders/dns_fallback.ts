@@ -11,7 +11,7 @@ import { directRequest } from "../../../base/direct_request.ts";
 import { hostOf, resolver, withLastGoodAddresses } from "../../../base/resolver.ts";
 
 /** How long to wait for DNS before falling back. A notification can afford an ordinary uncached lookup. */
-const PATIENCE_MS = 1_000;
+const LOOKUP_TIMEOUT_MS = 1_000;
 
 export interface Post {
   headers: Record<string, string>;
@@ -57,7 +57,7 @@ export async function postWithoutDns(
 }
 
 async function staleAddresses(host: string, signal: AbortSignal): Promise<readonly string[]> {
-  const resolved = await until(resolver.lastGood(host, PATIENCE_MS).catch(() => undefined), signal);
+  const resolved = await until(resolver.lastGood(host, LOOKUP_TIMEOUT_MS).catch(() => undefined), signal);
   return resolved?.isStale ? resolved.addresses : [];
 }
 

@@ -66,8 +66,8 @@ export class Secrets {
   }
 
   /** Redacts the secrets that were read from an external text, such as an error message. */
-  hideIn(words: string): string {
-    return [...this.#texts.values()].reduce((rest, secret) => rest.replaceAll(secret, "(secret)"), words);
+  redact(text: string): string {
+    return [...this.#texts.values()].reduce((rest, secret) => rest.replaceAll(secret, "(secret)"), text);
   }
 }
 

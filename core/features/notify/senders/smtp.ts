@@ -54,7 +54,7 @@ export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Se
         await until(sent, signal);
       } catch (cause) {
         signal.throwIfAborted();
-        const message = secrets.hideIn((cause as Error).message).slice(0, 300);
+        const message = secrets.redact((cause as Error).message).slice(0, 300);
         throw new Fault(
           FAULT_CODES.notification,
           `the mail server ${host}:${port} did not accept the message: ${message}`,

@@ -19,7 +19,7 @@ const BASE64_KEY = "whsec_";
 /** PagerDuty needs a request for each alert, and all of them share the timeout of one attempt. */
 const PAGERDUTY_ALERTS = 5;
 /** The timeout for reading a secret URL in advance. */
-const SECRET_MS = 2_000;
+const SECRET_TIMEOUT_MS = 2_000;
 
 /** Returns the sender. Any status from 200 to 299 means that the receiver has accepted the notification. */
 export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sender {
@@ -32,7 +32,7 @@ export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sende
       const { url } = to;
       if (typeof url === "string") return watchWebhook(url);
       // The first delivery reports a secret that can't be read.
-      await bounded(new AbortController().signal, SECRET_MS, (signal) => secrets.read(url, signal))
+      await bounded(new AbortController().signal, SECRET_TIMEOUT_MS, (signal) => secrets.read(url, signal))
         .then(watchWebhook, () => {});
     },
     async send(notification, signal) {
@@ -58,7 +58,7 @@ export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sende
         const problem = await post(url, { headers, body, signal }, client, caCerts);
         if (problem === undefined) continue;
         // The path may be the secret.
-        const message = secrets.hideIn(problem.replaceAll(url.href, url.origin));
+        const message = secrets.redact(problem.replaceAll(url.href, url.origin));
         throw new Fault(FAULT_CODES.notification, `${url.origin} ${message}`, { symptom: "not-delivered" });
       }
     },
@@ -104,7 +104,7 @@ const FIRING_MS = 4 * REPEAT_MS;
  */
 const SKEW_MS = 30_000;
 /** How long an event stays active in Alertmanager: longer than its default `group_interval`. */
-const EVENT_MS = 600_000;
+const EVENT_ACTIVE_MS = 600_000;
 
 const SEVERITIES = ["notice", "warning", "critical"] as const;
 
@@ -150,6 +150,6 @@ export const FORMATS: Readonly<Record<WebhookDestination["format"], Format>> = {
     // The severity is a label, so a problem that got worse also exists as milder alerts, which are resolved too.
     const milder = SEVERITIES.slice(0, SEVERITIES.indexOf(severity));
     if (status === "resolved") return [severity, ...milder].map((each) => one(each, -SKEW_MS));
-    return [one(severity, status === "firing" ? FIRING_MS : EVENT_MS)];
+    return [one(severity, status === "firing" ? FIRING_MS : EVENT_ACTIVE_MS)];
   })],
 };

@@ -25,7 +25,7 @@ import type { Prompter } from "./prompter.ts";
 import type { Survey } from "./survey.ts";
 
 /** The maximum number of servers to suggest. */
-const MOST_PROPOSED = 3;
+const MAX_SUGGESTED_SERVERS = 3;
 
 /** Asks all questions. `show` prints what a person has to see before a question. */
 export async function askPlan(prompter: Prompter, survey: Survey, show: (text: string) => void): Promise<InitPlan> {
@@ -43,7 +43,7 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
   const quorum = await askQuorum(prompter, survey, servers, topology, cluster);
   const group = await askName(prompter, "group", "Name of the failover group", "failover1");
   const mirror = await askMirror(prompter, servers, show);
-  const witness = quorum.type === "s3" ? witnessPlace(survey, vpc.id, servers) : undefined;
+  const witness = quorum.type === "s3" ? witnessParameters(survey, vpc.id, servers) : undefined;
   const plan = {
     topology,
     cluster,
@@ -120,7 +120,7 @@ async function askInstances(
     show(`  ${one.id}  ${one.name || "(no name)"}  ${one.privateIp}  ${one.zone}  ${one.state}${here}`);
   }
   const likely = survey.likely(vpcId, topology);
-  const proposed = likely.length >= 2 && likely.length <= MOST_PROPOSED ? likely.map(label).sort() : undefined;
+  const proposed = likely.length >= 2 && likely.length <= MAX_SUGGESTED_SERVERS ? likely.map(label).sort() : undefined;
   const problem = (answer: string) => {
     const found = pick(answer, candidates);
     return typeof found === "string" ? found : undefined;
@@ -312,15 +312,17 @@ function remarks(survey: Survey, plan: Pick<InitPlan, "topology" | "servers" | "
 }
 
 /** Returns the stack parameters for the witness's VPC endpoint and policy, as far as the account provides them. */
-function witnessPlace(survey: Survey, vpc: string, servers: readonly PlannedServer[]) {
+function witnessParameters(survey: Survey, vpc: string, servers: readonly PlannedServer[]) {
   const tables = [
     ...new Map(servers.flatMap(({ instance }) => survey.tableOf(instance.subnetId) ?? []).map((one) => [one.id, one]))
       .values(),
   ];
-  const there = tables.filter(({ routes }) => routes.some(({ target }) => target.startsWith("vpce-")));
+  const withEndpoint = tables.filter(({ routes }) => routes.some(({ target }) => target.startsWith("vpce-")));
   const roles = [...new Set(servers.flatMap(({ instance }) => instance.profile ?? []))];
-  const remarks = there.length === 0 ? [] : [
-    `A route to a VPC endpoint already exists in ${there.map(({ id }) => id).join(", ")}. If that endpoint is for ` +
+  const remarks = withEndpoint.length === 0 ? [] : [
+    `A route to a VPC endpoint already exists in ${
+      withEndpoint.map(({ id }) => id).join(", ")
+    }. If that endpoint is for ` +
     "S3, the route table needs no second one. In that case, leave the table out of `EndpointTables` when you run " +
     "the `aws cloudformation deploy` command that creates the S3 bucket and endpoint for the cluster.",
   ];

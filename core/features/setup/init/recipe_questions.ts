@@ -10,10 +10,10 @@ import { canonicalIp, cidrContains, unusable } from "../../../base/ip_address.ts
 import { NAME } from "../../../config/shape/shape.ts";
 import { bucketNameProblem, newBucketName } from "./plan.ts";
 import type { Prompter } from "./prompter.ts";
-import { type Ingredients, SAMPLE_ADDRESS, SAMPLE_VOLUME } from "./recipes.ts";
+import { type RecipeValues, SAMPLE_ADDRESS, SAMPLE_VOLUME } from "./recipes.ts";
 
 /** Asks for the values of a recipe. Every answer is checked, so that it needs no quotes. */
-export async function askIngredients(prompter: Prompter, recipe: string): Promise<Ingredients> {
+export async function askRecipeValues(prompter: Prompter, recipe: string): Promise<RecipeValues> {
   const cluster = await prompter.ask({
     option: "name",
     text: "Name of the cluster",
@@ -27,8 +27,8 @@ export async function askIngredients(prompter: Prompter, recipe: string): Promis
       suggestion: "a=10.0.1.10,b=10.0.2.10",
       problem(answer) {
         const pairs = pairsOf(answer);
-        const isSound = pairs.every(([name, ip]) => NAME.test.test(name) && canonicalIp(ip) !== undefined);
-        return isSound && pairs.length >= 2
+        const isValid = pairs.every(([name, ip]) => NAME.test.test(name) && canonicalIp(ip) !== undefined);
+        return isValid && pairs.length >= 2
           ? undefined
           : "specify two or more servers, such as a=10.0.1.10,b=10.0.2.10";
       },
@@ -44,7 +44,7 @@ export async function askIngredients(prompter: Prompter, recipe: string): Promis
   };
 }
 
-async function askVolumes(prompter: Prompter, server: string): Promise<Pick<Ingredients, "volume" | "second">> {
+async function askVolumes(prompter: Prompter, server: string): Promise<Pick<RecipeValues, "volume" | "second">> {
   const answer = await prompter.ask({
     option: "mirror",
     text: "Empty volumes for the mirror disk: one EBS volume ID per server, or a device path that both servers have",
@@ -78,7 +78,7 @@ async function askAddress(
   hosts: readonly string[],
   isOnAws: boolean,
   recipe: string,
-): Promise<Pick<Ingredients, "vip" | "address">> {
+): Promise<Pick<RecipeValues, "vip" | "address">> {
   // An Elastic IP is accepted only if the recipe uses the address once. Otherwise the servers connect to it, and need
   // to know the address itself.
   const isElastic = (answer: string) =>
@@ -90,11 +90,11 @@ async function askAddress(
     problem: (answer) => isElastic(answer) ? undefined : isIPv4(answer) ? unusable(answer) : "specify an IPv4 address",
   });
   if (isElastic(ip)) return { vip: `{ type: aws-eip, allocation: ${ip} }` };
-  const isNear = hosts.every((host) => cidrContains(ip.replace(/\d+$/, "0/24"), host));
+  const isInServerSubnet = hosts.every((host) => cidrContains(ip.replace(/\d+$/, "0/24"), host));
   const topology = await prompter.ask({
     option: "topology",
     text: "Address type: vip (a VPC route), subnet (a secondary IP in one VPC subnet), or lan (outside EC2)",
-    suggestion: !isNear ? "vip" : isOnAws ? "subnet" : "lan",
+    suggestion: !isInServerSubnet ? "vip" : isOnAws ? "subnet" : "lan",
     problem: (answer) =>
       Object.hasOwn(ADDRESS_TYPES, answer) ? undefined : "choose vip, subnet or lan, or specify --ip eipalloc-...",
   });

@@ -43,7 +43,7 @@ export const SAMPLE_ADDRESS = "10.1.0.20";
  * The values for a recipe. `cluster`, `servers`, `quorum` and `vip` are YAML for the lines with those keys; the others
  * replace the placeholders.
  */
-export interface Ingredients {
+export interface RecipeValues {
   cluster: string;
   servers: string;
   /** Absent: the servers need no extra vote. */
@@ -56,7 +56,7 @@ export interface Ingredients {
 }
 
 /** Returns a recipe with these values. */
-export function cooked(recipe: string, { address, volume, second, ...lines }: Ingredients): string {
+export function fillRecipe(recipe: string, { address, volume, second, ...lines }: RecipeValues): string {
   const own = second ? `, individually: { ${second.server}: { dataPartition: ${second.volume} } }` : "";
   const filled = recipe.replaceAll("\r\n", "\n")
     .replace(/(type: mirror-disk.*) \}/, (_, start) => `${start}${own} }`)

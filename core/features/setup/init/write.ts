@@ -44,16 +44,16 @@ export async function writeCluster(
   load: (path: string) => Promise<ClusterConfig>,
   secret = false,
 ): Promise<Written> {
-  const trial = `${path}.${crypto.randomUUID().slice(0, 8)}.trial`;
+  const tempPath = `${path}.${crypto.randomUUID().slice(0, 8)}.trial`;
   try {
-    await (secret ? writePrivate : Deno.writeTextFile)(trial, text, { createNew: true }).catch((error) =>
+    await (secret ? writePrivate : Deno.writeTextFile)(tempPath, text, { createNew: true }).catch((error) =>
       notWritten(path, error)
     );
-    const config = await load(trial);
+    const config = await load(tempPath);
     const key = join(dirname(path), relative(dirname(path), config.keyFile));
     const keptKey = await writeKey(key);
     // Unlike a rename, a link fails when a file has appeared there meanwhile.
-    await Deno.link(trial, path);
+    await Deno.link(tempPath, path);
     return { file: path, key, keptKey, config };
   } catch (error) {
     if (error instanceof Deno.errors.AlreadyExists) {
@@ -61,7 +61,7 @@ export async function writeCluster(
     }
     throw error;
   } finally {
-    await Deno.remove(trial).catch(() => {});
+    await Deno.remove(tempPath).catch(() => {});
   }
 }
 

@@ -23,41 +23,41 @@ export interface ServingSpan extends Span {
 }
 
 /** A split brain: a period in which two or more servers hold a group at once. */
-export interface Both extends Span {
+export interface SplitBrainSpan extends Span {
   servers: string[];
   /** The servers that were stalled when it began. */
-  stood: string[];
+  stalledServers: string[];
   /** For how much of this period at least one of them was stalled. */
   stillMs: number;
 }
 
 /** The ledger of one group. `before`: the servers that served it when the ledger began. */
-export interface Account {
+export interface GroupLedger {
   before: string[];
   carried: ServingSpan[];
   outages: Span[];
-  both: Both[];
+  splitBrains: SplitBrainSpan[];
 }
 
 /** Facts about machines that the simulated `World` does not know. */
-export interface Circumstances {
+export interface MachineFacts {
   /** Returns whether no client reaches the machine. */
   cutOff(machine: Machine): boolean;
   /** Returns whether the whole machine is stalled. */
-  still(machine: Machine): boolean;
+  isStalled(machine: Machine): boolean;
 }
 
 /** The ledger. */
 export class Ledger {
-  readonly #accounts = new Map<string, Account>();
+  readonly #accounts = new Map<string, GroupLedger>();
   /** Group -> servers whose engine says that the group is online there. */
   readonly #announced = new Map<string, Set<string>>();
   /** The groups that had a stalled holder at the latest update. */
-  readonly #still = new Set<Account>();
+  readonly #withStalledHolder = new Set<GroupLedger>();
   #read = 0;
   #latestMs = 0;
 
-  constructor(private readonly world: World, private readonly circumstances: Circumstances) {
+  constructor(private readonly world: World, private readonly machineFacts: MachineFacts) {
     this.begin();
   }
 
@@ -65,12 +65,12 @@ export class Ledger {
   begin(): void {
     for (const { name } of this.world.spec.groups) {
       const before = this.serving(name);
-      this.#accounts.set(name, { before, carried: [], outages: [], both: [] });
+      this.#accounts.set(name, { before, carried: [], outages: [], splitBrains: [] });
     }
-    this.follow();
+    this.update();
   }
 
-  account(group: string): Account {
+  account(group: string): GroupLedger {
     const account = this.#accounts.get(group);
     if (!account) throw new Error(`the simulation has no record of group ${group}`);
     return account;
@@ -78,7 +78,7 @@ export class Ledger {
 
   /** Returns the servers on which clients are served now. */
   serving(group: string): string[] {
-    this.#listen();
+    this.#readTrace();
     const resources = this.world.spec.groups.find(({ name }) => name === group)?.resources.length ?? 0;
     const announced = this.#announced.get(group);
     if (!announced) return [];
@@ -87,24 +87,24 @@ export class Ledger {
       if (!complete) announced.delete(machine.name);
       const acting = [...machine.resources()].filter(([, of]) => of === group).length;
       if (!announced.has(machine.name) || acting < resources) return false;
-      return !this.circumstances.still(machine) && !this.circumstances.cutOff(machine);
+      return !this.machineFacts.isStalled(machine) && !this.machineFacts.cutOff(machine);
     }).map(({ name }) => name);
   }
 
   /** Records what has changed since the last call. */
-  follow(): void {
+  update(): void {
     const { nowMs } = this.world;
     for (const { name } of this.world.spec.groups) {
       const account = this.account(name);
       const serving = this.serving(name);
       this.#updateServing(account, serving);
       this.#toggle(account.outages, serving.length === 0, () => ({ fromMs: nowMs, untilMs: null }));
-      this.#hold(account, this.world.machines.filter((machine) => machine.acts(name)));
+      this.#updateSplitBrain(account, this.world.machines.filter((machine) => machine.acts(name)));
     }
     this.#latestMs = nowMs;
   }
 
-  #listen(): void {
+  #readTrace(): void {
     const { trace } = this.world;
     for (; this.#read < trace.length; this.#read++) {
       const { server, reason } = trace[this.#read]!;
@@ -114,7 +114,7 @@ export class Ledger {
     }
   }
 
-  #updateServing({ carried }: Account, serving: readonly string[]): void {
+  #updateServing({ carried }: GroupLedger, serving: readonly string[]): void {
     const { nowMs } = this.world;
     for (const span of carried) if (span.untilMs === null && !serving.includes(span.server)) span.untilMs = nowMs;
     for (const server of serving) {
@@ -123,22 +123,22 @@ export class Ledger {
     }
   }
 
-  #hold(account: Account, holders: readonly Machine[]): void {
+  #updateSplitBrain(account: GroupLedger, holders: readonly Machine[]): void {
     const { nowMs } = this.world;
-    const { both } = account;
-    const still = holders.filter((machine) => this.circumstances.still(machine)).map(({ name }) => name);
-    const latest = both.at(-1);
+    const { splitBrains } = account;
+    const stalled = holders.filter((machine) => this.machineFacts.isStalled(machine)).map(({ name }) => name);
+    const latest = splitBrains.at(-1);
     // Nothing has changed between the latest update and now.
-    if (latest?.untilMs === null && this.#still.has(account)) latest.stillMs += nowMs - this.#latestMs;
-    this.#toggle(both, holders.length > 1, () => ({
+    if (latest?.untilMs === null && this.#withStalledHolder.has(account)) latest.stillMs += nowMs - this.#latestMs;
+    this.#toggle(splitBrains, holders.length > 1, () => ({
       fromMs: nowMs,
       untilMs: null,
       servers: holders.map(({ name }) => name),
-      stood: still,
+      stalledServers: stalled,
       stillMs: 0,
     }));
-    if (still.length > 0) this.#still.add(account);
-    else this.#still.delete(account);
+    if (stalled.length > 0) this.#withStalledHolder.add(account);
+    else this.#withStalledHolder.delete(account);
   }
 
   /** Opens or closes the latest period. Returns it while it is open. */

@@ -9,9 +9,9 @@ import { list } from "../../../sentences/words.ts";
 import { clause, voters } from "../../../sentences/why.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { World } from "../../../simulation/world.ts";
-import type { Both, ServingSpan, Span } from "./ledger.ts";
+import type { ServingSpan, Span, SplitBrainSpan } from "./ledger.ts";
 import type { Scenario } from "./question.ts";
-import { settleMs, Stage } from "./stage.ts";
+import { settleMs, SimulatedCluster } from "./stage.ts";
 
 /** A split brain: the time in which two or more servers held a group at once. */
 export interface SplitBrainOutcome {
@@ -68,13 +68,13 @@ export interface Outcome {
 }
 
 /** Simulates a scenario. `watch` is called after each simulated event. */
-export function answer(scenario: Scenario, watch?: (world: World) => void): Outcome {
-  const stage = new Stage(scenario, watch);
-  const { world, ledger } = stage;
-  const zeroMs = stage.settle();
-  const steps = scenario.faults.map(({ atMs, fault }) => ({ atMs, act: () => stage.strike(fault) }));
+export function simulateScenario(scenario: Scenario, watch?: (world: World) => void): Outcome {
+  const cluster = new SimulatedCluster(scenario, watch);
+  const { world, ledger } = cluster;
+  const zeroMs = cluster.settle();
+  const steps = scenario.faults.map(({ atMs, fault }) => ({ atMs, act: () => cluster.inject(fault) }));
   const { healMs } = scenario;
-  if (healMs !== undefined) steps.push({ atMs: healMs, act: () => stage.heal() });
+  if (healMs !== undefined) steps.push({ atMs: healMs, act: () => cluster.heal() });
   steps.sort((a, b) => a.atMs - b.atMs);
   const runMs = scenario.runMs ?? lastMs(scenario) + settleMs(scenario);
   for (const { atMs, act } of steps) {
@@ -83,12 +83,12 @@ export function answer(scenario: Scenario, watch?: (world: World) => void): Outc
     act();
   }
   world.runUntil(zeroMs + runMs);
-  ledger.follow();
+  ledger.update();
   const trace = world.trace.filter(({ ms }) => ms >= zeroMs).map((line) => ({ ...line, ms: line.ms - zeroMs }));
   return {
-    groups: world.spec.groups.map(({ name }) => groupOutcome(stage, scenario, name, { zeroMs, runMs, trace })),
+    groups: world.spec.groups.map(({ name }) => groupOutcome(cluster, scenario, name, { zeroMs, runMs, trace })),
     trace,
-    startedByHand: stage.startedByHand,
+    startedByHand: cluster.startedByHand,
     off: world.machines.filter(({ running }) => !running).map(({ name }) => name),
     runMs,
     broken: (world.tolerated ?? []).flatMap(({ kind, text }) => kind === "two-carriers" ? [] : [text]),
@@ -123,8 +123,8 @@ interface SimulationRun {
   trace: readonly Line[];
 }
 
-function groupOutcome(stage: Stage, scenario: Scenario, group: string, run: SimulationRun): GroupOutcome {
-  const { before, carried, outages, both } = stage.ledger.account(group);
+function groupOutcome(cluster: SimulatedCluster, scenario: Scenario, group: string, run: SimulationRun): GroupOutcome {
+  const { before, carried, outages, splitBrains } = cluster.ledger.account(group);
   const { zeroMs, runMs } = run;
   const moved = <S extends Span>(span: S): S => ({
     ...span,
@@ -132,36 +132,36 @@ function groupOutcome(stage: Stage, scenario: Scenario, group: string, run: Simu
     untilMs: span.untilMs === null ? null : span.untilMs - zeroMs,
   });
   const gaps = outages.map(moved).filter(({ fromMs, untilMs }) => untilMs !== fromMs);
-  const after = stage.ledger.serving(group);
+  const after = cluster.ledger.serving(group);
   const stopped = scenario.faults.some(({ fault }) => fault.kind === "stop" && fault.group === group);
-  const two = splitBrainOf(both.map(moved), group, run);
-  const waits = stage.waiting(group);
+  const two = splitBrainOf(splitBrains.map(moved), group, run);
+  const waits = cluster.waiting(group);
   const base = { group, before, after, stopped, two, waits, down: after.length === 0 };
   return {
     ...base,
     carried: carried.map(moved),
     outages: gaps,
     outageMs: gaps.reduce((sum, { fromMs, untilMs }) => sum + (untilMs ?? runMs) - fromMs, 0),
-    decides: decision(stage, base, run.trace),
+    decides: explanationOf(cluster, base, run.trace),
   };
 }
 
 function splitBrainOf(
-  spans: readonly Both[],
+  spans: readonly SplitBrainSpan[],
   group: string,
   { trace, runMs }: SimulationRun,
 ): SplitBrainOutcome | null {
   const first = spans[0];
   const last = spans.at(-1);
   if (!first || !last) return null;
-  const won = trace.findLast((line) => line.ms <= first.fromMs && line.reason.code === "won" && is(line, group));
+  const won = trace.findLast((line) => line.ms <= first.fromMs && line.reason.code === "won" && isAbout(line, group));
   return {
     servers: first.servers,
     fromMs: first.fromMs,
     untilMs: last.untilMs,
     totalMs: spans.reduce((sum, { fromMs, untilMs }) => sum + (untilMs ?? runMs) - fromMs, 0),
     stillMs: spans.reduce((sum, { stillMs }) => sum + stillMs, 0),
-    why: first.stood.length > 0
+    why: first.stalledServers.length > 0
       ? "standstill"
       : won?.reason.kind === "won" && won.reason.votes.includes(TIE_BREAKER_VOTE)
       ? "weak vote"
@@ -171,13 +171,13 @@ function splitBrainOf(
 
 type Base = Pick<GroupOutcome, "group" | "before" | "after" | "stopped" | "two" | "waits" | "down">;
 
-function decision(
-  stage: Stage,
+function explanationOf(
+  cluster: SimulatedCluster,
   { group, before, after, two, waits, down, stopped }: Base,
   trace: readonly Line[],
 ): string {
   const latest = (code: Line["reason"]["code"], untilMs = Infinity) => {
-    const line = trace.findLast((line) => line.ms <= untilMs && line.reason.code === code && is(line, group));
+    const line = trace.findLast((line) => line.ms <= untilMs && line.reason.code === code && isAbout(line, group));
     return line && textOf(line);
   };
   if (stopped && down) return latest("deactivating") ?? "An operator stopped the group.";
@@ -191,7 +191,7 @@ function decision(
   const won = two ? latest("won", two.fromMs) : latest("won");
   if (won !== undefined) return won;
   const keeper = after[0]!;
-  const votes = stage.world.machine(keeper).engine?.view().votes;
+  const votes = cluster.world.machine(keeper).engine?.view().votes;
   return votes
     ? `${keeper} keeps running ${group}. ${keeper} has ${votes.visible.length} of ${votes.total} quorum votes, from ${
       list(voters(votes.visible))
@@ -199,6 +199,6 @@ function decision(
     : `${keeper} still serves group ${group}, although the Baton agent on ${keeper} is not running.`;
 }
 
-function is({ reason }: Line, group: string): boolean {
+function isAbout({ reason }: Line, group: string): boolean {
   return reason.group === group;
 }

@@ -8,7 +8,7 @@ import type { OperatorRequest } from "../../../cluster/events.ts";
 import type { View } from "../../../cluster/view.ts";
 
 /** The current state of a running cluster. */
-export interface Present {
+export interface StartingState {
   /** Group -> its active server. A group that runs nowhere has no entry. */
   carriers: ReadonlyMap<string, string>;
   /** Groups that an operator has stopped, or has not started yet. */
@@ -22,7 +22,7 @@ export interface Present {
 }
 
 /** Returns the current state as one server sees it. */
-export function presentOf({ me, servers, groups, monitors, tieBreaker, witness }: View): Present {
+export function startingStateOf({ me, servers, groups, monitors, tieBreaker, witness }: View): StartingState {
   const held = servers.flatMap(({ name, votes }) => votes.filter((vote) => vote !== name));
   return {
     carriers: new Map(

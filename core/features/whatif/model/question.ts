@@ -6,7 +6,7 @@
 import { duration } from "../../../base/durations.ts";
 import { list } from "../../../sentences/words.ts";
 import type { ClusterSpec } from "../../../cluster/spec.ts";
-import type { Present } from "./present.ts";
+import type { StartingState } from "./present.ts";
 
 /** A fault, or a request of an operator. */
 export type Fault =
@@ -72,7 +72,7 @@ export const MONITOR_INTERVAL_MS = 30_000;
 export interface Scenario {
   spec: ClusterSpec;
   /** The state of the cluster when the faults begin. Default: everything is healthy. */
-  present?: Present;
+  present?: StartingState;
   /** The faults in the order of time. Without any, nothing happens. */
   faults: readonly TimedFault[];
   /** When all faults are repaired, in milliseconds after the beginning. Default: never. */
@@ -95,12 +95,12 @@ export function nameOf({ faults }: Pick<Scenario, "faults">): string {
   return faults.map((timed, index) => {
     const later = index > 0 && timed.atMs > atMs ? `${duration(timed.atMs - atMs)} later ` : "";
     atMs = timed.atMs;
-    return later + wordsOf(timed.fault);
+    return later + describeFault(timed.fault);
   }).join(", ");
 }
 
 /** Describes a fault in a few words. */
-export function wordsOf(fault: Fault): string {
+export function describeFault(fault: Fault): string {
   switch (fault.kind) {
     case "kill":
       return `the agent on ${fault.server} is killed`;

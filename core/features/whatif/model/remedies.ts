@@ -88,7 +88,7 @@ export function group(scenario: Scenario, name: string, label: string, change: P
 }
 
 /** Sets the final recovery action of one monitor to `none`. */
-export function harmless(scenario: Scenario, name: string): Remedy {
+export function noFinalAction(scenario: Scenario, name: string): Remedy {
   const monitors = scenario.spec.monitors.map((each): MonitorSpec =>
     each.name === name ? { ...each, recovery: { ...each.recovery, finalAction: "none" } } : each
   );
@@ -107,7 +107,7 @@ export function normalExclusion(scenario: Scenario, rule: string): Remedy {
 }
 
 /** Moves one server of a zone to another zone. Only for zones with more than one server. */
-export function elsewhere(scenario: Scenario): Remedy[] {
+export function otherZone(scenario: Scenario): Remedy[] {
   const server =
     scenario.faults.flatMap(({ fault }) =>
       fault.kind === "crash" && fault.zone !== undefined && fault.servers.length > 1 ? fault.servers.slice(-1) : []

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Advice, adviceKey, advise } from "./advice.ts";
-import { answer, failed, type Outcome } from "./outcome.ts";
+import { failed, type Outcome, simulateScenario } from "./outcome.ts";
 import { nameOf, type Scenario } from "./question.ts";
 import { splitBrainGroups } from "./tell.ts";
 
@@ -22,9 +22,9 @@ export interface Report {
 /**
  * Simulates a scenario and tests the changes that could help, except those in `givenAdvice`, which were tested before.
  */
-export function report(scenario: Scenario, made?: Set<string>): Report {
-  const outcome = answer(scenario);
-  const advice = advise(scenario, outcome, made);
+export function report(scenario: Scenario, givenAdvice?: Set<string>): Report {
+  const outcome = simulateScenario(scenario);
+  const advice = advise(scenario, outcome, givenAdvice);
   return { name: nameOf(scenario), scenario, outcome, advice, failed: failed(outcome) };
 }
 
@@ -36,7 +36,7 @@ export interface CommonAdvice {
   /**
    * Each change, and the scenarios in which it was tested. `splitGroups`: the groups that had a split brain without it.
    */
-  changes: { label: string; tried: { name: string; twice: readonly string[]; outcome: Outcome }[] }[];
+  changes: { label: string; tried: { name: string; splitGroups: readonly string[]; outcome: Outcome }[] }[];
 }
 
 /** Groups the advice by the line to change and the reason. */
@@ -48,11 +48,11 @@ export function gather(reports: readonly Report[]): { common: CommonAdvice[]; nu
       let index = common.findIndex((each) => adviceKey(each) === key);
       if (index < 0) index = common.push({ keyPath, near, text, changes: [] }) - 1;
       const { changes } = common[index]!;
-      const twice = splitBrainGroups(outcome);
+      const splitGroups = splitBrainGroups(outcome);
       for (const { label, outcome } of tried) {
         let change = changes.find((each) => each.label === label);
         if (!change) changes.push(change = { label, tried: [] });
-        change.tried.push({ name, twice, outcome });
+        change.tried.push({ name, splitGroups, outcome });
       }
       return index + 1;
     })

@@ -70,7 +70,7 @@ const noMajority: Rule = (scenario, _outcome, group) => {
       keyPath: ["servers"],
       near: [],
       text: "too many servers failed together, so the remaining servers have no quorum",
-      remedies: [...remedies.elsewhere(scenario), ...(spec.fence ? [] : [remedies.fence(scenario, "auto")])],
+      remedies: [...remedies.otherZone(scenario), ...(spec.fence ? [] : [remedies.fence(scenario, "auto")])],
     };
   }
   const alone = !spec.tieBreaker && !spec.witness;
@@ -85,7 +85,7 @@ const noMajority: Rule = (scenario, _outcome, group) => {
       ...(spec.witness ? [] : [remedies.witness(scenario)]),
       ...(alone ? [remedies.tieBreaker(scenario)] : []),
       remedies.anotherServer(scenario),
-      ...remedies.elsewhere(scenario),
+      ...remedies.otherZone(scenario),
       ...(spec.fence ? [] : [{
         ...remedies.fence(scenario, "auto"),
         label: "with fencing, which lets a server take over after it has powered off the other",
@@ -95,7 +95,7 @@ const noMajority: Rule = (scenario, _outcome, group) => {
 };
 
 /** A machine stalled for longer than the timing tolerates. */
-const standstill: Rule = (scenario, _outcome, { two }) => {
+const longStall: Rule = (scenario, _outcome, { two }) => {
   if (two?.why !== "standstill") return undefined;
   const { pauseMs } = scenario.spec.timing;
   const longestMs = Math.max(...scenario.faults.map(({ fault }) => "forMs" in fault ? fault.forMs : 0));
@@ -122,7 +122,7 @@ const slowDetection: Rule = (scenario, outcome, group) => {
   const { detectionMs } = scenario.spec.timing;
   if (group.two || group.down) return undefined;
   const outage = group.outages.find(({ untilMs }) => untilMs !== null);
-  const won = outage && line(outcome, "won", group, outage.fromMs, outage.untilMs);
+  const won = outage && findTraceLine(outcome, "won", group, outage.fromMs, outage.untilMs);
   if (!outage || !won || won.ms - outage.fromMs < detectionMs / 2 || fenceMs(outcome, group) > 0) return undefined;
   return {
     keyPath: ["timing"],
@@ -141,7 +141,7 @@ const slowFence: Rule = (scenario, outcome, group) => {
   return {
     ...(spec.fence.wait === "always" ? { keyPath: ["fence", "wait"], near: ["fence"] } : QUORUM),
     text: "most of the outage was the wait for fencing to confirm that the unreachable server was off",
-    remedies: soundVotes(scenario),
+    remedies: strongVoteRemedies(scenario),
   };
 };
 
@@ -154,11 +154,11 @@ const fenceStuck: Rule = (scenario, _outcome, group) => {
     text: "the failover waits until fencing confirms that the server is off, or until you run " +
       "`baton confirm-stopped`. This wait is needed only if quorum alone can't rule out a split brain, or if you " +
       "set `fence.wait: always`",
-    remedies: soundVotes(scenario),
+    remedies: strongVoteRemedies(scenario),
   };
 };
 
-const failoverByHand: Rule = (scenario, _outcome, group) => {
+const manualFailover: Rule = (scenario, _outcome, group) => {
   if (!group.down || !waitsFor(group, "manual-failover")) return undefined;
   return {
     ...keyOf(group, "failover"),
@@ -177,7 +177,7 @@ const startedByHand: Rule = (scenario, outcome, group) => {
   };
 };
 
-const noServerOfIt: Rule = (scenario, outcome, group) => {
+const serverNotListed: Rule = (scenario, outcome, group) => {
   const spec = scenario.spec.groups.find(({ name }) => name === group.group);
   const left = scenario.spec.servers.filter((server) => !outcome.off.includes(server));
   const others = scenario.spec.servers.filter((server) => !spec?.servers.includes(server));
@@ -204,7 +204,7 @@ const excluded: Rule = (scenario, _outcome, group) => {
   };
 };
 
-const unwell: Rule = (scenario, _outcome, group) => {
+const unhealthy: Rule = (scenario, _outcome, group) => {
   const monitor = waitsFor(group, "unwell")?.monitor;
   const healthy = scenario.spec.groups.find(({ name }) => name === group.group)?.healthy;
   if (!group.down || monitor === undefined || !healthy) return undefined;
@@ -220,7 +220,7 @@ const unwell: Rule = (scenario, _outcome, group) => {
   };
 };
 
-const nobodySurvives: Rule = (scenario, _outcome, group) => {
+const noSurvivor: Rule = (scenario, _outcome, group) => {
   const [first] = scenario.spec.servers;
   if (!group.down || first === undefined || !waitsFor(group, "dual-active")) return undefined;
   return {
@@ -242,7 +242,7 @@ const switchedOff: Rule = (scenario, { trace }, group) => {
     near: ["monitors", monitor],
     text: "the monitor's last recovery step (`finalAction`) took a server down, and no remaining server could run " +
       "the group",
-    remedies: [remedies.harmless(scenario, monitor)],
+    remedies: [remedies.noFinalAction(scenario, monitor)],
   };
 };
 
@@ -299,15 +299,15 @@ const alone: Rule = (scenario, _outcome, group) => {
 const RULES: readonly Rule[] = [
   alone,
   weakVote,
-  standstill,
+  longStall,
   noMajority,
   fenceStuck,
-  failoverByHand,
+  manualFailover,
   startedByHand,
-  noServerOfIt,
+  serverNotListed,
   excluded,
-  unwell,
-  nobodySurvives,
+  unhealthy,
+  noSurvivor,
   switchedOff,
   slowStop,
   staysOff,
@@ -316,14 +316,16 @@ const RULES: readonly Rule[] = [
 ];
 
 /** Returns the remedies that rule out split brain with strong votes, so that a failover need not wait for fencing. */
-function soundVotes(scenario: Scenario): Remedy[] {
+function strongVoteRemedies(scenario: Scenario): Remedy[] {
   const { spec } = scenario;
   const auto = (remedy: Remedy): Remedy => ({
     ...remedy,
     scenario: remedies.withSpec(remedy.scenario, { fence: { wait: "auto" } }),
   });
-  const sound = spec.witness || spec.servers.length % 2 === 1;
-  if (sound) return spec.fence?.wait === "always" ? [auto({ label: "with `fence.wait: auto`", scenario })] : [];
+  const hasStrongVotes = spec.witness || spec.servers.length % 2 === 1;
+  if (hasStrongVotes) {
+    return spec.fence?.wait === "always" ? [auto({ label: "with `fence.wait: auto`", scenario })] : [];
+  }
   return [auto(remedies.witness(scenario)), auto(remedies.anotherServer(scenario))];
 }
 
@@ -334,15 +336,15 @@ function soundVotes(scenario: Scenario): Remedy[] {
 function fenceMs(outcome: Outcome, group: GroupOutcome): number {
   const outage = group.outages.find(({ untilMs }) => untilMs !== null);
   if (!outage) return 0;
-  const ordered = line(outcome, "fencing", undefined, outage.fromMs, outage.untilMs);
-  const won = line(outcome, "won", group, outage.fromMs, outage.untilMs);
+  const ordered = findTraceLine(outcome, "fencing", undefined, outage.fromMs, outage.untilMs);
+  const won = findTraceLine(outcome, "won", group, outage.fromMs, outage.untilMs);
   const confirmed = won &&
     outcome.trace.findLast(({ ms, reason }) => reason.code === "fence-confirmed" && ms <= won.ms);
   // Fencing that followed the failover did not delay it.
   return ordered && confirmed && ordered.ms < confirmed.ms ? confirmed.ms - ordered.ms : 0;
 }
 
-function line(
+function findTraceLine(
   { trace }: Outcome,
   code: string,
   group: GroupOutcome | undefined,

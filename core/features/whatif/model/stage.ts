@@ -14,14 +14,14 @@ import { SURE } from "../../../simulation/fence.ts";
 import { CALM, type Conditions } from "../../../simulation/conditions.ts";
 import { World } from "../../../simulation/world.ts";
 import { Ledger } from "./ledger.ts";
-import type { Present } from "./present.ts";
-import { type Fault, MONITOR_INTERVAL_MS, type Scenario, wordsOf } from "./question.ts";
+import type { StartingState } from "./present.ts";
+import { describeFault, type Fault, MONITOR_INTERVAL_MS, type Scenario } from "./question.ts";
 
 /** The polling interval, in simulated time, while the cluster comes up. */
 const POLL_INTERVAL_MS = 100;
 
 /** One simulated cluster. */
-export class Stage {
+export class SimulatedCluster {
   readonly world: World;
   readonly ledger: Ledger;
   /** Groups that an operator had to start, with the reasons for which they waited. */
@@ -29,24 +29,24 @@ export class Stage {
   readonly #isolated = new Set<string>();
   readonly #hangsUntilMs = new Map<string, number>();
   /** Monitor and server -> the fault that determines the verdict. */
-  readonly #speaks = new Map<string, Pick<Extract<Fault, { kind: "monitor" }>, "status">>();
+  readonly #monitorFaults = new Map<string, Pick<Extract<Fault, { kind: "monitor" }>, "status">>();
 
   constructor(private readonly scenario: Scenario, watch?: (world: World) => void) {
     const { spec, seed, times } = scenario;
-    this.world = new World(spec, seed, mannersOf(scenario));
+    this.world = new World(spec, seed, conditionsOf(scenario));
     this.world.keepTrace = true;
     this.world.tolerated = [];
     this.world.rebootMs = times.rebootMs;
     this.world.openServices().verdicts = ({ name }, monitor) =>
-      this.#speaks.get(`${monitor}\n${name}`)?.status ?? "normal";
-    this.#mendFence();
+      this.#monitorFaults.get(`${monitor}\n${name}`)?.status ?? "normal";
+    this.#repairFence();
     this.ledger = new Ledger(this.world, {
       cutOff: ({ name }) => this.#isolated.has(name),
       // If only the agent hangs, the rest of the machine keeps running.
-      still: ({ name, stalled }) => stalled && this.world.nowMs >= (this.#hangsUntilMs.get(name) ?? -Infinity),
+      isStalled: ({ name, stalled }) => stalled && this.world.nowMs >= (this.#hangsUntilMs.get(name) ?? -Infinity),
     });
     this.world.observer = () => {
-      this.ledger.follow();
+      this.ledger.update();
       watch?.(this.world);
     };
   }
@@ -61,14 +61,14 @@ export class Stage {
     const { present } = this.scenario;
     world.startAll();
     this.#untilServed(groups.filter(({ startup }) => startup === "auto").map(({ name }) => name));
-    const byHand = groups.filter(({ name, startup }) => startup === "manual" && this.ledger.serving(name).length === 0);
-    if (byHand.length > 0) world.run(2 * timing.detectionMs);
-    for (const { name } of byHand) {
+    const manual = groups.filter(({ name, startup }) => startup === "manual" && this.ledger.serving(name).length === 0);
+    if (manual.length > 0) world.run(2 * timing.detectionMs);
+    for (const { name } of manual) {
       if (!present) this.startedByHand.set(name, this.waiting(name)[0]?.why ?? null);
-      this.#ask({ op: "start", group: name, by: "operator" });
+      this.#request({ op: "start", group: name, by: "operator" });
     }
-    this.#untilServed(byHand.map(({ name }) => name));
-    if (present) this.#become(present);
+    this.#untilServed(manual.map(({ name }) => name));
+    if (present) this.#applyStartingState(present);
     // A tie-breaker counts once it has been reached for the detection time; a failback waits as long.
     world.run(2 * timing.detectionMs + world.streams("beginning").between(0, timing.intervalMs));
     this.ledger.begin();
@@ -76,46 +76,46 @@ export class Stage {
   }
 
   /** Brings the simulated cluster into the current state of a real one. */
-  #become({ carriers: activeServers, stopped, away, requests, thirdVote }: Present): void {
+  #applyStartingState({ carriers: activeServers, stopped, away, requests, thirdVote }: StartingState): void {
     const { world } = this;
     for (const [group, to] of activeServers) {
       if (this.ledger.serving(group).includes(to)) continue;
-      this.#ask({ op: "move", group, to, by: "operator" });
+      this.#request({ op: "move", group, to, by: "operator" });
       this.#untilServed([group], to);
     }
-    for (const group of stopped) this.#ask({ op: "stop", group, by: "operator" });
+    for (const group of stopped) this.#request({ op: "stop", group, by: "operator" });
     world.run(world.spec.timing.detectionMs);
     // A server that shuts down transfers its vote only if the others need it, so the servers that did not transfer
     // theirs go first.
     for (const [server, how] of [...away].sort(([, a], [, b]) => Number(a === "left") - Number(b === "left"))) {
-      this.#strike(how === "left" ? { kind: "leave", server } : { kind: "crash", servers: [server] });
+      this.#inject(how === "left" ? { kind: "leave", server } : { kind: "crash", servers: [server] });
       world.run(world.spec.timing.detectionMs);
     }
-    if (!thirdVote) this.#strike({ kind: "tie-breaker" });
+    if (!thirdVote) this.#inject({ kind: "tie-breaker" });
     const machine = world.machines.find(({ name, running }) => running && !away.has(name));
     for (const request of requests) machine?.deliver({ type: "operator", request });
     this.#untilServed([...activeServers.keys()]);
   }
 
   /** Injects a fault. */
-  strike(fault: Fault): void {
-    this.world.log(withFullStop(wordsOf(fault)));
-    this.#strike(fault);
-    this.ledger.follow();
+  inject(fault: Fault): void {
+    this.world.log(withFullStop(describeFault(fault)));
+    this.#inject(fault);
+    this.ledger.update();
   }
 
   /** Repairs everything: links, access to the witness or tie-breaker, fencing, monitors, and servers that are down. */
   heal(): void {
     this.world.log("All faults are repaired.");
     this.world.heal();
-    this.#mendFence();
+    this.#repairFence();
     this.#isolated.clear();
-    for (const key of this.#speaks.keys()) {
+    for (const key of this.#monitorFaults.keys()) {
       const [monitor = "", server = ""] = key.split("\n");
-      this.#strike({ kind: "monitor", monitor, server, status: "normal" });
+      this.#inject({ kind: "monitor", monitor, server, status: "normal" });
     }
     this.world.startAll();
-    this.ledger.follow();
+    this.ledger.update();
   }
 
   /** Returns why each running server does not run the group. The servers of the group come first, in its order. */
@@ -128,7 +128,7 @@ export class Stage {
     }).sort((a, b) => rank(a.server) - rank(b.server));
   }
 
-  #strike(fault: Fault): void {
+  #inject(fault: Fault): void {
     const { world } = this;
     switch (fault.kind) {
       case "kill":
@@ -157,9 +157,9 @@ export class Stage {
       case "monitor":
         return this.#report(fault);
       case "move":
-        return this.#ask({ op: "move", group: fault.group, to: fault.to, by: "operator" });
+        return this.#request({ op: "move", group: fault.group, to: fault.to, by: "operator" });
       case "stop":
-        return this.#ask({ op: "stop", group: fault.group, by: "operator" });
+        return this.#request({ op: "stop", group: fault.group, by: "operator" });
       case "leave":
         world.machine(fault.server).deliver({ type: "operator", request: { op: "leave", by: "operator" } });
     }
@@ -193,21 +193,21 @@ export class Stage {
   #report({ monitor, server, status }: Extract<Fault, { kind: "monitor" }>): void {
     const key = `${monitor}\n${server}`;
     const fault = { status };
-    this.#speaks.set(key, fault);
+    this.#monitorFaults.set(key, fault);
     const everyMs = this.scenario.monitorIntervals.get(monitor) ?? MONITOR_INTERVAL_MS;
-    const speak = () => {
-      if (this.#speaks.get(key) !== fault) return;
-      this.world.after(everyMs, speak);
+    const runCheck = () => {
+      if (this.#monitorFaults.get(key) !== fault) return;
+      this.world.after(everyMs, runCheck);
       const machine = this.world.machine(server);
       if (!machine.monitors.has(monitor)) return;
       machine.deliver({ type: "verdict", monitor, verdict: { status, message: "simulated result" } });
     };
     // Assume the worst case: the previous check has just finished.
-    this.world.after(everyMs, speak);
+    this.world.after(everyMs, runCheck);
   }
 
   /** Sends an operator's request to the group's active server, or else to the first running one. */
-  #ask(request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>): void {
+  #request(request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>): void {
     const { machines } = this.world;
     const machine = machines.find((each) => each.running && each.active(request.group)) ??
       machines.find(({ running }) => running);
@@ -226,7 +226,7 @@ export class Stage {
     while (this.world.nowMs < boundMs && !groups.every(served)) this.world.run(POLL_INTERVAL_MS);
   }
 
-  #mendFence(): void {
+  #repairFence(): void {
     const { fenceMs, fenceTimeoutMs } = this.scenario.times;
     this.world.fence.manners = { ...SURE, stopMs: [fenceMs, fenceMs], deadlineMs: fenceTimeoutMs, spares: true };
   }
@@ -244,15 +244,15 @@ export function settleMs({ spec, times }: Pick<Scenario, "spec" | "times">): num
  * Returns the simulated durations of starts and stops. All groups of a server have the same stop time, that of the
  * largest.
  */
-function mannersOf({ spec, times }: Scenario): Conditions {
-  const manners = { ...CALM };
-  if (times.activationMs !== null) manners.activateMs = [times.activationMs, times.activationMs];
+function conditionsOf({ spec, times }: Scenario): Conditions {
+  const conditions = { ...CALM };
+  if (times.activationMs !== null) conditions.activateMs = [times.activationMs, times.activationMs];
   if (times.deactivationMs !== null) {
-    manners.deactivateMs = [times.deactivationMs, times.deactivationMs];
+    conditions.deactivateMs = [times.deactivationMs, times.deactivationMs];
     const share = longestStopMs(spec, times.deactivationMs) / (spec.timing.stopMs * SELF_FENCING_SHARE);
-    manners.selfFencingShare = [share, share];
+    conditions.selfFencingShare = [share, share];
   }
-  return manners;
+  return conditions;
 }
 
 /** Returns how long the largest group takes to stop, one resource after the other, in milliseconds. */

@@ -10,7 +10,7 @@ import type { Advice } from "./advice.ts";
 import type { GroupOutcome, Outcome, SplitBrainOutcome } from "./outcome.ts";
 
 /** Routine journal entries, and those that a later message repeats anyway. */
-const CHATTER: ReadonlySet<Line["reason"]["code"]> = new Set([
+const ROUTINE_CODES: ReadonlySet<Line["reason"]["code"]> = new Set([
   "started",
   "peer-heard",
   "swept",
@@ -31,7 +31,7 @@ const MARKS = { info: " ", warning: "!", error: "!!" } as const;
  * usually left out.
  */
 export function traceLines({ trace }: Outcome, { all = false }: { all?: boolean } = {}): string[] {
-  const shown = trace.filter(({ reason }) => all || !CHATTER.has(reason.code));
+  const shown = trace.filter(({ reason }) => all || !ROUTINE_CODES.has(reason.code));
   const width = Math.max(0, ...shown.map(({ server }) => server.length));
   return shown.map((line) => {
     const { ms, server, reason } = line;
@@ -59,7 +59,7 @@ export function afterText({ after }: GroupOutcome): string {
 }
 
 /** Describes the split brain of a group, and its cause. */
-export function twoText(two: SplitBrainOutcome | null): string {
+export function splitBrainText(two: SplitBrainOutcome | null): string {
   if (two === null) return "never";
   const how = two.untilMs === null ? `from ${measured(two.fromMs)} to the end` : `for ${measured(two.totalMs)}`;
   const why = two.why === "standstill"
@@ -79,13 +79,13 @@ export function splitBrainGroups({ groups }: Outcome): string[] {
  * Describes the whole outcome in a few words. For the groups in `splitGroups`, it also says if there was no split
  * brain.
  */
-export function briefly({ groups }: Outcome, twice: readonly string[] = []): string {
+export function outcomeSummary({ groups }: Outcome, splitGroups: readonly string[] = []): string {
   return groups.map((group) => {
     const outage = outageText(group);
     const text = outage === "none" ? "no outage" : group.down ? outage : `outage ${outage}`;
     const two = group.two
-      ? `, split brain ${twoText(group.two)}`
-      : twice.includes(group.group)
+      ? `, split brain ${splitBrainText(group.two)}`
+      : splitGroups.includes(group.group)
       ? ", no split brain"
       : "";
     return `${groups.length === 1 ? "" : `${group.group} `}${text}${two}`;
@@ -93,9 +93,9 @@ export function briefly({ groups }: Outcome, twice: readonly string[] = []): str
 }
 
 /** Describes advice, without its place in `cluster.yaml`: the problem, and the outcome of each change. */
-export function adviceText({ text, tried }: Advice, twice: readonly string[] = []): string {
+export function adviceText({ text, tried }: Advice, splitGroups: readonly string[] = []): string {
   const changes = tried.map(({ label, outcome }) =>
-    `Possible fix: run the cluster ${label}. Simulated result: ${briefly(outcome, twice)}`
+    `Possible fix: run the cluster ${label}. Simulated result: ${outcomeSummary(outcome, splitGroups)}`
   );
   return [text, ...changes].join(". ");
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Busy, Hold } from "../../../../core/features/apply/hold.ts";
+import { Busy, PrepareLock } from "../../../../core/features/apply/hold.ts";
 import { fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
 import { wordingOf } from "../../../wording.ts";
@@ -46,7 +46,7 @@ Deno.test("two applies on one server: the second is refused with the name of the
 
 Deno.test("the apply lock is taken synchronously, holds one configuration, and expires", () => {
   let nowMs = 0;
-  const hold = new Hold(() => nowMs);
+  const hold = new PrepareLock(() => nowMs);
   const first = hold.acquire("server1", "a");
   assert.throws(() => hold.acquire("server2", "b"), Busy);
   assert.equal(hold.release("b"), false);
@@ -55,9 +55,9 @@ Deno.test("the apply lock is taken synchronously, holds one configuration, and e
   const second = hold.acquire("server1", "c");
   assert.equal(hold.release(first), false);
   assert.equal(hold.has(second), true);
-  assert.equal(hold.commitComes, true);
+  assert.equal(hold.isCommitImminent, true);
   nowMs = 5_000;
-  assert.equal(hold.commitComes, false);
+  assert.equal(hold.isCommitImminent, false);
   assert.throws(() => hold.acquire("server2", "b"), Busy);
   nowMs = 45_000;
   hold.acquire("server2", "b");

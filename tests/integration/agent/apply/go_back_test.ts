@@ -1,7 +1,7 @@
 /** A server that can't start with a new configuration rolls all servers back to the previous one. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Applying } from "../../../../core/features/apply/participant.ts";
+import { Participant } from "../../../../core/features/apply/participant.ts";
 import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
@@ -15,12 +15,12 @@ const wording = wordingOf(import.meta);
 const BEFORE = fileWith(1);
 const NEW = fileWith(2);
 
-type Asked = Parameters<Parameters<typeof Applying.open>[0]["apply"]>[0];
+type Asked = Parameters<Parameters<typeof Participant.open>[0]["apply"]>[0];
 
 /** A server that runs BEFORE because its agent could not start with NEW. `silent` names an unreachable peer. */
 async function rejecting(
   work: (
-    at: { applying: Applying; asked: Asked[]; notes: Reason[]; heard(): void },
+    at: { applying: Participant; asked: Asked[]; notes: Reason[]; heard(): void },
   ) => Promise<void>,
   { silent, refusal }: { silent?: string; refusal?: string } = {},
 ): Promise<void> {
@@ -43,7 +43,7 @@ async function rejecting(
     if (silent !== undefined) statuses.set(silent, "unknown");
     const asked: Asked[] = [];
     const notes: Reason[] = [];
-    const applying = await Applying.open({
+    const applying = await Participant.open({
       server: "server1",
       running: () => running,
       handle: () => {},

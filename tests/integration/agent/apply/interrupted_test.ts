@@ -77,7 +77,7 @@ Deno.test("a server that has missed the commit fetches the configuration from an
     await prepare(three);
     await two.applying.commit(await prepare(two));
     await three.restart();
-    three.applying.board.receive("server2", two.applying.news);
+    three.applying.peerConfigs.receive("server2", two.applying.news);
     three.applying.poll();
     await eventually("a line in the journal", () => three.journal.length > 0).finally(() => three.applying.close());
     assert.equal(await Deno.readTextFile(three.path), fileWith(2));
@@ -100,7 +100,7 @@ Deno.test("a server prepares an undo only while it watches the group", (t) =>
       await server.applying.commit(await prepare(server, { watch: { groups: [watched], storage: [] } }));
     }
     const groups = [{ name: "g", phase: "online", raised: 1 }];
-    three.applying.stepped(three.applying.versions.digest, { groups, monitors: [] });
+    three.applying.onStep(three.applying.versions.digest, { groups, monitors: [] });
     await prepare(two, undo);
     await wording(t, await rejectionOf(prepare(three, undo)));
     assert.equal(three.applying.versions.prepared, undefined);

@@ -3,7 +3,7 @@
  * engines and the network are fakes.
  */
 import { dirname, join } from "node:path";
-import { Applying } from "../../../../core/features/apply/participant.ts";
+import { Participant } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
 import type { Startup } from "../../../../core/features/apply/startup.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
@@ -33,7 +33,7 @@ export interface FileServer {
   name: string;
   path: string;
   coordinator: Coordinator;
-  applying: Applying;
+  applying: Participant;
   /** Loads the committed configuration. */
   loadCommitted(): Promise<void>;
   /** Simulates an agent restart, keeping the directory. */
@@ -104,7 +104,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           adopt: () => true,
         });
         const proposals = new Proposals(local, {}, revisions);
-        server.applying = await Applying.open({
+        server.applying = await Participant.open({
           server: name,
           running: () => running,
           load: ({ text }) => load(path, text!),

@@ -24,7 +24,7 @@ Deno.test("config store: a prepared version changes nothing, survives a restart,
     await (await storeIn(directory)).prepare(APPLIED, NEXT);
     const store = await storeIn(directory);
     await store.finishCommit();
-    assert.deepEqual([await store.prepared(), (await store.recall()).generation], [APPLIED, 0]);
+    assert.deepEqual([await store.prepared(), (await store.readApplied()).generation], [APPLIED, 0]);
     assert.equal(await store.committed(), undefined);
     assert.equal((await store.commit(APPLIED, true, OLD)).isSetAside, false);
     assert.deepEqual(await store.committed(), { format: 1, path: store.path, ...NEXT });

@@ -1,6 +1,6 @@
 /** A test fixture: the coordinator of `baton apply`, with a fake view of the cluster and fake peers. */
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
-import type { Applying } from "../../../../core/features/apply/participant.ts";
+import type { Participant } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
 import { commitFile, type FileVersion, prepareFile, pretestFile } from "../../../../core/features/apply/questions.ts";
 import type { View } from "../../../../core/cluster/view.ts";
@@ -74,7 +74,7 @@ export function coordinating(facts: Coordinating): Coordinator {
   };
   const decide = ({ generation }) => ({ generation: generation + 1, proposal: null, old: [], obstacles: [] });
   return new Coordinator(
-    applying as unknown as Applying,
+    applying as unknown as Participant,
     () => ({ decide, frozenMeanwhile: facts.frozenMeanwhile }) as never,
   );
 }

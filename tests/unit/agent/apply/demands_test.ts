@@ -1,6 +1,6 @@
 /** Tests the preconditions that the cluster must meet before `baton apply` accepts a change. */
 import assert from "node:assert/strict";
-import { demands } from "../../../../core/features/apply/demands.ts";
+import { unmetPreconditions } from "../../../../core/features/apply/demands.ts";
 import type { ApplyObstacle } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import { changeOf } from "../../../../core/config/change.ts";
@@ -17,7 +17,7 @@ const view = { servers: [], groups: [{ name: "g", carrier: "server1", intent: { 
 async function demanded(from: string, to: string, mayMove = false, of?: string): Promise<ApplyObstacle[]> {
   const before = yaml({ monitors: "monitors: { m: { type: aws-az, zone: a } }" });
   assert.ok(before.includes(from));
-  return demands(view, changeOf(await read(before), await read(before.replace(from, to))), { mayMove }, of);
+  return unmetPreconditions(view, changeOf(await read(before), await read(before.replace(from, to))), { mayMove }, of);
 }
 
 Deno.test("a change to how a running group starts needs permission to move the group", async () => {
@@ -61,7 +61,9 @@ async function replaced(
       servers: [{ name: "server1", ready, why }],
     }],
   } as unknown as View;
-  return demands(seen, changeOf(await config("[server1, server2]"), await config(servers)), { mayMove: true });
+  return unmetPreconditions(seen, changeOf(await config("[server1, server2]"), await config(servers)), {
+    mayMove: true,
+  });
 }
 
 Deno.test("a server leaves its mirror only if a remaining server has all data", async () => {
@@ -82,15 +84,20 @@ Deno.test("no resource may move out of a group that has no valid replica of its 
     groups: [{ name: "g", carrier: null, intent: { run: false }, servers: whys.map((why) => ({ why })) }],
   });
   const lacks = { kind: "copy-lacks" };
-  assert.deepEqual(demands(seen(lacks, lacks), change, { mayMove: true }), [{ kind: "no-valid-copy", group: "g" }]);
-  assert.deepEqual(demands(seen(lacks, null), change, { mayMove: true }), []);
+  assert.deepEqual(unmetPreconditions(seen(lacks, lacks), change, { mayMove: true }), [{
+    kind: "no-valid-copy",
+    group: "g",
+  }]);
+  assert.deepEqual(unmetPreconditions(seen(lacks, null), change, { mayMove: true }), []);
 });
 
 Deno.test("without a configuration revision, a group in startup cleanup on some server does not count as down", () => {
   const change = { timing: true, givers: [], down: [], gone: [], copies: [] };
   const kinds = (why: Condition | null) => {
     const groups = [{ name: "g", carrier: null, intent: { run: false }, servers: [{ name: "server1", why }] }];
-    return demands({ servers: [], groups }, change, { mayMove: true }, undefined, ["server2"]).map(({ kind }) => kind);
+    return unmetPreconditions({ servers: [], groups }, change, { mayMove: true }, undefined, ["server2"]).map((
+      { kind },
+    ) => kind);
   };
   assert.deepEqual([kinds({ kind: "sweeping" }), kinds(null)], [["up"], []]);
 });

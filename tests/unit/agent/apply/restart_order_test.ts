@@ -1,7 +1,7 @@
 /** Tests the order in which agents restart for a new configuration, and where their groups move meanwhile. */
 import assert from "node:assert/strict";
-import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
-import { READY_MS, takerOf, waitsFor } from "../../../../core/features/apply/take_up.ts";
+import { PeerConfigs } from "../../../../core/features/apply/file_news.ts";
+import { moveTargetOf, STANDBY_READY_TIMEOUT_MS, waitsFor } from "../../../../core/features/apply/take_up.ts";
 import type { ReloadWait } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
@@ -21,9 +21,9 @@ interface Facts {
 /** Returns what server1 waits for before it restarts. The restart order is server2, server3, server1. */
 function asked(facts: Facts): ReloadWait | null {
   const { running = ["new", "new"], activeServer = "server1", ready = true, mayMove = true, waitedMs = 0 } = facts;
-  const board = new FileNewsBoard();
+  const peerConfigs = new PeerConfigs();
   for (const [index, server] of ["server2", "server3"].entries()) {
-    board.receive(server, { generation: 1, digest: "new", running: running[index]! });
+    peerConfigs.receive(server, { generation: 1, digest: "new", running: running[index]! });
   }
   const view = {
     votes: { quorum: facts.quorum ?? true },
@@ -42,7 +42,8 @@ function asked(facts: Facts): ReloadWait | null {
   } as unknown as View;
   const order = ["server2", "server3", "server1"];
   const applied = { generation: 1, digest: "new", order, mayMove, by: "test" };
-  return waitsFor({ me: "server1", applied, view, board, waitedMs, still: facts.still ?? false })?.why ?? null;
+  return waitsFor({ me: "server1", applied, view, peerConfigs, waitedMs, allGroupsStopped: facts.still ?? false })
+    ?.why ?? null;
 }
 
 Deno.test("restart order: a server waits until those before it run the new configuration and can vote", () => {
@@ -73,19 +74,19 @@ Deno.test("restart order: an active server restarts only if moves are allowed an
   assert.deepEqual(asked({ mayMove: false }), { kind: "may-not-move", groups: ["g"] });
   assert.equal(asked({ mayMove: false, activeServer: "server2" }), null);
   assert.deepEqual(asked({ ready: false }), { kind: "no-taker", group: "g" });
-  assert.equal(asked({ ready: false, waitedMs: READY_MS }), null);
+  assert.equal(asked({ ready: false, waitedMs: STANDBY_READY_TIMEOUT_MS }), null);
 });
 
 /** Returns the server to which server1 moves g. `ready` is in the order of the group's servers. */
 function taker(ready: readonly string[], running: Readonly<Record<string, string>>): string | undefined {
-  const board = new FileNewsBoard();
+  const peerConfigs = new PeerConfigs();
   for (const [server, digest] of Object.entries(running)) {
-    board.receive(server, { generation: 1, digest: "new", running: digest });
+    peerConfigs.receive(server, { generation: 1, digest: "new", running: digest });
   }
   const servers = ["server1", "server2", "server3"].map((name) => ({ name, ready: ready.includes(name) }));
   const view = { servers, groups: [{ name: "g", servers }] } as unknown as View;
   const applied = { generation: 1, digest: "new", order: [], mayMove: true, by: "test" };
-  return takerOf("g", { me: "server1", applied, view, board, waitedMs: 0 });
+  return moveTargetOf("g", { me: "server1", applied, view, peerConfigs, waitedMs: 0 });
 }
 
 Deno.test("restart order: a group moves to a server with the new configuration, else to the first ready one, never to an unready one", () => {

@@ -1,7 +1,7 @@
 /** Tests what an agent does with a committed configuration: reload it, restart, or exit. */
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
-import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
+import { PeerConfigs } from "../../../../core/features/apply/file_news.ts";
 import { Rollout, type RolloutHost } from "../../../../core/features/apply/take_up.ts";
 import { info, type Reason, warning } from "../../../../core/cluster/reasons.ts";
 import type { ReloadWait } from "../../../../core/cluster/reasons/file.ts";
@@ -42,7 +42,7 @@ async function taken(config: ClusterConfig, groups: View["groups"] = []): Promis
     retire: () => void did.push("retire"),
     restart: () => void did.push("restart"),
   };
-  const waits = await new Rollout(host, new FileNewsBoard()).next(config, "", APPLIED);
+  const waits = await new Rollout(host, new PeerConfigs()).next(config, "", APPLIED);
   return { waits, noted, did };
 }
 

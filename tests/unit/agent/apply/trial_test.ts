@@ -8,7 +8,7 @@ const DIGEST = "d".repeat(64);
 
 Deno.test("trial: a configuration fails after three agents have died with it, and the reason is persisted", () =>
   inFolder(async (directory) => {
-    await Trial.announce(directory, DIGEST);
+    await Trial.create(directory, DIGEST);
     const open = async () => (await Trial.open(directory, DIGEST))!;
     for (let start = 0; start < 3; start++) assert.equal(await (await open()).begin(), null);
     assert.deepEqual((await (await open()).begin())!.why, { kind: "ended-early", starts: 3, withinMs: 10_000 });
@@ -19,7 +19,7 @@ Deno.test("trial: a configuration fails after three agents have died with it, an
 
 Deno.test("trial: a graceful exit of the agent passes it, a forced exit does not", () =>
   inFolder(async (directory) => {
-    await Trial.announce(directory, DIGEST);
+    await Trial.create(directory, DIGEST);
     await (await Trial.open(directory, DIGEST))!.settle(Promise.resolve({ status: 1 }));
     await (await Trial.open(directory, DIGEST))!.settle(Promise.resolve({ status: 0 }));
     assert.equal(await Trial.open(directory, DIGEST), null);
@@ -28,7 +28,7 @@ Deno.test("trial: a graceful exit of the agent passes it, a forced exit does not
 Deno.test("trial: there is none without a record, for another configuration, or with a torn record", () =>
   inFolder(async (directory) => {
     assert.equal(await Trial.open(directory, DIGEST), null);
-    await Trial.announce(directory, DIGEST);
+    await Trial.create(directory, DIGEST);
     assert.equal(await Trial.open(directory, "another"), null);
     await Deno.writeTextFile(join(directory, "trial.json"), "{");
     assert.equal(await Trial.open(directory, DIGEST), null);
@@ -36,7 +36,7 @@ Deno.test("trial: there is none without a record, for another configuration, or 
 
 Deno.test("trial: its record is removed once it has passed, so the next start is not counted", () =>
   inFolder(async (directory) => {
-    await Trial.announce(directory, DIGEST);
+    await Trial.create(directory, DIGEST);
     const { remove } = Deno;
     Deno.remove = (path) => sleep(20).then(() => remove(path));
     await Trial.pass(directory).finally(() => Deno.remove = remove);
