@@ -19,14 +19,14 @@ import { warning } from "../cluster/reasons.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
 import { withAddressesOf } from "../config/servers.ts";
 import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
-import { keepOwnProgram, letGoOfOwnProgram } from "../os/own_program.ts";
+import { keepOwnProgram, releaseOwnProgram } from "../os/own_program.ts";
 import type { Attempt } from "../features/feature.ts";
 import { EXTENSIONS, FEATURES } from "../features/registry.ts";
 import { writeToken } from "../http/tokens.ts";
 import { serveStatus, type StatusServer } from "../http/serve.ts";
 import type { StatusSource } from "../http/source.ts";
 import { createOs } from "../os/mod.ts";
-import { goAhead, protectFromOomKiller } from "../os/priority.ts";
+import { protectFromOomKiller, raisePriority } from "../os/priority.ts";
 import type { ServiceManager } from "../os/service_manager.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Endpoint } from "../plugin/options.ts";
@@ -93,7 +93,7 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
     const enter = options.boolean("service") ? asWindowsService : inForeground;
     const manager = stop.manager = await enter((by, count) => stop.ask(by, count));
     // If raising the priority is not permitted, an overloaded machine can cost the agent its leases.
-    goAhead();
+    raisePriority();
     protectFromOomKiller();
     keepCodeResident();
     await startLogging({ verbose: options.boolean("verbose"), json: options.boolean("json") });
@@ -111,7 +111,7 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
         path = ended.path;
       }
     } finally {
-      await letGoOfOwnProgram();
+      await releaseOwnProgram();
       await manager.ended(status);
       clearTimeout(trimming);
       unwatch();

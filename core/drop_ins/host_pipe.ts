@@ -9,7 +9,7 @@ import { plainText } from "../base/plain_text.ts";
 import { commonEnvironment } from "../os/environment.ts";
 import { killTree } from "../os/kill_tree.ts";
 import { killMarked, MARK_VARIABLE } from "../os/marked_processes.ts";
-import { programBegun } from "../os/programs.ts";
+import { trackProgram } from "../os/programs.ts";
 import { startInSession } from "../os/session.ts";
 import { type Child, spawn } from "../os/windows/spawn.ts";
 import { encodeFrame, Flow, FrameReader, HEAD_BYTES } from "./frames.ts";
@@ -80,7 +80,7 @@ export class HostPipe {
     });
     this.#child = startHost(parts.command, env, (pid) => {
       this.pid = pid;
-      if (parts.guarded) this.#hasEnded = programBegun(pid).end;
+      if (parts.guarded) this.#hasEnded = trackProgram(pid).end;
     });
     this.#input = this.#child.stdin.getWriter();
     this.#input.closed.catch(() => {});
@@ -171,7 +171,7 @@ export class HostPipe {
   #receive(message: FromHost): void {
     if (this.#over) return;
     if (message.t === "begun" && Number.isSafeInteger(message.pid) && message.pid > 1) {
-      this.#programs.set(message.pid, programBegun(message.pid).end);
+      this.#programs.set(message.pid, trackProgram(message.pid).end);
     } else if (message.t === "ended") {
       this.#programs.get(message.pid)?.();
       this.#programs.delete(message.pid);

@@ -17,7 +17,7 @@ import { type CommandLine, spawnFault } from "./exec.ts";
 import { leaveCgroup } from "./linux/leave_cgroup.ts";
 import { killSession } from "./marked_processes.ts";
 import type { DeadMansSwitch } from "./os.ts";
-import { takeSessionAhead } from "./priority.ts";
+import { raiseSessionPriority } from "./priority.ts";
 import { watchPrograms } from "./programs.ts";
 import { type Session, startInSession } from "./session.ts";
 import { LINES } from "./switch_lines.ts";
@@ -48,7 +48,7 @@ const MAX_UNREAD = 256;
 /** The parts of a switch that differ between systems. */
 export interface SwitchHooks {
   /** Moves a process out of the agent's cgroup. Returns the reason if that fails. */
-  leave?(pid: number): Promise<string | undefined>;
+  leaveCgroup?(pid: number): Promise<string | undefined>;
   /** Delivers a new signed release message (`send_release.ts`). Default: as a line on the pipe. */
   reseal?(input: string): void;
   /** Runs when the switch has exited, or has been handed over to the next agent. */
@@ -82,14 +82,14 @@ export async function startDeadMansSwitch(
   try {
     void pipe.write(new TextEncoder().encode(plan)).catch(() => {});
     const pid = await reportedPid(output, "armed");
-    takeSessionAhead(pid);
+    raiseSessionPriority(pid);
     await starter.status;
     // Kills the whole session, because a running power command has its own process group.
     const killAll = () => {
       kill();
       return killSession(starter.pid);
     };
-    return new ArmedSwitch(pid, pipe, output, killAll, await (hooks.leave ?? leaveCgroup)(pid), mark, hooks);
+    return new ArmedSwitch(pid, pipe, output, killAll, await (hooks.leaveCgroup ?? leaveCgroup)(pid), mark, hooks);
   } catch (error) {
     // If the switch starts late, it must not mistake the closed pipe for the agent's death.
     void pipe.write(new TextEncoder().encode(LINES.disarm())).catch(() => {});
@@ -112,7 +112,7 @@ export class ArmedSwitch implements DeadMansSwitch {
   readonly #unwatch: () => void;
   #unread = 0;
   /** When the switch fires unless it receives another line, as a `performance.now()` value. */
-  #firesMs = Infinity;
+  #firesAtMs = Infinity;
   #disarmed: Promise<void> | undefined;
   /** A deadline line that has not been sent yet. */
   #deadline = "";
@@ -128,21 +128,21 @@ export class ArmedSwitch implements DeadMansSwitch {
     private readonly hooks: SwitchHooks = {},
   ) {
     this.fired = readFired(output).then((fired) => this.#hasFired = fired);
-    this.ended = this.fired.then(() => endOf(output)).then(() => this.#unwatch()).then(hooks.ended);
+    this.ended = this.fired.then(() => drain(output)).then(() => this.#unwatch()).then(hooks.ended);
     this.#unwatch = watchPrograms({
       mark,
       begun: async (pid) => {
         await this.#send(LINES.begun(pid));
         // A switch that has already fired would not kill this program, so it must not start. It stays held
         // (`programs.ts`) while the agent cancels the start.
-        if (performance.now() >= this.#firesMs) await this.ended;
+        if (performance.now() >= this.#firesAtMs) await this.ended;
       },
       ended: (pid) => void this.#send(LINES.ended(pid)),
     });
   }
 
   alive(ms: number): void {
-    this.#firesMs = performance.now() + ms;
+    this.#firesAtMs = performance.now() + ms;
     void this.#send("", ms);
   }
 
@@ -154,7 +154,7 @@ export class ArmedSwitch implements DeadMansSwitch {
 
   reseal(input: string): void {
     if (this.hooks.reseal) this.hooks.reseal(input);
-    else void this.#insist(LINES.release(input));
+    else void this.#sendAlways(LINES.release(input));
   }
 
   weaken(why: string): void {
@@ -162,32 +162,32 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 
   /** Sends the switch the process id of the supervisor (`linux/supervisor_main.ts`) that has its plan. */
-  introduce(pid: number): Promise<void> {
-    return this.#insist(LINES.to(pid));
+  setSupervisor(pid: number): Promise<void> {
+    return this.#sendAlways(LINES.to(pid));
   }
 
   hurry(): void {
-    void this.#insist(LINES.hurry());
+    void this.#sendAlways(LINES.hurry());
   }
 
   fenced(): void {
-    void this.#insist(LINES.fenced());
+    void this.#sendAlways(LINES.fenced());
   }
 
   calm(): void {
-    void this.#insist(LINES.calm());
+    void this.#sendAlways(LINES.calm());
   }
 
   settle(settled: boolean): Promise<void> {
-    return this.#insist(LINES.settle(settled));
+    return this.#sendAlways(LINES.settle(settled));
   }
 
   yieldWays(): Promise<void> {
-    return this.#insist(LINES.other());
+    return this.#sendAlways(LINES.other());
   }
 
   excuse(resource: number, isDown = true): Promise<void> {
-    return this.#insist(LINES.excuse(resource, isDown));
+    return this.#sendAlways(LINES.excuse(resource, isDown));
   }
 
   async detach(uptimeMs: number): Promise<boolean> {
@@ -203,15 +203,15 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 
   /** Sends a line regardless of any limit. A switch that is already due fires a moment after it. */
-  async #insist(line: string): Promise<void> {
-    const left = this.#firesMs === Infinity ? "" : LINES.alive(this.#firesMs - performance.now());
+  async #sendAlways(line: string): Promise<void> {
+    const left = this.#firesAtMs === Infinity ? "" : LINES.alive(this.#firesAtMs - performance.now());
     if (!this.#disarmed) await this.#write(`${line}${left}`);
   }
 
   /**
    * Sends a line, unless too many are pending. Every line restarts the switch's timer, so the remaining time follows.
    */
-  async #send(line: string, leftMs = this.#firesMs - performance.now()): Promise<void> {
+  async #send(line: string, leftMs = this.#firesAtMs - performance.now()): Promise<void> {
     if (this.#disarmed || this.#unread >= MAX_UNREAD) return;
     // The switch is firing: another line could only cancel that.
     if (leftMs <= 0) return;
@@ -286,7 +286,7 @@ function readFired(output: ReadableStreamDefaultReader<Uint8Array>): Promise<boo
   return output.read().then(({ done }) => !done, () => false);
 }
 
-async function endOf(output: ReadableStreamDefaultReader<Uint8Array>): Promise<void> {
+async function drain(output: ReadableStreamDefaultReader<Uint8Array>): Promise<void> {
   try {
     while (!(await output.read()).done);
   } catch {

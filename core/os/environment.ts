@@ -13,7 +13,7 @@ const SECRET = new RegExp(
   "i",
 );
 /** Variables that apply only to the agent's process. With them, a program could notify systemd in the agent's name. */
-const OF_THE_PROCESS =
+const PROCESS_SPECIFIC =
   /^(?:NOTIFY_SOCKET|WATCHDOG_(?:PID|USEC)|LISTEN_(?:PID|FDS|FDNAMES)|JOURNAL_STREAM|BATON_(?:MARK|BUILT_WITH_TELEMETRY))$/;
 
 /** Variables that programs expect everywhere. */
@@ -32,9 +32,10 @@ export function childEnvironment(
   own: Readonly<Record<string, string>> = Deno.env.toObject(),
   platform: typeof Deno.build.os = Deno.build.os,
 ): Record<string, string> {
-  const spelled = (name: string) => platform === "windows" ? name.toUpperCase() : name;
-  const replaced = new Set(Object.keys(more).map(spelled));
-  const wanted = (name: string) => !SECRET.test(name) && !OF_THE_PROCESS.test(name) && !replaced.has(spelled(name));
+  const normalized = (name: string) => platform === "windows" ? name.toUpperCase() : name;
+  const replaced = new Set(Object.keys(more).map(normalized));
+  const wanted = (name: string) =>
+    !SECRET.test(name) && !PROCESS_SPECIFIC.test(name) && !replaced.has(normalized(name));
   return { ...Object.fromEntries(Object.entries(own).filter(([name]) => wanted(name))), ...more };
 }
 

@@ -13,7 +13,7 @@ import type { ExecResult } from "./exec_result.ts";
 import { ProgramPipes } from "./kept_output.ts";
 import { killTree } from "./kill_tree.ts";
 import { cgroupFor, loginLabel, MARK_VARIABLE, tagFor } from "./marked_processes.ts";
-import { mustHoldProgram, programBegun } from "./programs.ts";
+import { mustHoldProgram, trackProgram } from "./programs.ts";
 import { startError, startInSession } from "./session.ts";
 import { turnToStart } from "./spawn_pacing.ts";
 import { isBuiltIn, runBuiltIn } from "./windows/built_in.ts";
@@ -64,7 +64,7 @@ const KILL_GRACE_MS = 1_000;
  * The maximum time for which a program's start waits until the dead man's switch has its process id (`programs.ts`).
  * The switch's pipe may be full.
  */
-const HOLD_MS = 1_000;
+const HOLD_TIMEOUT_MS = 1_000;
 
 /**
  * Runs `command` to its end. A non-zero status is a result, not an error. Throws the reason of the signal when that
@@ -81,15 +81,15 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
   const started = Deno.build.os === "windows" ? await startOnWindows(command, options) : spawn(command, options);
   const { child } = started;
   pipes.started(child.pid);
-  const begun = options.spared ? undefined : programBegun(child.pid);
+  const tracked = options.spared ? undefined : trackProgram(child.pid);
   // The readers start before anything is awaited, so that the program never blocks on a full pipe.
   const outputs = [new BoundedOutput(child.stdout), new BoundedOutput(child.stderr)] as const;
   const [stdout, stderr] = outputs;
   let status: { code: number } | undefined;
   try {
-    [status] = await Promise.all([endOf(started, options), feed(started, options.stdin, begun?.known)]);
+    [status] = await Promise.all([waitForExit(started, options), feed(started, options.stdin, tracked?.reported)]);
     options.signal.throwIfAborted();
-    await letGoOf(outputs, pipes, OUTPUT_GRACE_MS);
+    await releasePipes(outputs, pipes, OUTPUT_GRACE_MS);
     const result = { status: status.code, stdout: stdout.text(), stderr: stderr.text() };
     const notStarted = startError(result, command[0], options.cwd);
     if (notStarted) throw spawnFault(command[0], notStarted, options.env?.["PATH"]);
@@ -103,10 +103,10 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
     // The children were killed too, so the pipes have ended, unless a process has left the group with them. A program
     // that hangs in the kernel writes nothing more.
     if (status === undefined) await closeAll(outputs);
-    else await letGoOf(outputs, pipes, KILLED_GRACE_MS);
+    else await releasePipes(outputs, pipes, KILLED_GRACE_MS);
     throw error;
   } finally {
-    begun?.end();
+    tracked?.end();
   }
 }
 
@@ -114,10 +114,10 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
  * Closes the pipes, after handing those that are still open over to another reader. Otherwise a daemon that has
  * inherited them would die on its next write.
  */
-async function letGoOf(outputs: readonly BoundedOutput[], pipes: ProgramPipes, graceMs: number): Promise<void> {
+async function releasePipes(outputs: readonly BoundedOutput[], pipes: ProgramPipes, graceMs: number): Promise<void> {
   const ended = await Promise.all(outputs.map((output) => output.ended(graceMs)));
   if (!ended.includes(false) || await pipes.handOver()) await closeAll(outputs);
-  else outputs.forEach((output) => output.leave());
+  else outputs.forEach((output) => output.discardRest());
 }
 
 async function closeAll(outputs: readonly BoundedOutput[]): Promise<void> {
@@ -127,9 +127,9 @@ async function closeAll(outputs: readonly BoundedOutput[]): Promise<void> {
 function spawn(command: CommandLine, { env, cwd, stdin, commonOnly }: ExecOptions): Started {
   try {
     const pipes = { stdin: stdin === undefined ? "null" : "piped", stdout: "piped", stderr: "piped" } as const;
-    const whole = (commonOnly ? commonEnvironment : childEnvironment)({ ...loginLabel(env), ...env });
+    const fullEnv = (commonOnly ? commonEnvironment : childEnvironment)({ ...loginLabel(env), ...env });
     const held = mustHoldProgram();
-    return startInSession(command, { env: whole, cwd, cgroup: cgroupFor(env), tag: tagFor(env), held, ...pipes });
+    return startInSession(command, { env: fullEnv, cwd, cgroup: cgroupFor(env), tag: tagFor(env), held, ...pipes });
   } catch (error) {
     throw spawnFault(command[0], error, env?.["PATH"]);
   }
@@ -165,10 +165,10 @@ async function discard(starting: Promise<Child>): Promise<void> {
  * Returns the fault for a program that could not be started. `searchPath` is the `PATH` that was used, if it differs
  * from the agent's.
  */
-export function spawnFault(program: string, error: unknown, searched?: string): Fault {
+export function spawnFault(program: string, error: unknown, searchPath?: string): Fault {
   const details = { uncertain: true, cause: error };
   if (error instanceof Deno.errors.NotFound) {
-    const interpreter = interpreterProblem(program, searched);
+    const interpreter = interpreterProblem(program, searchPath);
     if (interpreter !== undefined) {
       const { description, remedy } = interpreter;
       return new Fault(FAULT_CODES.internal, `the program ${program} exists, but ${description}`, {
@@ -198,8 +198,8 @@ export function spawnFault(program: string, error: unknown, searched?: string): 
 }
 
 /** Writes a program's input. A held program gets the line that lets it start once `registered` resolves. */
-async function feed({ child, isHeld }: Started, input?: string, known?: Promise<unknown>): Promise<void> {
-  if (isHeld) await atMost(HOLD_MS, Promise.race([known, child.status]));
+async function feed({ child, isHeld }: Started, input?: string, registered?: Promise<unknown>): Promise<void> {
+  if (isHeld) await atMost(HOLD_TIMEOUT_MS, Promise.race([registered, child.status]));
   const text = isHeld ? `\n${input ?? ""}` : input;
   if (text === undefined) return;
   const writer = child.stdin.getWriter();
@@ -212,7 +212,7 @@ async function feed({ child, isHeld }: Started, input?: string, known?: Promise<
 }
 
 /** Waits for a program to exit. Kills it when the signal aborts, and abandons it if it still does not exit. */
-async function endOf(
+async function waitForExit(
   { child, kill: killAll }: Started,
   { signal, hangs }: Pick<ExecOptions, "signal" | "hangs">,
 ): Child["status"] {
@@ -225,7 +225,7 @@ async function endOf(
         // Rejected first: the caller has a deadline.
         reject(signal.reason);
         hangs?.(child.status);
-        letGo(child);
+        unrefChild(child);
       });
     };
     if (signal.aborted) kill();
@@ -240,7 +240,7 @@ async function endOf(
 }
 
 /** Lets this process exit without waiting for a child. Does nothing if the child has already exited. */
-function letGo(child: Child & { unref?(): void }): void {
+function unrefChild(child: Child & { unref?(): void }): void {
   try {
     child.unref?.();
   } catch {
@@ -264,7 +264,7 @@ export class BoundedOutput {
   readonly #kept = new Uint8Array(MAX_OUTPUT_BYTES);
   #length = 0;
   #tail: Uint8Array = new Uint8Array(0);
-  #left = false;
+  #isDiscarding = false;
   readonly #done: Promise<void>;
   /** True when the stream had more than was kept. */
   truncated = false;
@@ -279,7 +279,7 @@ export class BoundedOutput {
       for (;;) {
         const { done, value } = await this.#reader.read();
         if (done) return;
-        if (this.#left) continue;
+        if (this.#isDiscarding) continue;
         this.#tail = tailOf(this.#tail, value);
         const kept = value.subarray(0, MAX_OUTPUT_BYTES - this.#length);
         this.#kept.set(kept, this.#length);
@@ -310,8 +310,8 @@ export class BoundedOutput {
   }
 
   /** Keeps reading for as long as there is a writer, but discards the data. */
-  leave(): void {
-    this.#left = true;
+  discardRest(): void {
+    this.#isDiscarding = true;
   }
 
   /** Returns the kept output. A character that was cut at the limit becomes a replacement character. */

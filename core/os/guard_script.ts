@@ -14,7 +14,7 @@ import { LINE_BYTES, SWITCH_NAME, TICK_MS } from "./switch_lines.ts";
 import { entriesOf, reasonLines, type SwitchPlan, type SwitchResource } from "./switch_plan.ts";
 
 /** The possible shells. Bash is preferred, because it can wait for a line with a timeout. */
-export type GuardShell = "/bin/bash" | "/bin/sh";
+export type SwitchShell = "/bin/bash" | "/bin/sh";
 
 /** Shell variables. False and undefined become empty. */
 type Settings = Record<string, string | number | boolean | undefined>;
@@ -22,14 +22,14 @@ type Settings = Record<string, string | number | boolean | undefined>;
 /**
  * Matches comments and indentation, which are stripped because the shell keeps several copies of its script in memory.
  */
-const LAYOUT = /^ *(?:#.*\n)?/gm;
+const COMMENTS_AND_INDENT = /^ *(?:#.*\n)?/gm;
 
 /** Returns the program of a switch that executes `plan`. */
-export function posixGuard(plan: SwitchPlan, shell: GuardShell = bestShell()): SwitchProgram {
+export function shellSwitchProgram(plan: SwitchPlan, shell: SwitchShell = bestShell()): SwitchProgram {
   const text = `${assignments(settingsOf(plan))} # end of the plan`;
   return {
-    command: [shell, "-c", LAUNCH.replaceAll(LAYOUT, ""), shell, `${SWITCH_NAME} ${plan.group}`],
-    env: { BATON_SWITCH: SCRIPT.replaceAll(LAYOUT, "") },
+    command: [shell, "-c", LAUNCH.replaceAll(COMMENTS_AND_INDENT, ""), shell, `${SWITCH_NAME} ${plan.group}`],
+    env: { BATON_SWITCH: SCRIPT.replaceAll(COMMENTS_AND_INDENT, "") },
     mark: plan.mark,
     plan: `${new TextEncoder().encode(text).length}\n${text}`,
   };
@@ -102,7 +102,7 @@ function ticksOf(ms = 0): number {
   return Math.ceil(ms / TICK_MS);
 }
 
-function bestShell(): GuardShell {
+function bestShell(): SwitchShell {
   try {
     return Deno.statSync("/bin/bash").isFile ? "/bin/bash" : "/bin/sh";
   } catch {

@@ -15,10 +15,10 @@ import { startInSession } from "./session.ts";
 /** The directory with the open files of this process. */
 const FILES = "/proc/self/fd";
 /** The time within which the reader must start. */
-const BEGIN_MS = 2_000;
+const START_TIMEOUT_MS = 2_000;
 /** The access mode of a file that is open for reading only. */
-const MAY_READ = 0;
-const ACCESS = 0o3;
+const READ_ONLY = 0;
+const ACCESS_MODE_MASK = 0o3;
 
 /**
  * Opens the agent's pipes, reports that, and reads them until no writer is left. Runs in the background without a
@@ -55,7 +55,7 @@ export class ProgramPipes {
    * has to continue to read.
    */
   async handOver(): Promise<boolean> {
-    const open = openFiles().filter((fd) => this.#names.includes(pipeAt(`${FILES}/${fd}`) ?? "") && mayRead(fd));
+    const open = openFiles().filter((fd) => this.#names.includes(pipeAt(`${FILES}/${fd}`) ?? "") && isReadEnd(fd));
     if (open.length === 0) return false;
     try {
       return await startReader(open.map((fd) => `/proc/${Deno.pid}/fd/${fd}`));
@@ -72,7 +72,7 @@ async function startReader(files: readonly string[]): Promise<boolean> {
     cwd: "/",
     stdout: "piped",
   });
-  const timer = later("the end of a reader that does not start", BEGIN_MS, kill);
+  const timer = later("the end of a reader that does not start", START_TIMEOUT_MS, kill);
   const reader = child.stdout.getReader();
   try {
     const { value } = await reader.read();
@@ -103,10 +103,10 @@ function pipeAt(path: string): string | undefined {
   }
 }
 
-function mayRead(fd: string): boolean {
+function isReadEnd(fd: string): boolean {
   try {
     const flags = /^flags:\s*([0-7]+)/m.exec(Deno.readTextFileSync(`/proc/self/fdinfo/${fd}`))?.[1];
-    return flags !== undefined && (parseInt(flags, 8) & ACCESS) === MAY_READ;
+    return flags !== undefined && (parseInt(flags, 8) & ACCESS_MODE_MASK) === READ_ONLY;
   } catch {
     return false;
   }

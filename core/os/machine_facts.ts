@@ -45,8 +45,8 @@ function idOf(text: string | undefined): string | undefined {
   return /^i-[0-9a-f]{8,17}$/.exec(text ?? "")?.[0];
 }
 
-function first(root: string, paths: readonly string[], good: (text: string) => boolean): string | undefined {
-  return paths.map((path) => read(root, path)).find((text) => text !== undefined && text !== "" && good(text));
+function first(root: string, paths: readonly string[], isValid: (text: string) => boolean): string | undefined {
+  return paths.map((path) => read(root, path)).find((text) => text !== undefined && text !== "" && isValid(text));
 }
 
 /** Returns the serial numbers of the disks that hold `dir`. */

@@ -62,11 +62,11 @@ export function tagFor(env: Readonly<Record<string, string>> = {}): number | und
 }
 
 /** The number of concurrent reads. Each occupies a thread that has the agent's priority. */
-const AT_ONCE = 8;
+const READ_CONCURRENCY = 8;
 /** Rounds of killing; a process may have started a child meanwhile. */
 const MAX_ROUNDS = 100;
 /** The delay between two rounds. */
-const ROUND_MS = 5;
+const ROUND_DELAY_MS = 5;
 /** How often an environment is read while its process is in `execve`. */
 const MAX_ENVIRON_READS = 20;
 /** PF_KTHREAD among the flags of a process. */
@@ -112,12 +112,12 @@ export async function killMarked(mark: string, signal: AbortSignal, proc = "/pro
     for (const { pid } of left) kill(pid);
     if (left.length === 0 || signal.aborted) break;
     try {
-      await delay(ROUND_MS, signal);
+      await delay(ROUND_DELAY_MS, signal);
     } catch {
       // Scan once more, to report what is left.
     }
   }
-  return left.map(called);
+  return left.map(describeProcess);
 }
 
 /**
@@ -140,7 +140,7 @@ export async function killSession(leader: number): Promise<void> {
     const left = (await processes("", "/proc").catch(() => [])).filter(({ session }) => session === leader);
     if (left.length === 0) return;
     for (const { pid } of left) kill(pid);
-    await delay(ROUND_MS, new AbortController().signal);
+    await delay(ROUND_DELAY_MS, new AbortController().signal);
   }
 }
 
@@ -148,7 +148,7 @@ export async function killSession(leader: number): Promise<void> {
 export async function marked(mark: string, signal: AbortSignal, proc = "/proc"): Promise<string[]> {
   signal.throwIfAborted();
   if (Deno.build.os === "windows") return inJob(mark);
-  return belonging(await processes(mark, proc), Deno.pid).map(called);
+  return belonging(await processes(mark, proc), Deno.pid).map(describeProcess);
 }
 
 /** Returns the id of a process that {@linkcode marked} has listed. */
@@ -160,13 +160,13 @@ export function pidOf(listed: string): number {
 export const CGROUPS: Cgroups = {
   async members(mark) {
     const rows = belonging(await processes(mark, "/proc"), Deno.pid);
-    const all = rows.map(called);
+    const all = rows.map(describeProcess);
     if (cgroupOf(mark) === undefined) return { all, outside: undefined };
     const inside = inCgroup(mark);
     const missing = rows.filter(({ pid }) => !inside.includes(pid));
     // A process that has exited in the meantime is missing from the cgroup too, so check that it still exists.
     const outside = await Promise.all(missing.map(({ pid }) => row(pid, "/proc")));
-    return { all, outside: missing.filter((_, at) => outside[at]).map(called) };
+    return { all, outside: missing.filter((_, at) => outside[at]).map(describeProcess) };
   },
   kill: killCgroup,
   async terminate(mark) {
@@ -183,25 +183,25 @@ export const CGROUPS: Cgroups = {
   removeEmpty: removeEmptyCgroups,
 };
 
-function called({ name, pid }: ProcessRow): string {
+function describeProcess({ name, pid }: ProcessRow): string {
   return `${name} (process ${pid})`;
 }
 
 /** A process with the marks in its environment. */
 type Row = Omit<ProcessRow, "marked"> & { marks: string[] };
 
-const readOwn = sharedRead(() => readAll("/proc"));
+const readProcShared = sharedRead(() => readAll("/proc"));
 const NEVER = new AbortController().signal;
 
 async function processes(mark: string, proc: string): Promise<ProcessRow[]> {
-  const rows = await (proc === "/proc" ? readOwn(NEVER) : readAll(proc));
+  const rows = await (proc === "/proc" ? readProcShared(NEVER) : readAll(proc));
   // The cgroup is read last, to catch the child of a daemon that forked and exited during the scan of /proc.
   const inside = new Set(inCgroup(mark));
   const known = new Set(rows.map(({ pid }) => pid));
-  const young = [...inside].filter((pid) => !known.has(pid)).map(async (pid) =>
+  const newlyFound = [...inside].filter((pid) => !known.has(pid)).map(async (pid) =>
     await row(pid, proc) ?? { pid, name: "a program", parent: 0, session: 0, marks: [] }
   );
-  const all: Row[] = [...rows, ...await Promise.all(young)];
+  const all: Row[] = [...rows, ...await Promise.all(newlyFound)];
   return all.map(({ marks, ...row }) => ({ ...row, marked: inside.has(row.pid) || marks.includes(mark) }));
 }
 
@@ -209,8 +209,8 @@ async function readAll(proc: string): Promise<Row[]> {
   const pids: number[] = [];
   for await (const { name } of Deno.readDir(proc)) if (/^\d+$/.test(name)) pids.push(Number(name));
   const rows: (Row | undefined)[] = [];
-  for (let from = 0; from < pids.length; from += AT_ONCE) {
-    rows.push(...await Promise.all(pids.slice(from, from + AT_ONCE).map((pid) => row(pid, proc))));
+  for (let from = 0; from < pids.length; from += READ_CONCURRENCY) {
+    rows.push(...await Promise.all(pids.slice(from, from + READ_CONCURRENCY).map((pid) => row(pid, proc))));
   }
   return rows.filter((each) => each !== undefined);
 }

@@ -15,7 +15,7 @@ import { access, cp, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { FORM, useScriptsIn } from "../base/own_command.ts";
-import { secondName } from "./windows/second_name.ts";
+import { copyExecutable } from "./windows/second_name.ts";
 
 /** The prefix of the names; a fingerprint of the file follows. */
 const PREFIX = "running-";
@@ -49,7 +49,7 @@ export async function keepOwnProgram(
   try {
     if (FORM === "package") await keepScripts(join(directory, SCRIPTS));
     if (kept !== undefined || !needed) return undefined;
-    if (Deno.build.os === "windows") return void (kept = await secondName(directory, "running"));
+    if (Deno.build.os === "windows") return void (kept = await copyExecutable(directory, "running"));
     const { dev, ino } = await Deno.stat(exe);
     const path = await Deno.readLink(exe);
     const inDirectory = join(directory, `${PREFIX}${dev}-${ino}`);
@@ -59,14 +59,14 @@ export async function keepOwnProgram(
     const ownPrefix = `.baton-${PREFIX}${owner}-`;
     const beside = join(dirname(path), `${ownPrefix}${dev}-${ino}`);
     await removeOthers(beside, ownPrefix).catch(() => {});
-    const ways: (readonly [place: string, make: () => Promise<void>])[] = [
+    const methods: (readonly [place: string, make: () => Promise<void>])[] = [
       [inDirectory, () => Deno.link(path, inDirectory)],
       [beside, () => Deno.link(path, beside)],
       [inDirectory, () => Deno.copyFile(exe, inDirectory)],
     ];
     let failure: string | undefined;
-    for (const [place, make] of ways) {
-      failure = await made(place, make, exe);
+    for (const [place, make] of methods) {
+      failure = await tryCreate(place, make, exe);
       if (failure !== undefined) continue;
       kept = place;
       return undefined;
@@ -87,20 +87,20 @@ async function keepScripts(copy: string): Promise<void> {
 }
 
 /** Removes the link or copy. */
-export async function letGoOfOwnProgram(): Promise<void> {
+export async function releaseOwnProgram(): Promise<void> {
   const path = kept;
   kept = undefined;
   if (path !== undefined) await Deno.remove(path).catch(() => {});
 }
 
 /** Creates a link or a copy. Returns the reason when it can't be used. */
-async function made(place: string, make: () => Promise<void>, exe: string): Promise<string | undefined> {
+async function tryCreate(place: string, make: () => Promise<void>, exe: string): Promise<string | undefined> {
   try {
     await Deno.remove(place).catch(() => {});
     await make();
-    const [of, runs] = await Promise.all([Deno.stat(place), Deno.stat(exe)]);
+    const [created, running] = await Promise.all([Deno.stat(place), Deno.stat(exe)]);
     // The file at the path may have been replaced meanwhile, so the result is compared with the running program.
-    if (of.size !== runs.size || (of.nlink! > 1 && of.ino !== runs.ino)) {
+    if (created.size !== running.size || (created.nlink! > 1 && created.ino !== running.ino)) {
       throw new Error(`${place} differs from the running executable`);
     }
     // This also fails on a `noexec` file system.

@@ -20,7 +20,7 @@ import os from "node:os";
 const OOM_EXEMPT = "-1000";
 const OWN_OOM_SCORE = "/proc/self/oom_score_adj";
 
-let ahead = false;
+let isRaised = false;
 let sharedPriority: number | undefined;
 let inheritedOomScore: string | undefined;
 
@@ -45,18 +45,18 @@ export function ordinaryOomScore(): string | undefined {
 }
 
 /** Raises the priority of this process. Returns false if it lacks the permission (root). */
-export function goAhead(): boolean {
-  ahead = set(0, os.constants.priority.PRIORITY_HIGH);
+export function raisePriority(): boolean {
+  isRaised = trySetPriority(0, os.constants.priority.PRIORITY_HIGH);
   // This thread waits for the runtime's helper threads, such as those of the garbage collector.
-  for (const thread of ahead ? threads() : []) set(thread, os.constants.priority.PRIORITY_HIGH);
+  for (const thread of isRaised ? threads() : []) trySetPriority(thread, os.constants.priority.PRIORITY_HIGH);
   // A session that the agent does not lead belongs to a user's terminal.
-  if (leadsSession()) takeSessionAhead(Deno.pid);
-  return ahead;
+  if (leadsSession()) raiseSessionPriority(Deno.pid);
+  return isRaised;
 }
 
 /** Gives the session of `pid` the agent's priority, if that has been raised. Never throws. */
-export function takeSessionAhead(pid: number): void {
-  if (!ahead || Deno.build.os !== "linux") return;
+export function raiseSessionPriority(pid: number): void {
+  if (!isRaised || Deno.build.os !== "linux") return;
   try {
     Deno.writeTextFileSync(`/proc/${pid}/autogroup`, String(os.constants.priority.PRIORITY_HIGH), { create: false });
   } catch {
@@ -77,7 +77,7 @@ export function sessionPriority(): number | undefined {
 
 /** Returns the increment for `nice` that gives a child of this thread ordinary priority. */
 export function niceToOrdinary(): number {
-  return ahead ? os.constants.priority.PRIORITY_NORMAL - os.getPriority(0) : 0;
+  return isRaised ? os.constants.priority.PRIORITY_NORMAL - os.getPriority(0) : 0;
 }
 
 function leadsSession(): boolean {
@@ -101,7 +101,7 @@ function threads(): number[] {
 }
 
 // Thread 0 is the calling thread, which also spawns the programs.
-function set(thread: number, priority: number): boolean {
+function trySetPriority(thread: number, priority: number): boolean {
   try {
     os.setPriority(thread, priority);
     return true;

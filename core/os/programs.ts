@@ -43,21 +43,21 @@ export function mustHoldProgram(): boolean {
 }
 
 /** A program that has been reported to the listeners. */
-export interface BegunProgram {
+export interface TrackedProgram {
   /** Resolves when all listeners have received the report. */
-  known: Promise<unknown>;
+  reported: Promise<unknown>;
   /** Records its end. */
   end(): void;
 }
 
 /** Records that a program has begun. */
-export function programBegun(pid: number): BegunProgram {
+export function trackProgram(pid: number): TrackedProgram {
   const mark = scopes.getStore()?.mark;
   const own = [...listeners].filter((listener) => mark !== undefined && listener.mark === mark);
   const notified = new Set(own.length > 0 ? own : listeners);
   running.set(pid, { mark: own[0]?.mark, notified });
   return {
-    known: Promise.allSettled([...notified].map((listener) => listener.begun(pid))),
+    reported: Promise.allSettled([...notified].map((listener) => listener.begun(pid))),
     end() {
       if (!running.delete(pid)) return;
       for (const listener of notified) if (listeners.has(listener)) listener.ended(pid);

@@ -10,7 +10,7 @@ import { Buffer } from "node:buffer";
 import { delay } from "../base/deadline.ts";
 import type { CommandLine } from "./exec.ts";
 import { marked } from "./marked_processes.ts";
-import { RELEASE_MS } from "./switch_lines.ts";
+import { RELEASE_TIMEOUT_MS } from "./switch_lines.ts";
 
 /** The release for one network path to another server. */
 export interface ReleasePacket {
@@ -23,7 +23,7 @@ export interface ReleasePacket {
 }
 
 /** The standard input of the hidden command, as JSON. */
-export interface ReleaseOrder {
+export interface ReleaseRequest {
   /** Nothing is sent while this machine has one of these addresses, or a process with the mark. */
   addresses: readonly string[];
   mark: string;
@@ -32,16 +32,16 @@ export interface ReleaseOrder {
 
 /** A release is not acknowledged, so it is sent several times. */
 const SEND_COUNT = 3;
-const APART_MS = 20;
+const INTERVAL_MS = 20;
 /** How often to check for remaining processes; those that were just killed may not have exited yet. */
 const MAX_PROCESS_CHECKS = 10;
 
 /** Runs the hidden command. Its argument lists commands that must succeed first, as JSON. Returns the exit status. */
 export async function main([checks = "[]"]: readonly string[]): Promise<number> {
-  const signal = AbortSignal.timeout(RELEASE_MS);
-  const order: ReleaseOrder = await new Response(Deno.stdin.readable).json();
+  const signal = AbortSignal.timeout(RELEASE_TIMEOUT_MS);
+  const request: ReleaseRequest = await new Response(Deno.stdin.readable).json();
   const passed = await Promise.all((JSON.parse(checks) as CommandLine[]).map((check) => succeeds(check, signal)));
-  return passed.every(Boolean) && await sendRelease(order, signal) ? 0 : 1;
+  return passed.every(Boolean) && await sendRelease(request, signal) ? 0 : 1;
 }
 
 async function succeeds([program, ...args]: CommandLine, signal: AbortSignal): Promise<boolean> {
@@ -50,14 +50,14 @@ async function succeeds([program, ...args]: CommandLine, signal: AbortSignal): P
 }
 
 /** Sends the packets, unless something of the group is left. Returns whether it did. */
-async function sendRelease({ addresses, mark, packets }: ReleaseOrder, signal: AbortSignal): Promise<boolean> {
+async function sendRelease({ addresses, mark, packets }: ReleaseRequest, signal: AbortSignal): Promise<boolean> {
   if (Deno.networkInterfaces().some(({ address }) => addresses.includes(address))) return false;
   for (let attempt = 1; (await marked(mark, signal)).length > 0; attempt++) {
     if (attempt === MAX_PROCESS_CHECKS) return false;
-    await delay(APART_MS, signal);
+    await delay(INTERVAL_MS, signal);
   }
   for (let copy = 0; copy < SEND_COUNT; copy++) {
-    if (copy > 0) await delay(APART_MS, signal);
+    if (copy > 0) await delay(INTERVAL_MS, signal);
     // One path may be down.
     await Promise.allSettled(packets.map(send));
   }

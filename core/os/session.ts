@@ -67,8 +67,8 @@ export function startInSession(command: readonly [string, ...string[]], options:
     // Entering any directory other than the root may hang, so `env` does that in the child.
     const [own, enter] = cwd === undefined || cwd === "/" ? [defined({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
     const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
-    const born = entering(options.env, cgroup, oomScore, tag, held ? common.stdin : "");
-    const words = [...enter, ...born, ...lower, ...command];
+    const setup = setupPrefix(options.env, cgroup, oomScore, tag, held ? common.stdin : "");
+    const words = [...enter, ...setup, ...lower, ...command];
     child = new Deno.Command(tools.setsid, { ...common, ...own, ...held && { stdin: "piped" }, args: words }).spawn();
     isHeld = held;
   }
@@ -88,7 +88,7 @@ export function startInSession(command: readonly [string, ...string[]], options:
 }
 
 /** Returns the command prefix that sets a program's cgroup, OOM score, tag and priority before it can fork. */
-function entering(
+function setupPrefix(
   env: Readonly<Record<string, string>>,
   cgroup = "",
   oomScore = "",
@@ -98,8 +98,8 @@ function entering(
   const priority = sessionPriority();
   if (cgroup === "" && oomScore === "" && priority === undefined && hold === "") return [];
   // Shells other than bash drop variables whose names are not valid shell identifiers.
-  const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
-  const shell = isOdd && existsSync("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"];
+  const hasInvalidNames = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
+  const shell = hasInvalidNames && existsSync("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"];
   return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore, String(tag ?? ""), String(priority ?? ""), hold];
 }
 
@@ -117,13 +117,13 @@ export function startError(
   program: string,
   cwd?: string,
 ): Error | undefined {
-  const [, tool, complaint = ""] = stdout === "" && /^(?:\S*\/)?(env|nice): (.*)\n$/.exec(stderr) || [];
-  if (tool === "env") return status === NO_DIRECTORY && cwd !== undefined ? new Error(complaint) : undefined;
+  const [, tool, errorText = ""] = stdout === "" && /^(?:\S*\/)?(env|nice): (.*)\n$/.exec(stderr) || [];
+  if (tool === "env") return status === NO_DIRECTORY && cwd !== undefined ? new Error(errorText) : undefined;
   // The program may run a `nice` of its own. A name with unusual characters is escaped, and can't be compared.
-  const named = /[^\w./+-]/.test(program) || complaint.split(/[^\w./+-]+/).includes(program);
+  const named = /[^\w./+-]/.test(program) || errorText.split(/[^\w./+-]+/).includes(program);
   if (tool === undefined || !named) return undefined;
-  if (status === NOT_FOUND) return new Deno.errors.NotFound(complaint);
-  return status === NOT_EXECUTABLE ? new Deno.errors.PermissionDenied(complaint) : undefined;
+  if (status === NOT_FOUND) return new Deno.errors.NotFound(errorText);
+  return status === NOT_EXECUTABLE ? new Deno.errors.PermissionDenied(errorText) : undefined;
 }
 
 function findTools(): NonNullable<typeof tools> | null {

@@ -82,4 +82,4 @@ function line(text: string): string {
  * The timeout of the command that sends the release. It starts a runtime, which may take longer than a short stop time.
  * A later release would do no harm, but would hardly beat the detection time.
  */
-export const RELEASE_MS = 8_000;
+export const RELEASE_TIMEOUT_MS = 8_000;

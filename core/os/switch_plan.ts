@@ -81,13 +81,13 @@ export function entriesOf({ resources }: SwitchPlan): SwitchEntry[] {
       ...one,
       resource,
       stop,
-      shown: stop ? shown(stop, one) : "",
+      shown: stop ? displayName(stop, one) : "",
       awaitsProcesses: one.programs === true && !one.keepsLeftovers && at === all.length - 1,
     }))
   );
 }
 
-function shown(command: Command, { programs, input }: SwitchResource): string {
+function displayName(command: Command, { programs, input }: SwitchResource): string {
   if (input !== undefined) return "deactivate";
   const start = command.findIndex((word) => word !== "env" && !word.includes("="));
   const [program = "", flag, , name] = start < 0 ? [] : command.slice(start);

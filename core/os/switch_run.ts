@@ -14,7 +14,7 @@ import { type AgentReport, fireSwitch, type SwitchFiring } from "../cluster/stop
 import { type CommandLine, exec, type ExecOptions } from "./exec.ts";
 import { uptimeMs } from "./machine_facts.ts";
 import { MARK_VARIABLE, RESOURCE_VARIABLE } from "./marked_processes.ts";
-import { DOWN, RELEASE_MS, TICK_MS } from "./switch_lines.ts";
+import { DOWN, RELEASE_TIMEOUT_MS, TICK_MS } from "./switch_lines.ts";
 import {
   entriesOf,
   type LastResort,
@@ -26,7 +26,7 @@ import {
 
 const POLL_MS = 50;
 /** The timeout for the final write of the PID file. */
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 /** The statuses that a shell reports for a command that was killed, or could not be started. */
 const [KILLED, NOT_STARTED] = [137, 127];
 
@@ -63,7 +63,7 @@ export interface SwitchMachine {
   /** Kills the processes of a mark without waiting for their exit. Returns whether that has worked. */
   killProcesses(mark: string, signal: AbortSignal): boolean | Promise<boolean>;
   /** Reboots or shuts down the machine. `reason` has the lines that explain why. */
-  endMachine(lastResort: LastResort, reason: string[]): Promise<void>;
+  takePowerAction(lastResort: LastResort, reason: string[]): Promise<void>;
   report?(progress: SwitchProgress): void;
 }
 
@@ -100,7 +100,7 @@ export class SwitchRun {
    */
   async fire(): Promise<boolean> {
     const { plan: { overtimeMs, pidFile }, state, signal } = this;
-    let isDown = await this.#follow();
+    let isDown = await this.#runRules();
     // Stop commands may have left processes too.
     isDown = await this.#step({ do: "reap-members" }, overtimeMs) && isDown;
     if (signal.aborted) await Promise.all(this.#steps);
@@ -109,14 +109,16 @@ export class SwitchRun {
     const { release } = this.plan;
     if (release && this.#failures.size === 0 && state.mayRelease()) {
       const { command, env, input: stdin } = release;
-      await withDeadline(signal, RELEASE_MS, (within) => exec(command, { env, stdin, signal: within })).catch(() => {});
+      await withDeadline(signal, RELEASE_TIMEOUT_MS, (within) => exec(command, { env, stdin, signal: within })).catch(
+        () => {},
+      );
     }
-    if (pidFile !== undefined) await atMost(DISK_MS, noteDown(pidFile, state.pid));
+    if (pidFile !== undefined) await atMost(DISK_TIMEOUT_MS, recordGroupDown(pidFile, state.pid));
     return true;
   }
 
   /** Runs the switch's rules to completion. Returns whether the group is down. */
-  async #follow(): Promise<boolean> {
+  async #runRules(): Promise<boolean> {
     const { plan, plan: { lastResort }, state, machine, signal } = this;
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const firing = fireSwitch({ ...plan, commands: this.#entries.length }, state, {
@@ -124,7 +126,7 @@ export class SwitchRun {
       after,
       run: (request, fenced, done) => this.#run(request, this.#entries, done, fenced),
       cleanUp: (budgetMs, done) => this.#cleanUp(budgetMs, done),
-      lastResort: lastResort && ((done) => void machine.endMachine(lastResort, this.#reason()).then(done, done)),
+      lastResort: lastResort && ((done) => void machine.takePowerAction(lastResort, this.#reason()).then(done, done)),
     }, resolve);
     const off = onAbort("the end of a switch", signal, () => {
       firing.cancel();
@@ -189,9 +191,9 @@ export class SwitchRun {
       fence: (name, how) =>
         how !== "freeze" && this.#fence(this.#entries[Number(name)]!, how) ? undefined : "it needs its commands",
       run: (step, { timeoutMs }, stepDone) => {
-        const work = this.#step(step, timeoutMs).then((is) => {
+        const work = this.#step(step, timeoutMs).then((succeeded) => {
           this.#steps.delete(work);
-          stepDone(is ? undefined : { message: step.do });
+          stepDone(succeeded ? undefined : { message: step.do });
         });
         this.#steps.add(work);
       },
@@ -225,10 +227,12 @@ export class SwitchRun {
   /** Returns whether a step has succeeded. Never rejects. */
   #step(step: StopStep, timeoutMs: number): Promise<boolean> {
     if (this.signal.aborted) return Promise.resolve(false);
-    return withDeadline(this.signal, Math.max(1, timeoutMs), (signal) => this.#take(step, signal)).catch(() => false);
+    return withDeadline(this.signal, Math.max(1, timeoutMs), (signal) => this.#execute(step, signal)).catch(() =>
+      false
+    );
   }
 
-  async #take(step: StopStep, signal: AbortSignal): Promise<boolean> {
+  async #execute(step: StopStep, signal: AbortSignal): Promise<boolean> {
     const { plan: { mark }, machine } = this;
     const entry = this.#entries["resource" in step ? Number(step.resource) : 0]!;
     const hasProcesses = async (of?: SwitchEntry): Promise<boolean> =>
@@ -326,6 +330,6 @@ function after(ms: number, then: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-async function noteDown(file: string, pid: number): Promise<void> {
+async function recordGroupDown(file: string, pid: number): Promise<void> {
   if (Number(await Deno.readTextFile(file)) === pid) await Deno.writeTextFile(file, DOWN, { create: false });
 }

@@ -12,7 +12,7 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { checked } from "./exec.ts";
 
 /** The directories of the devices and of their sysfs attributes. */
-export interface WatchdogPlaces {
+export interface WatchdogPaths {
   dev: string;
   sys: string;
   /** The program that sets a timeout. */
@@ -20,7 +20,7 @@ export interface WatchdogPlaces {
 }
 
 /** The paths on Linux. */
-const WATCHDOG_PLACES: WatchdogPlaces = { dev: "/dev", sys: "/sys/class/watchdog", wdctl: "wdctl" };
+const WATCHDOG_PATHS: WatchdogPaths = { dev: "/dev", sys: "/sys/class/watchdog", wdctl: "wdctl" };
 
 /** The facts about a device that can be read without opening it. */
 export interface WatchdogFacts {
@@ -35,19 +35,19 @@ export interface WatchdogFacts {
 }
 
 /** The byte that feeds a device; anything but `V`. */
-const FOOD = new TextEncoder().encode("\n");
+const KEEPALIVE = new TextEncoder().encode("\n");
 const STOP = new TextEncoder().encode("V");
 
 /** A watchdog device that is not open. */
 export class WatchdogDevice {
   readonly #path: string;
-  readonly #facts: string;
+  readonly #sysfsPath: string;
 
   /** `device` as in `/dev/watchdog` or `/dev/watchdog1`; the first is another name of `watchdog0`. */
-  constructor(readonly device: string, private readonly places: WatchdogPlaces = WATCHDOG_PLACES) {
+  constructor(readonly device: string, private readonly paths: WatchdogPaths = WATCHDOG_PATHS) {
     const name = basename(device);
-    this.#path = join(places.dev, name);
-    this.#facts = join(places.sys, name === "watchdog" ? "watchdog0" : name);
+    this.#path = join(paths.dev, name);
+    this.#sysfsPath = join(paths.sys, name === "watchdog" ? "watchdog0" : name);
   }
 
   /** Throws a {@linkcode Fault} when the device does not exist or its attributes can't be read. */
@@ -61,18 +61,22 @@ export class WatchdogDevice {
           "cluster.yaml",
       });
     }
-    const seconds = Number(await this.#fact("timeout") || NaN);
+    const seconds = Number(await this.#readAttribute("timeout") || NaN);
     if (!Number.isFinite(seconds) || seconds <= 0) {
-      throw new Fault(FAULT_CODES.internal, `the timeout of ${this.device} can't be read from ${this.#facts}/timeout`, {
-        symptom: "safeguard-failed",
-        remedy: "use a kernel with CONFIG_WATCHDOG_SYSFS, or remove `watchdog` from cluster.yaml",
-      });
+      throw new Fault(
+        FAULT_CODES.internal,
+        `the timeout of ${this.device} can't be read from ${this.#sysfsPath}/timeout`,
+        {
+          symptom: "safeguard-failed",
+          remedy: "use a kernel with CONFIG_WATCHDOG_SYSFS, or remove `watchdog` from cluster.yaml",
+        },
+      );
     }
     return {
       timeoutMs: seconds * 1_000,
-      active: await this.#fact("state") === "active",
-      noWayOut: await this.#fact("nowayout") === "1",
-      identity: await this.#fact("identity") || "unknown driver",
+      active: await this.#readAttribute("state") === "active",
+      noWayOut: await this.#readAttribute("nowayout") === "1",
+      identity: await this.#readAttribute("identity") || "unknown driver",
     };
   }
 
@@ -82,7 +86,7 @@ export class WatchdogDevice {
    */
   async setTimeout(ms: number, signal: AbortSignal): Promise<void> {
     const seconds = String(Math.max(1, Math.round(ms / 1_000)));
-    await checked([this.places.wdctl, "-s", seconds, this.#path], { env: { LC_ALL: "C" }, signal });
+    await checked([this.paths.wdctl, "-s", seconds, this.#path], { env: { LC_ALL: "C" }, signal });
   }
 
   /** Opens the device, which starts the watchdog. */
@@ -107,9 +111,9 @@ export class WatchdogDevice {
     }
   }
 
-  async #fact(name: string): Promise<string> {
+  async #readAttribute(name: string): Promise<string> {
     try {
-      return (await Deno.readTextFile(join(this.#facts, name))).trim();
+      return (await Deno.readTextFile(join(this.#sysfsPath, name))).trim();
     } catch {
       return "";
     }
@@ -122,7 +126,7 @@ export class OpenWatchdog {
 
   /** Restarts the timeout. Synchronous: the write is done when it returns. */
   feed(): void {
-    this.file.writeSync(FOOD);
+    this.file.writeSync(KEEPALIVE);
   }
 
   /** Stops the watchdog, if the driver allows it. */

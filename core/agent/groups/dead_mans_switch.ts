@@ -77,7 +77,7 @@ import { inStopOrder } from "../../cluster/stopping/stop_plan.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { CommandLine } from "../../os/exec.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
-import type { ReleaseOrder, ReleasePacket } from "../../os/send_release.ts";
+import type { ReleasePacket, ReleaseRequest } from "../../os/send_release.ts";
 import type { SwitchResource } from "../../os/switch_plan.ts";
 import type { StopCommands } from "../../plugin/contract.ts";
 import { isDropIn, stopCommandsOf, traitsOf } from "../../plugin/stop_plan.ts";
@@ -623,7 +623,7 @@ function releaseOf(
   return {
     command: ownCommand([RELEASE_COMMAND]),
     env: defined({ DENO_DIR: Deno.env.get("DENO_DIR") }),
-    input: JSON.stringify({ addresses, mark, packets } satisfies ReleaseOrder),
+    input: JSON.stringify({ addresses, mark, packets } satisfies ReleaseRequest),
   };
 }
 

@@ -27,7 +27,7 @@ export async function main([directory = "", event = "", argument]: readonly stri
     memory: new Map(),
     exec: (command) => exec(command, { signal }),
     isRunning: (pid) => programOf(pid) !== undefined,
-    startApart: async (command) => void await spawn(command, { env: commonEnvironment(), apart: true }),
+    startApart: async (command) => void await spawn(command, { env: commonEnvironment(), detached: true }),
   };
   try {
     return await help(parts, event, argument);

@@ -15,9 +15,9 @@ import { basename, join } from "node:path";
 import { thaw } from "./freezer.ts";
 import { marksIn, readLogins } from "./logins.ts";
 
-export const TOP = "baton-groups";
+export const GROUPS_CGROUP = "baton-groups";
 /** The suffix of a resource's cgroup, which no kernel file has. */
-const RESOURCE_ENDING = ".resource";
+const RESOURCE_SUFFIX = ".resource";
 
 let mounted: string | null | undefined;
 
@@ -39,7 +39,7 @@ export function cgroupOf(mark: string): string | undefined {
   const [, group, resource] = /^:([\w-]+):([^/\n]*)$/.exec(mark) ?? [];
   const mount = mountPoint();
   if (mount === undefined || group === undefined) return undefined;
-  return join(mount, TOP, group, resource ? `${resource}${RESOURCE_ENDING}` : "");
+  return join(mount, GROUPS_CGROUP, group, resource ? `${resource}${RESOURCE_SUFFIX}` : "");
 }
 
 /** Returns the cgroups of the login sessions that processes with this mark have opened. */
@@ -100,7 +100,7 @@ function isPaused(cgroup: string): boolean {
 export async function removeEmptyCgroups(mark?: string): Promise<void> {
   const mount = mountPoint();
   if (mount === undefined) return;
-  const cgroups = mark === undefined ? childrenOf(join(mount, TOP)) : [cgroupOf(mark) ?? []].flat();
+  const cgroups = mark === undefined ? childrenOf(join(mount, GROUPS_CGROUP)) : [cgroupOf(mark) ?? []].flat();
   for (const cgroup of cgroups) {
     // A service that runs may keep empty cgroups of its own below that of its resource.
     for (const resource of childrenOf(cgroup)) if (!isPopulated(resource)) await remove(resource);

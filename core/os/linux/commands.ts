@@ -45,7 +45,7 @@ export function showNeighbour(nic: string, ip: string): CommandLine {
 }
 
 /** Makes the kernel resolve `ip` on `nic`, as it would before sending a packet there. */
-export function askForNeighbour(nic: string, ip: string): CommandLine {
+export function resolveNeighbour(nic: string, ip: string): CommandLine {
   return ["ip", "neigh", "replace", ip, "dev", nic, "nud", "none", "use"];
 }
 
@@ -71,13 +71,13 @@ export function startUnits(units: readonly string[]): CommandLine {
 }
 
 /** Stops units and waits for them. With `ignoresDependencies`, they neither wait for nor stop other units. */
-export function stopUnits(units: readonly string[], atOnce: boolean): CommandLine {
-  return ["systemctl", "stop", ...atOnce ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];
+export function stopUnits(units: readonly string[], ignoresDependencies: boolean): CommandLine {
+  return ["systemctl", "stop", ...ignoresDependencies ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];
 }
 
 /** Queues the stop of units, as {@linkcode stopUnits} does, and does not wait. */
-export function queueStop(units: readonly string[], atOnce: boolean): CommandLine {
-  return ["systemctl", "--no-block", ...stopUnits(units, atOnce).slice(1)];
+export function queueStop(units: readonly string[], ignoresDependencies: boolean): CommandLine {
+  return ["systemctl", "--no-block", ...stopUnits(units, ignoresDependencies).slice(1)];
 }
 
 /** Sends SIGKILL to all processes of units. */

@@ -48,7 +48,7 @@ export function isFrozen(cgroup: string): boolean {
 }
 
 /** Returns whether `moveToFrozenChild` has left a frozen child in a cgroup. */
-export function isSecured(cgroup: string): boolean {
+export function hasFrozenChild(cgroup: string): boolean {
   return pausedChildren(cgroup).some(isFrozen);
 }
 
@@ -82,7 +82,7 @@ function isRunnable(thread: number): boolean {
 }
 
 /** Moves the processes of a frozen cgroup into frozen children. */
-export async function secure(cgroup: string, signal: AbortSignal): Promise<void> {
+export async function moveToFrozenChild(cgroup: string, signal: AbortSignal): Promise<void> {
   for (const parent of tree(cgroup).filter((one) => basename(one) !== PAUSED_CHILD)) {
     const child = join(parent, PAUSED_CHILD);
     for (let round = 0, pids; round < ROUNDS && (pids = ids(parent, "cgroup.procs")).length > 0; round++) {

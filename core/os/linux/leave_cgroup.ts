@@ -23,7 +23,7 @@ import {
 } from "./process_cgroups.ts";
 
 /** The timeout for systemd. */
-const SYSTEMD_MS = 2_000;
+const SYSTEMD_TIMEOUT_MS = 2_000;
 /** The interval between checks whether the process has moved. */
 const POLL_INTERVAL_MS = 20;
 /**
@@ -45,7 +45,7 @@ export interface CgroupParts {
 }
 
 /** A cgroup in one of the hierarchies that service managers use. */
-interface Place {
+interface CgroupLocation {
   hierarchy: Hierarchy;
   /** The mount point of the hierarchy. */
   mount: string;
@@ -67,12 +67,12 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
   await write(join(proc, String(pid), "oom_score_adj"), "-1000");
   const failures: string[] = [];
   const left = await Promise.all(
-    (await places(proc)).map(async (place) => {
-      const out = async () => !await isWithin(proc, pid, place);
-      for (const target of [place.mount, join(place.mount, dirname(place.path), SWITCH_NAME)]) {
-        if (target !== place.mount) await Deno.mkdir(target).catch(() => {});
+    (await ownLocations(proc)).map(async (location) => {
+      const hasLeft = async () => !await isWithin(proc, pid, location);
+      for (const target of [location.mount, join(location.mount, dirname(location.path), SWITCH_NAME)]) {
+        if (target !== location.mount) await Deno.mkdir(target).catch(() => {});
         const failure = await write(join(target, "cgroup.procs"), String(pid));
-        if (failure === undefined && await out()) return true;
+        if (failure === undefined && await hasLeft()) return true;
         failures.push(
           `moving the helper to the cgroup ${target} ${failure === undefined ? "had no effect" : `failed: ${failure}`}`,
         );
@@ -84,8 +84,8 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
   if ((parts.uid ?? Deno.uid()) !== 0) {
     failures.push("asking systemd to move the helper requires root");
   } else if (await Deno.stat(systemd).then(() => true, () => false)) {
-    const failure = await askSystemd(pid, await unitOf(proc), parts);
-    if (failure === undefined && await movedSoon(pid, proc)) return undefined;
+    const failure = await moveToScope(pid, await unitOf(proc), parts);
+    if (failure === undefined && await waitUntilMoved(pid, proc)) return undefined;
     failures.push(
       `asking systemd to move the helper ${failure === undefined ? "had no effect" : `failed: ${failure}`}`,
     );
@@ -95,9 +95,9 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
 }
 
 /** Waits until the process has left the agent's cgroups; systemd responds before it has moved the process. */
-async function movedSoon(pid: number, proc: string): Promise<boolean> {
-  for (const untilMs = performance.now() + SYSTEMD_MS; performance.now() < untilMs;) {
-    const still = await Promise.all((await places(proc)).map((place) => isWithin(proc, pid, place)));
+async function waitUntilMoved(pid: number, proc: string): Promise<boolean> {
+  for (const untilMs = performance.now() + SYSTEMD_TIMEOUT_MS; performance.now() < untilMs;) {
+    const still = await Promise.all((await ownLocations(proc)).map((location) => isWithin(proc, pid, location)));
     if (!still.includes(true)) return true;
     await delay(POLL_INTERVAL_MS, new AbortController().signal);
   }
@@ -117,7 +117,7 @@ async function ownCgroups(proc: string): Promise<{ rows: string; mounts: CgroupM
 }
 
 /** Returns the cgroups of this process, except those that are the root of the visible hierarchy. */
-async function places(proc: string): Promise<Place[]> {
+async function ownLocations(proc: string): Promise<CgroupLocation[]> {
   const { rows, mounts } = await ownCgroups(proc);
   return HIERARCHIES.flatMap((hierarchy) => {
     const name = cgroupIn(rows, hierarchy);
@@ -133,7 +133,7 @@ async function places(proc: string): Promise<Place[]> {
 }
 
 /** Returns true when `pid` is in this cgroup, or below it. */
-async function isWithin(proc: string, pid: number, { hierarchy, name }: Place): Promise<boolean> {
+async function isWithin(proc: string, pid: number, { hierarchy, name }: CgroupLocation): Promise<boolean> {
   const path = cgroupIn(await Deno.readTextFile(join(proc, String(pid), "cgroup")).catch(() => ""), hierarchy);
   return path !== undefined && isAtOrBelow(path, name);
 }
@@ -162,8 +162,8 @@ async function write(path: string, text: string): Promise<string | undefined> {
 }
 
 /** Asks systemd to put `pid` into a scope, which it stops after the agent at a shutdown of the machine. */
-async function askSystemd(pid: number, unit: string | undefined, parts: CgroupParts): Promise<string | undefined> {
-  const run = parts.run ?? ((command) => exec(command, { signal: AbortSignal.timeout(SYSTEMD_MS) }));
+async function moveToScope(pid: number, unit: string | undefined, parts: CgroupParts): Promise<string | undefined> {
+  const run = parts.run ?? ((command) => exec(command, { signal: AbortSignal.timeout(SYSTEMD_TIMEOUT_MS) }));
   const manager = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"];
   const properties = [
     ["PIDs", "au", "1", String(pid)],

@@ -13,14 +13,14 @@ import { announce, awaitDetection, notifyNeighbours, readNics, whoHas } from "./
 import { addressRemovals, dropAddress } from "./netlink.ts";
 import { canonicalIp, mayRedirect } from "./listeners.ts";
 import { parsePing } from "./ip_output.ts";
-import { KERNEL_DOOR, knockCommand, linuxPower, linuxPowerLines } from "./power.ts";
+import { linuxPowerCommands, linuxPowerSteps, SYSRQ_PATHS, sysRqCommand } from "./power.ts";
 import { machineFacts } from "../machine_facts.ts";
 import { readIfThere } from "../machine_files.ts";
 import { CGROUPS, killMarked, marked } from "../marked_processes.ts";
 import type { Nic, NicAddress } from "../machine_state.ts";
 import type { DeadMansSwitch, MachineFacts, Os, SwitchPlan } from "../os.ts";
 import { LinuxVolumes } from "./volumes.ts";
-import { endMachine } from "../power.ts";
+import { runPowerSteps } from "../power.ts";
 import { ProgramFence, whyNoProgramFence } from "./program_fence.ts";
 import { Supervisor } from "./supervisor.ts";
 import { Systemd } from "./systemd.ts";
@@ -166,11 +166,11 @@ export class LinuxOs extends Systemd implements Os {
   }
 
   async power(action: "shutdown" | "reboot", reason: string, withinMs: number): Promise<void> {
-    await endMachine(action, linuxPower(action, linuxPowerLines(action, reason), KERNEL_DOOR), withinMs);
+    await runPowerSteps(action, linuxPowerSteps(action, linuxPowerCommands(action, reason), SYSRQ_PATHS), withinMs);
   }
 
   powerCommands(action: "shutdown" | "reboot", reason: string): CommandLine[] {
-    return [...linuxPowerLines(action, reason), knockCommand(action, KERNEL_DOOR)];
+    return [...linuxPowerCommands(action, reason), sysRqCommand(action, SYSRQ_PATHS)];
   }
 
   killMarked(mark: string, signal: AbortSignal): Promise<string[]> {

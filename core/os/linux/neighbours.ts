@@ -37,7 +37,7 @@ export async function whoHas(nic: string, ip: string, timeoutMs: number, signal:
   // Without a link-local address, the kernel resolves an IPv6 neighbour only when it has a packet to send.
   await sendFrom(nic, ip, signal);
   // iproute2 before 5.16 rejects this command, but the packet has already triggered the query.
-  await exec(commands.askForNeighbour(nic, ip), { env: ENGLISH, signal });
+  await exec(commands.resolveNeighbour(nic, ip), { env: ENGLISH, signal });
   const untilMs = performance.now() + timeoutMs;
   // Back off quickly: a response comes immediately if at all, and each poll spawns a program.
   for (let intervalMs = POLL_INTERVAL_MS;; intervalMs *= 4) {

@@ -8,13 +8,13 @@ import { unitOf } from "./leave_cgroup.ts";
 import { SHUTDOWN } from "./unit_order.ts";
 
 /** The longest wait for systemd, in milliseconds. The groups keep running meanwhile. */
-const ASK_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 
 /** Returns whether systemd will start this agent again at once. False if that is not certain. */
 export async function isRestarting(): Promise<boolean> {
   const unit = await unitOf();
   if (unit === undefined) return false;
-  const options = { env: { LC_ALL: "C" }, signal: AbortSignal.timeout(ASK_MS) };
+  const options = { env: { LC_ALL: "C" }, signal: AbortSignal.timeout(QUERY_TIMEOUT_MS) };
   const result = await exec(["systemctl", "list-jobs", "--no-legend", "--full"], options).catch(() => undefined);
   return result?.status === 0 && hasRestartJob(result.stdout, unit);
 }

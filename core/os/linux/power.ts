@@ -10,7 +10,7 @@ import type { PowerStep } from "../power.ts";
 const ENGLISH = { LC_ALL: "C" };
 
 /** The kernel's SysRq trigger, and the paths that show whether this process is in a container. */
-export interface KernelDoor {
+export interface SysRqPaths {
   /** Accepts `b` (reboot) and `o` (off), and acts immediately. */
   trigger: string;
   /** The network namespaces of this process and of the machine's first process. They differ in a container. */
@@ -19,7 +19,7 @@ export interface KernelDoor {
 }
 
 /** The trigger of the real machine. */
-export const KERNEL_DOOR: KernelDoor = {
+export const SYSRQ_PATHS: SysRqPaths = {
   trigger: "/proc/sysrq-trigger",
   own: "/proc/self/ns/net",
   first: "/proc/1/ns/net",
@@ -31,7 +31,7 @@ export const KERNEL_DOOR: KernelDoor = {
  * waits a long time for processes that don't exit. The second calls the kernel immediately. The third does the same
  * where there is no systemd.
  */
-export function linuxPowerLines(action: "shutdown" | "reboot", reason: string): CommandLine[] {
+export function linuxPowerCommands(action: "shutdown" | "reboot", reason: string): CommandLine[] {
   const verb = action === "shutdown" ? "poweroff" : "reboot";
   const message = `--message=${reason.slice(0, 200)}`;
   return [
@@ -42,16 +42,16 @@ export function linuxPowerLines(action: "shutdown" | "reboot", reason: string): 
 }
 
 /** Returns a step for each of `lines`, followed by SysRq. */
-export function linuxPower(
+export function linuxPowerSteps(
   action: "shutdown" | "reboot",
   lines: readonly CommandLine[],
-  door: KernelDoor,
+  sysRq: SysRqPaths,
 ): PowerStep[] {
   const programs = lines.map((line): PowerStep => ({
     name: line.filter((word) => !word.startsWith("--message=")).join(" "),
-    take: async (signal) => void await checked(line, { env: ENGLISH, signal, spared: true }),
+    run: async (signal) => void await checked(line, { env: ENGLISH, signal, spared: true }),
   }));
-  return [...programs, { name: door.trigger, take: () => knock(action, door) }];
+  return [...programs, { name: sysRq.trigger, run: () => triggerSysRq(action, sysRq) }];
 }
 
 /**
@@ -59,15 +59,15 @@ export function linuxPower(
  * and the host must keep running. Nothing is synced to disk first, because a hanging disk may be the cause of the power
  * action.
  */
-async function knock(action: "shutdown" | "reboot", door: KernelDoor): Promise<void> {
-  const [own, first] = await Promise.all([Deno.readLink(door.own), Deno.readLink(door.first)]);
+async function triggerSysRq(action: "shutdown" | "reboot", sysRq: SysRqPaths): Promise<void> {
+  const [own, first] = await Promise.all([Deno.readLink(sysRq.own), Deno.readLink(sysRq.first)]);
   if (own !== first) {
     throw new Error(
       "refused, because this process has its own network namespace, as in a container, so SysRq " +
         "would take down the whole host",
     );
   }
-  const file = await Deno.open(door.trigger, { write: true });
+  const file = await Deno.open(sysRq.trigger, { write: true });
   try {
     await file.write(new TextEncoder().encode(action === "shutdown" ? "o" : "b"));
   } finally {
@@ -79,7 +79,7 @@ async function knock(action: "shutdown" | "reboot", door: KernelDoor): Promise<v
  * Returns the equivalent of {@linkcode triggerSysRq} as a command for the dead man's switch. It uses only shell
  * built-ins.
  */
-export function knockCommand(action: "shutdown" | "reboot", { trigger, own, first }: KernelDoor): CommandLine {
+export function sysRqCommand(action: "shutdown" | "reboot", { trigger, own, first }: SysRqPaths): CommandLine {
   const script = '[ "$1" -ef "$2" ] && printf %s "$4" >"$3"';
   return ["sh", "-c", script, "knock", own, first, trigger, action === "shutdown" ? "o" : "b"];
 }

@@ -79,11 +79,13 @@ export class ProgramFence implements ServiceFence {
   async hold(signal: AbortSignal): Promise<string> {
     const [own, ...sessions] = this.#frozen;
     // Systemd thaws a session's cgroup before it stops the session.
-    for (const cgroup of sessions) await freezer.secure(cgroup, signal);
+    for (const cgroup of sessions) await freezer.moveToFrozenChild(cgroup, signal);
     for (let locksDueMs = 0;; await delay(KERNEL_POLL_MS, signal)) {
       const populated = this.#frozen.filter(freezer.isPopulated);
       if (populated.length === 0) return "the processes of the resource have exited, so it can no longer be resumed";
-      if (populated.some((cgroup) => !freezer.isFrozen(cgroup) || (cgroup !== own && !freezer.isSecured(cgroup)))) {
+      if (
+        populated.some((cgroup) => !freezer.isFrozen(cgroup) || (cgroup !== own && !freezer.hasFrozenChild(cgroup)))
+      ) {
         return "another program unfroze the resource's cgroup, so it could run without quorum";
       }
       if (loginsOf(this.mark).some((cgroup) => !sessions.includes(cgroup))) {

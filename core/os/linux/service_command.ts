@@ -13,12 +13,12 @@ export const SERVICE_ACTIONS = ["stop", "keep", "kill"] as const;
 export type ServiceAction = (typeof SERVICE_ACTIONS)[number];
 
 /** The path of the executable differs between processes, so a fixed prefix identifies the command. */
-function beginningOf(action: ServiceAction): CommandLine {
+function prefixOf(action: ServiceAction): CommandLine {
   return ["sh", "-c", 'exec "$@"', action === "kill" ? "kill-service" : "stop-service"];
 }
 
 export function serviceCommand(action: ServiceAction, service: string): CommandLine {
-  return [...beginningOf(action), ...ownCommand([SERVICE_COMMAND, action, service])];
+  return [...prefixOf(action), ...ownCommand([SERVICE_COMMAND, action, service])];
 }
 
 /** Parses a command from {@linkcode serviceCommand}; undefined for any other, and for a wrapped one. */
@@ -26,5 +26,5 @@ export function parseServiceCommand(command: CommandLine): { action: ServiceActi
   const [hidden, word, service] = command.slice(-3);
   const action = SERVICE_ACTIONS.find((one) => one === word);
   if (hidden !== SERVICE_COMMAND || action === undefined) return undefined;
-  return beginningOf(action).every((one, at) => one === command[at]) ? { action, service: service! } : undefined;
+  return prefixOf(action).every((one, at) => one === command[at]) ? { action, service: service! } : undefined;
 }

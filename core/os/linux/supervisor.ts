@@ -11,9 +11,9 @@
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { type ArmedSwitch, startDeadMansSwitch } from "../dead_mans_switch.ts";
 import { childEnvironment } from "../environment.ts";
-import { posixGuard } from "../guard_script.ts";
+import { shellSwitchProgram } from "../guard_script.ts";
 import { linesOf } from "../lines.ts";
-import { takeSessionAhead } from "../priority.ts";
+import { raiseSessionPriority } from "../priority.ts";
 import { startInSession } from "../session.ts";
 import type { SwitchPlan } from "../switch_plan.ts";
 import LAUNCH from "./launch_supervisor.sh" with { type: "text" };
@@ -24,15 +24,15 @@ import { SUPERVISOR_NAME, supervisorCommand } from "./supervisor_lines.ts";
  * The time within which a supervisor must read a plan that does not fit into its pipe. It may start late on a slow
  * machine.
  */
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 /** The longest time that a group's start waits for that. Its switch can start a supervisor by itself. */
-const INTRODUCE_MS = 2_000;
+const HANDSHAKE_TIMEOUT_MS = 2_000;
 /** The delay before a supervisor is replaced doubles from the first value to the second while new ones keep failing. */
-const [AGAIN_MS, MAX_AGAIN_MS] = [50, 10_000];
+const [RESTART_DELAY_MS, MAX_RESTART_DELAY_MS] = [50, 10_000];
 /** The operator is warned when this many replacements in a row have failed to start. */
 const TOLERATED_FAILURES = 3;
 
-type Leave = (pid: number) => Promise<string | undefined>;
+type LeaveCgroup = (pid: number) => Promise<string | undefined>;
 
 /** Arms the dead man's switches of one agent, and keeps a supervisor for them. */
 export class Supervisor {
@@ -42,29 +42,30 @@ export class Supervisor {
   /**
    * Each resolves when its switch has been sent the supervisor's process id, or when no supervisor could be started.
    */
-  readonly #introduced = new Map<ArmedSwitch, () => void>();
+  readonly #handshakes = new Map<ArmedSwitch, () => void>();
   #wake = (): void => {};
   /** Aborts when the last switch has exited. Undefined while there is none. */
   #needed: AbortController | undefined;
-  #kept: Promise<void> = Promise.resolve();
+  #restartLoop: Promise<void> = Promise.resolve();
 
   /** `leaveAgentCgroup` moves a process out of the agent's cgroup. */
-  constructor(private readonly leave: Leave = leaveCgroup) {}
+  constructor(private readonly leaveAgentCgroup: LeaveCgroup = leaveCgroup) {}
 
   async arm(plan: SwitchPlan): Promise<ArmedSwitch> {
-    const armed = await startDeadMansSwitch(posixGuard(plan), {
-      leave: this.leave,
-      reseal: (input) => this.#plans.has(armed) && this.#note(armed, { ...plan, release: { ...plan.release!, input } }),
+    const armed = await startDeadMansSwitch(shellSwitchProgram(plan), {
+      leaveCgroup: this.leaveAgentCgroup,
+      reseal: (input) =>
+        this.#plans.has(armed) && this.#queuePlan(armed, { ...plan, release: { ...plan.release!, input } }),
       ended: () => this.#forget(armed),
     });
-    const introduced = new Promise<void>((resolve) => this.#introduced.set(armed, resolve));
-    this.#note(armed, plan);
-    if (!this.#needed) this.#kept = this.#keep((this.#needed = new AbortController()).signal);
-    await atMost(INTRODUCE_MS, introduced);
+    const handshake = new Promise<void>((resolve) => this.#handshakes.set(armed, resolve));
+    this.#queuePlan(armed, plan);
+    if (!this.#needed) this.#restartLoop = this.#keepRunning((this.#needed = new AbortController()).signal);
+    await atMost(HANDSHAKE_TIMEOUT_MS, handshake);
     return armed;
   }
 
-  #note(armed: ArmedSwitch, plan: SwitchPlan): void {
+  #queuePlan(armed: ArmedSwitch, plan: SwitchPlan): void {
     this.#plans.set(armed, plan);
     this.#unsent.add(armed);
     this.#wake();
@@ -73,24 +74,24 @@ export class Supervisor {
   async #forget(armed: ArmedSwitch): Promise<void> {
     this.#plans.delete(armed);
     this.#unsent.delete(armed);
-    this.#introduced.get(armed)?.();
-    this.#introduced.delete(armed);
+    this.#handshakes.get(armed)?.();
+    this.#handshakes.delete(armed);
     if (this.#plans.size > 0) return;
     this.#needed?.abort();
     this.#needed = undefined;
     this.#wake();
-    await this.#kept;
+    await this.#restartLoop;
   }
 
-  async #keep(needed: AbortSignal): Promise<void> {
+  async #keepRunning(needed: AbortSignal): Promise<void> {
     for (let failures = 0;; failures++) {
       const failure = await this.#serve(needed, () => failures = 0).then(() => "", (error: Error) => error.message);
       if (needed.aborted) return;
-      for (const resolve of this.#introduced.values()) resolve();
+      for (const resolve of this.#handshakes.values()) resolve();
       if (failures >= TOLERATED_FAILURES) {
         for (const armed of this.#plans.keys()) armed.weaken(`${SUPERVISOR_NAME} can't be started: ${failure}`);
       }
-      if (!await elapsed(Math.min(AGAIN_MS * 2 ** failures, MAX_AGAIN_MS), needed)) return;
+      if (!await elapsed(Math.min(RESTART_DELAY_MS * 2 ** failures, MAX_RESTART_DELAY_MS), needed)) return;
     }
   }
 
@@ -98,8 +99,8 @@ export class Supervisor {
   async #serve(needed: AbortSignal, started: () => void): Promise<void> {
     await using running = new SupervisorProcess(needed, started);
     const pid = await running.pid();
-    takeSessionAhead(pid);
-    await this.leave(pid);
+    raiseSessionPriority(pid);
+    await this.leaveAgentCgroup(pid);
     for (const armed of this.#plans.keys()) this.#unsent.add(armed);
     while (!needed.aborted) {
       const [armed] = this.#unsent;
@@ -109,8 +110,8 @@ export class Supervisor {
       }
       this.#unsent.delete(armed);
       await running.send(`plan ${armed.pid} ${JSON.stringify(this.#plans.get(armed))}\n`);
-      await armed.introduce(pid);
-      this.#introduced.get(armed)?.();
+      await armed.setSupervisor(pid);
+      this.#handshakes.get(armed)?.();
     }
   }
 }
@@ -143,18 +144,18 @@ class SupervisorProcess {
   }
 
   pid(): Promise<number> {
-    return this.#inTime(this.#pid.promise);
+    return this.#withTimeout(this.#pid.promise);
   }
 
   async send(line: string): Promise<void> {
-    await this.#inTime(this.#pipe.write(new TextEncoder().encode(line)).catch(() => this.failure));
+    await this.#withTimeout(this.#pipe.write(new TextEncoder().encode(line)).catch(() => this.failure));
     this.#hasPlan = true;
   }
 
   /** Waits for `work`, and kills the supervisor if it times out. */
-  async #inTime<T>(work: Promise<T>): Promise<T> {
+  async #withTimeout<T>(work: Promise<T>): Promise<T> {
     const result = Promise.race([work, this.failure]);
-    if (await atMost(ANSWER_MS, result)) return await result;
+    if (await atMost(RESPONSE_TIMEOUT_MS, result)) return await result;
     this.#starter.kill();
     throw new Error("it does not answer");
   }
@@ -174,6 +175,9 @@ class SupervisorProcess {
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#hasPlan) this.#starter.kill();
     this.#closing.abort();
-    await atMost(ANSWER_MS, Promise.allSettled([this.#pipe.abort(), this.failure, this.#starter.child.status]));
+    await atMost(
+      RESPONSE_TIMEOUT_MS,
+      Promise.allSettled([this.#pipe.abort(), this.failure, this.#starter.child.status]),
+    );
   }
 }

@@ -26,7 +26,7 @@ import { ownProgram } from "../own_program.ts";
 /** The name of the supervisor in the process list. Like that of a switch, it must not contain "baton". */
 export const SUPERVISOR_NAME = "stop-supervisor";
 /** The pipe from which the supervisor reads the `fire` lines of the switches (`launch_supervisor.sh`). */
-export const ORDERS_PIPE = "/proc/self/fd/4";
+export const FIRE_PIPE = "/proc/self/fd/4";
 /** The argument of a supervisor that serves only the switch that has started it. */
 export const FOR_ONE_SWITCH = "once";
 

@@ -18,7 +18,7 @@ import { Systemd } from "./systemd.ts";
 import { rehearseKill, tryEach } from "./unit_fence.ts";
 
 const NEVER = new AbortController().signal;
-const WARM_UP_MS = 5_000;
+const WARM_UP_TIMEOUT_MS = 5_000;
 
 export class SupervisorMachine implements SwitchMachine {
   /** For each resource, a service manager that knows its units. */
@@ -57,7 +57,7 @@ export class SupervisorMachine implements SwitchMachine {
    * Does nothing: the dead man's switch takes the power action, because it has the same deadline and outlives a
    * supervisor.
    */
-  endMachine(): Promise<void> {
+  takePowerAction(): Promise<void> {
     return Promise.resolve();
   }
 
@@ -66,7 +66,7 @@ export class SupervisorMachine implements SwitchMachine {
     tryEach(["0.0.0.0"], hasHostAddress);
     cgroupOf(":none:");
     rehearseKill();
-    await exec(["true"], { signal: AbortSignal.timeout(WARM_UP_MS) }).catch(() => {});
+    await exec(["true"], { signal: AbortSignal.timeout(WARM_UP_TIMEOUT_MS) }).catch(() => {});
   }
 
   #managerOf({ resource, fenceFile }: SwitchEntry): Systemd {

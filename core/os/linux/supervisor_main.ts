@@ -19,7 +19,7 @@ import type { SwitchPlan } from "../switch_plan.ts";
 import { type SwitchProgress, SwitchRun, type SwitchState } from "../switch_run.ts";
 import { removeEmptyCgroups } from "./cgroups.ts";
 import { keepCodeResident } from "./resident.ts";
-import { FOR_ONE_SWITCH, ORDERS_PIPE, SUPERVISOR_NAME } from "./supervisor_lines.ts";
+import { FIRE_PIPE, FOR_ONE_SWITCH, SUPERVISOR_NAME } from "./supervisor_lines.ts";
 import { SupervisorMachine } from "./supervisor_machine.ts";
 
 /** The interval at which a stop checks that its switch is still alive. */
@@ -29,7 +29,7 @@ const NEVER = new AbortController().signal;
 /** The plans by the process ids of their switches. */
 const plans = new Map<number, SwitchPlan>();
 /** The `fire` requests that have arrived before their plans. */
-const orders = new Map<number, string>();
+const fireRequests = new Map<number, string>();
 const runs = new Set<Promise<unknown>>();
 
 /** Runs the hidden command. Returns the exit status. */
@@ -39,7 +39,7 @@ export async function main([role]: readonly string[]): Promise<number> {
   sharePriority();
   // An error in one group must not end the stops of the others.
   for (const type of ["error", "unhandledrejection"]) addEventListener(type, (event) => event.preventDefault());
-  if (role === FOR_ONE_SWITCH) await follow(Deno.stdin.readable);
+  if (role === FOR_ONE_SWITCH) await readCommands(Deno.stdin.readable);
   else await serve();
   await Promise.all(runs);
   return 0;
@@ -49,32 +49,35 @@ export async function main([role]: readonly string[]): Promise<number> {
 async function serve(): Promise<void> {
   keepCodeResident();
   // Keeps the pipe open while the agent is alive, so that it does not reach EOF when there is no switch.
-  const keeper = new PipeEnd(ORDERS_PIPE, constants.O_WRONLY);
-  const switches = await Deno.open(ORDERS_PIPE);
-  const following = [follow(switches.readable), follow(Deno.stdin.readable).then(() => keeper[Symbol.dispose]())];
+  const keepOpen = new PipeEnd(FIRE_PIPE, constants.O_WRONLY);
+  const switches = await Deno.open(FIRE_PIPE);
+  const readers = [
+    readCommands(switches.readable),
+    readCommands(Deno.stdin.readable).then(() => keepOpen[Symbol.dispose]()),
+  ];
   await rehearse();
   attempt(() => Deno.stdout.writeSync(new TextEncoder().encode("ready\n")));
-  await Promise.all(following);
+  await Promise.all(readers);
 }
 
-async function follow(stream: ReadableStream<Uint8Array>): Promise<void> {
+async function readCommands(stream: ReadableStream<Uint8Array>): Promise<void> {
   for await (const line of linesOf(stream)) {
     const [, word, pid, rest = ""] = /^(\w+) (\d+) (.*)$/s.exec(line) ?? [];
-    if (word === "fire") orders.set(Number(pid), rest);
+    if (word === "fire") fireRequests.set(Number(pid), rest);
     if (word === "plan") {
       for (const known of plans.keys()) if (!isAlive(known)) plans.delete(known);
       plans.set(Number(pid), Object.assign(plans.get(Number(pid)) ?? {}, JSON.parse(rest)));
     }
-    begin(Number(pid));
+    startStopIfReady(Number(pid));
   }
 }
 
-function begin(pid: number): void {
-  const [plan, order] = [plans.get(pid), orders.get(pid)];
-  if (plan === undefined || order === undefined) return;
-  orders.delete(pid);
+function startStopIfReady(pid: number): void {
+  const [plan, request] = [plans.get(pid), fireRequests.get(pid)];
+  if (plan === undefined || request === undefined) return;
+  fireRequests.delete(pid);
   if (!isAlive(pid)) return;
-  const run: Promise<unknown> = exclusively(pid, () => stopGroup(plan, stateOf(pid, order))).catch(() => {})
+  const run: Promise<unknown> = exclusively(pid, () => stopGroup(plan, stateOf(pid, request))).catch(() => {})
     .then(() => runs.delete(run));
   runs.add(run);
 }
@@ -91,8 +94,8 @@ async function exclusively(pid: number, work: () => Promise<void>): Promise<void
   while (isAlive(pid)) await elapsed(SWITCH_POLL_MS, NEVER);
 }
 
-function stateOf(pid: number, order: string): SwitchState {
-  const [deadline = 0, hurried, fenced, settled, ...down] = order.trim().split(" ").map(Number);
+function stateOf(pid: number, request: string): SwitchState {
+  const [deadline = 0, hurried, fenced, settled, ...down] = request.trim().split(" ").map(Number);
   return {
     pid,
     deadlineMs: TICK_MS * deadline,
@@ -149,7 +152,7 @@ async function rehearse(): Promise<void> {
   const plan: SwitchPlan = { group: "", resources: [resource], sharesMs: 1_000, overtimeMs: 1_000 };
   const machine = new SupervisorMachine(lineOf);
   await new SwitchRun(plan, stateOf(Deno.pid, "0 1 0 0"), machine).fire();
-  using lock = attempt(() => Deno.openSync(ORDERS_PIPE, { write: true }));
+  using lock = attempt(() => Deno.openSync(FIRE_PIPE, { write: true }));
   attempt(() => lock!.tryLockSync(true));
   using nowhere = new PipeEnd("/dev/null", constants.O_WRONLY);
   nowhere.write(`${isAlive(Deno.pid)}\n`);

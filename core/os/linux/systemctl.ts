@@ -38,6 +38,6 @@ export async function systemctlOutput(command: CommandLine, signal: AbortSignal)
 }
 
 /** Returns a function that queries units with `systemctl show`. */
-export function shower(signal: AbortSignal): ShowUnits {
+export function unitQuery(signal: AbortSignal): ShowUnits {
   return async (names) => parseUnits(await systemctlOutput(showUnits(names, UNIT_PROPERTIES), signal));
 }

@@ -23,7 +23,9 @@ import { parseServiceState } from "./ip_output.ts";
 import { processesOf } from "./freezer.ts";
 import { unitOf } from "./leave_cgroup.ts";
 import {
+  cachedUnitQuery,
   coreOf,
+  describeProcesses,
   familyFrom,
   healthOf,
   inStopOrder,
@@ -32,18 +34,16 @@ import {
   isUnchanged,
   loadedNames,
   mainProcessOf,
-  named,
-  showerWith,
   type Unit,
   vitalUnits,
   workingUnits,
 } from "./unit_family.ts";
 import { ownsPort } from "./listeners.ts";
 import { runningPackageManager } from "./package_manager.ts";
-import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
+import { systemctl, systemctlOutput, unitQuery } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
-import { keepKilling, killFenced, release, UnitFence, type UnitFenceState } from "./unit_fence.ts";
+import { keepKilling, killFenced, resumeUnits, UnitFence, type UnitFenceState } from "./unit_fence.ts";
 import { externalCgroupOf, extraCgroupsOf, predictedObstacle, processesOfUnits, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { publishedState } from "./fence_file.ts";
@@ -55,22 +55,22 @@ import { ExternalProcesses } from "./unit_external.ts";
 import { hasCrashed, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The intervals for polling the kernel and for polling systemd. */
-const [KERNEL_POLL_MS, ASK_MS] = [20, 200];
+const [KERNEL_POLL_MS, SYSTEMD_POLL_MS] = [20, 200];
 /** The longest wait for systemd to execute the program of a service that it already reports as started. */
-const EXEC_MS = 2_000;
+const EXEC_TIMEOUT_MS = 2_000;
 /** A start fails when systemd has had to restart the service this often. */
-const START_RESTARTS = 2;
+const MAX_START_RESTARTS = 2;
 /** A healthy service is queried again after this time, even if the kernel shows no change. */
-const KNOWN_MS = 30_000;
+const HEALTHY_CACHE_MS = 30_000;
 /** The steps around a start share one result from systemd for this long. */
-const RECENT_MS = 1_000;
+const RECENT_CACHE_MS = 1_000;
 /**
  * While a job runs, a result is reused for this multiple of the query's duration, up to a limit. On a slow machine, the
  * queries would otherwise take CPU time from the restart that they are watching.
  */
 const DURING_JOB = { times: 10, mostMs: 5_000 };
 /** Older log lines are not relevant to a failure. */
-const LOG_MS = 60_000;
+const LOG_MAX_AGE_MS = 60_000;
 /** The interval between checks for a starting service's listener is this fraction of the wait so far, within bounds. */
 const LISTENER_POLL = { share: 0.05, leastMs: 10, mostMs: 500 };
 /** The timeout for finding out whether the end of a unit was a crash, in milliseconds. */
@@ -81,7 +81,7 @@ const STOP_ATTEMPTS = 3;
 /** The service manager of Linux. */
 export class Systemd implements ServiceControl {
   /** The services that were healthy at the last query. */
-  readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
+  readonly #healthy = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
   readonly #external = new ExternalProcesses((name) => this.#isManaged(name));
   readonly #starts = new UnitStarts();
   /** The latest family of each service that is a resource. */
@@ -100,9 +100,9 @@ export class Systemd implements ServiceControl {
    * The last result, if it showed a job or a failure. Even a `fresh` check reuses it, so a recovery need not query
    * twice.
    */
-  readonly #unwell = new Map<string, { health: ServiceHealth; family: Unit[]; untilMs: number; isCrash?: true }>();
+  readonly #unhealthy = new Map<string, { health: ServiceHealth; family: Unit[]; untilMs: number; isCrash?: true }>();
   /** The query in flight for each service. Its monitors all fail at the same time, and share the result. */
-  readonly #asking = new Map<string, Promise<unknown>>();
+  readonly #queries = new Map<string, Promise<unknown>>();
   /**
    * For each unit, the latest invocation that a stop job is known to have ended. The journal may be too slow next time.
    */
@@ -135,7 +135,7 @@ export class Systemd implements ServiceControl {
     this.#manage(service);
     const fences = this.#fences.get(service) ?? new Map<string, UnitFence>();
     const fence = fences.get(mark) ?? new UnitFence(service, mark, {
-      show: (names, signal) => shower(signal)(names),
+      show: (names, signal) => unitQuery(signal)(names),
       family: async (signal) => {
         const family = await this.#withDropIns(service, await this.#recentFamily(service, signal), signal);
         // A service that an earlier agent has left paused must not be adopted as running.
@@ -162,29 +162,29 @@ export class Systemd implements ServiceControl {
   }
 
   async serviceHealth(service: string, signal: AbortSignal, { fresh } = { fresh: false }): Promise<ServiceHealth> {
-    for (let asking; (asking = this.#asking.get(service));) await until(asking, signal);
-    const asked = this.#health(service, signal, fresh).finally(() => this.#asking.delete(service));
-    this.#asking.set(service, asked.catch(() => {}));
-    return await asked;
+    for (let inFlight; (inFlight = this.#queries.get(service));) await until(inFlight, signal);
+    const query = this.#health(service, signal, fresh).finally(() => this.#queries.delete(service));
+    this.#queries.set(service, query.catch(() => {}));
+    return await query;
   }
 
   async #health(service: string, signal: AbortSignal, fresh: boolean): Promise<ServiceHealth> {
-    const askedMs = performance.now();
-    const unwell = this.#unwell.get(service);
-    const isReusable = fresh || unwell?.isCrash || unwell?.health.work !== undefined;
-    if (unwell && isReusable && askedMs < unwell.untilMs) return unwell.health;
-    const known = fresh ? undefined : this.#well.get(service);
+    const queriedMs = performance.now();
+    const unhealthy = this.#unhealthy.get(service);
+    const isReusable = fresh || unhealthy?.isCrash || unhealthy?.health.work !== undefined;
+    if (unhealthy && isReusable && queriedMs < unhealthy.untilMs) return unhealthy.health;
+    const known = fresh ? undefined : this.#healthy.get(service);
     const starts = await this.#starts.count((name) => this.#isManaged(name));
     if (
       known?.starts === starts && performance.now() < known.untilMs &&
       !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
     ) {
-      await this.#external.learn(targetsOf(known.vital), signal);
+      await this.#external.recordListeners(targetsOf(known.vital), signal);
       return known.health;
     }
-    this.#well.delete(service);
+    this.#healthy.delete(service);
     const family = await this.#familyOf(service, signal);
-    await this.#external.learn(targetsOf(vitalUnits(family)), signal);
+    await this.#external.recordListeners(targetsOf(vitalUnits(family)), signal);
     // On a standby, a process that runs outside its unit is left alone.
     if (this.#fencesOf(service).some(({ isRunning }) => isRunning)) {
       // A failure must not hide the state of the service. The stop tries again.
@@ -202,14 +202,19 @@ export class Systemd implements ServiceControl {
     }
     if (health.restarts < (this.#restartsBefore.get(service) ?? 0)) this.#restartsBefore.delete(service);
     health.restarts -= this.#restartsBefore.get(service) ?? 0;
-    this.#unwell.delete(service);
+    this.#unhealthy.delete(service);
     if (work !== undefined || health.state === "down") {
-      const restMs = work === undefined
+      const reuseMs = work === undefined
         ? 0
-        : Math.min(DURING_JOB.mostMs, DURING_JOB.times * (performance.now() - askedMs));
-      this.#unwell.set(service, { health, family, untilMs: performance.now() + Math.max(RECENT_MS, restMs) });
+        : Math.min(DURING_JOB.mostMs, DURING_JOB.times * (performance.now() - queriedMs));
+      this.#unhealthy.set(service, { health, family, untilMs: performance.now() + Math.max(RECENT_CACHE_MS, reuseMs) });
     } else if (health.state !== "changing") {
-      this.#well.set(service, { health, vital: vitalUnits(family), starts, untilMs: performance.now() + KNOWN_MS });
+      this.#healthy.set(service, {
+        health,
+        vital: vitalUnits(family),
+        starts,
+        untilMs: performance.now() + HEALTHY_CACHE_MS,
+      });
     }
     return health;
   }
@@ -226,21 +231,21 @@ export class Systemd implements ServiceControl {
   /** A graceful stop is left to the regular check: an administrator may be about to start the service again. */
   async #isCrash(service: string, signal: AbortSignal): Promise<boolean> {
     const { state, work } = await this.serviceHealth(service, signal);
-    const unwell = this.#unwell.get(service);
-    if (state !== "down" || work !== undefined || !unwell) return false;
-    if (!await hasCrashed(unwell.family, { hadStopJob: (unit) => hadStopJob(unit, signal) })) return false;
-    return unwell.isCrash = true;
+    const unhealthy = this.#unhealthy.get(service);
+    if (state !== "down" || work !== undefined || !unhealthy) return false;
+    if (!await hasCrashed(unhealthy.family, { hadStopJob: (unit) => hadStopJob(unit, signal) })) return false;
+    return unhealthy.isCrash = true;
   }
 
   serviceLog(unit: string, signal: AbortSignal): Promise<string> {
-    return lastLog(unit, LOG_MS, signal);
+    return lastLog(unit, LOG_MAX_AGE_MS, signal);
   }
 
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
     const core = coreOf(await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal));
     const extras = extraCgroupsOf(targetsOf(core));
     const own = await Promise.all(workingUnits(core).map((unit) => processesOfUnits([unit], extras)));
-    return own.some((pids) => pids.length === 0) ? [] : await named(await processesOfUnits(core, extras));
+    return own.some((pids) => pids.length === 0) ? [] : await describeProcesses(await processesOfUnits(core, extras));
   }
 
   async isServiceMasked(service: string): Promise<boolean> {
@@ -260,7 +265,7 @@ export class Systemd implements ServiceControl {
   }
 
   async selfStarts(service: string, signal: AbortSignal): Promise<SelfStarts> {
-    const by = await bootStarters(coreOf(await this.#familyOf(service, signal)), shower(signal));
+    const by = await bootStarters(coreOf(await this.#familyOf(service, signal)), unitQuery(signal));
     // A stop that is queued ends systemd's own restarts.
     return { atBoot: by.length > 0, afterFailure: false, by };
   }
@@ -269,7 +274,7 @@ export class Systemd implements ServiceControl {
     const agent = await unitOf();
     // A unit of a per-user manager can't be ordered against system units.
     if (agent === undefined || agent.startsWith("user@") || Deno.uid() !== 0) return;
-    const show = shower(signal);
+    const show = unitQuery(signal);
     const [[own], [former]] = await Promise.all([show([agent]), show([holdOf(service)])]);
     if (own === undefined || isDown(own)) return;
     if (former?.LoadState === "loaded") await systemctlOutput(commands.stopUnits([former.Id], true), signal);
@@ -278,7 +283,7 @@ export class Systemd implements ServiceControl {
   }
 
   async startService(service: string, signal: AbortSignal, listening?: ListenerWatch): Promise<void> {
-    this.#well.delete(service);
+    this.#healthy.delete(service);
     signal.throwIfAborted();
     for (const fence of this.#fencesOf(service)) fence.reset();
     const before = await this.#recentFamily(service, signal);
@@ -305,7 +310,7 @@ export class Systemd implements ServiceControl {
     const command = commands.startUnits([...triggers.map(({ Id }) => Id), service]);
     const jobEnded = new AbortController();
     const job = systemctl(command, signal, async () => {
-      const [unit] = await shower(signal)([service]);
+      const [unit] = await unitQuery(signal)([service]);
       return unit?.Job === "" && unit.InvocationID !== before[0]?.InvocationID;
     }).finally(() => jobEnded.abort());
     // If the search fails, the start only takes as long as its job.
@@ -319,19 +324,19 @@ export class Systemd implements ServiceControl {
       throw log && reason ? startFault(service, unit, reason, log) : commandFault(command, result);
     }
     let first: number | undefined;
-    for (;; await delay(ASK_MS, signal)) {
+    for (;; await delay(SYSTEMD_POLL_MS, signal)) {
       const family = await this.#familyOf(service, signal);
       const { state, unit = service, detail, restarts } = healthOf(family);
       first ??= restarts;
       this.#restartsBefore.set(service, restarts);
-      if (state === "down" || restarts - first >= START_RESTARTS) {
+      if (state === "down" || restarts - first >= MAX_START_RESTARTS) {
         const log = await lastLog(unit, performance.now() - beganMs, signal);
         throw startFault(service, unit, `${unit} is ${detail}`, log);
       }
-      if (state === "changing" || !await haveBegun(vitalUnits(family), signal)) continue;
+      if (state === "changing" || !await awaitExec(vitalUnits(family), signal)) continue;
       await this.#updateFences(service, family, signal, "running");
       this.#remember(service, family);
-      this.#unwell.delete(service);
+      this.#unhealthy.delete(service);
       return;
     }
   }
@@ -348,10 +353,10 @@ export class Systemd implements ServiceControl {
   }
 
   async stopService(service: string, signal: AbortSignal, { keepsLeftovers }: StopOptions = {}): Promise<void> {
-    this.#well.delete(service);
-    this.#unwell.delete(service);
+    this.#healthy.delete(service);
+    this.#unhealthy.delete(service);
     this.#recent.delete(service);
-    const show = shower(signal);
+    const show = unitQuery(signal);
     const [{ family, isShutdown }, manager] = await Promise.all([
       this.#familyToStop(service, signal),
       runningPackageManager(),
@@ -380,7 +385,7 @@ export class Systemd implements ServiceControl {
         if (attempt === STOP_ATTEMPTS) throw commandFault(command, result);
       }
     }
-    this.#well.delete(service);
+    this.#healthy.delete(service);
     if (!keepsLeftovers) {
       // Systemd does not signal the processes that were adopted from outside the unit.
       send(targetsOf(stopping).map(externalCgroupOf).flatMap(processesOf), "SIGTERM");
@@ -388,7 +393,7 @@ export class Systemd implements ServiceControl {
     }
     // Again, because the service may have been fenced during the stop.
     const fenced = killFenced(family);
-    release(fenced);
+    resumeUnits(fenced);
     for (const fence of this.#fencesOf(service)) fence.stopped();
     // Refused starts count against the start limit.
     if (fenced.length > 0) await systemctl(commands.resetUnits(loadedNames(family)), signal);
@@ -421,7 +426,7 @@ export class Systemd implements ServiceControl {
   /** Also detects a shutdown, during which an ordinary stop would wait for the agent to exit (`unit_order.ts`). */
   async #familyToStop(service: string, signal: AbortSignal): Promise<{ family: Unit[]; isShutdown: boolean }> {
     const others = [holdOf(service), SHUTDOWN];
-    const shown = await shower(signal)([service, ...this.#relativesOf(service), ...others]);
+    const shown = await unitQuery(signal)([service, ...this.#relativesOf(service), ...others]);
     return {
       isShutdown: shown.some(({ Id, Job }) => others.includes(Id) && Job !== ""),
       family: await this.#familyFrom(service, shown.filter(({ Id }) => !others.includes(Id)), signal),
@@ -443,7 +448,7 @@ export class Systemd implements ServiceControl {
   }
 
   async #familyOf(service: string, signal: AbortSignal): Promise<Unit[]> {
-    return await this.#familyFrom(service, await shower(signal)([service, ...this.#relativesOf(service)]), signal);
+    return await this.#familyFrom(service, await unitQuery(signal)([service, ...this.#relativesOf(service)]), signal);
   }
 
   /** Returns the other units of the latest family. Including them in the first query saves a `systemctl` call. */
@@ -453,7 +458,7 @@ export class Systemd implements ServiceControl {
 
   /** `shown` begins with the service's own unit. The others need not belong to its family any more. */
   async #familyFrom(service: string, shown: readonly Unit[], signal: AbortSignal): Promise<Unit[]> {
-    const show = showerWith(shown, shower(signal));
+    const show = cachedUnitQuery(shown, unitQuery(signal));
     const family = await familyFrom(shown.slice(0, 1), show, (name) => this.#isManaged(name, service));
     if (this.#families.has(service)) {
       this.#families.set(service, family);
@@ -494,13 +499,13 @@ export class Systemd implements ServiceControl {
 
   /** Returns the cached family while a job that Baton did not request is running for it. */
   async #familyDuringJob(service: string, signal: AbortSignal): Promise<Unit[] | undefined> {
-    await until(this.#asking.get(service) ?? Promise.resolve(), signal);
-    const unwell = this.#unwell.get(service);
-    return unwell?.health.work !== undefined && performance.now() < unwell.untilMs ? unwell.family : undefined;
+    await until(this.#queries.get(service) ?? Promise.resolve(), signal);
+    const unhealthy = this.#unhealthy.get(service);
+    return unhealthy?.health.work !== undefined && performance.now() < unhealthy.untilMs ? unhealthy.family : undefined;
   }
 
   #remember(service: string, family: Unit[]): void {
-    this.#recent.set(service, { family, untilMs: performance.now() + RECENT_MS });
+    this.#recent.set(service, { family, untilMs: performance.now() + RECENT_CACHE_MS });
   }
 
   async #recentFamily(service: string, signal: AbortSignal): Promise<Unit[]> {
@@ -532,8 +537,8 @@ function startFault(service: string, unit: string, reason: string, log: string):
 }
 
 /** Waits until the main processes run their programs. Returns false if one has exited instead. */
-async function haveBegun(units: readonly Unit[], signal: AbortSignal): Promise<boolean> {
-  for (const untilMs = performance.now() + EXEC_MS;; await delay(KERNEL_POLL_MS, signal)) {
+async function awaitExec(units: readonly Unit[], signal: AbortSignal): Promise<boolean> {
+  for (const untilMs = performance.now() + EXEC_TIMEOUT_MS;; await delay(KERNEL_POLL_MS, signal)) {
     const states = await Promise.all(units.map(mainProcessOf));
     if (states.includes("ended")) return false;
     if (!states.includes("forked") || performance.now() > untilMs) return true;

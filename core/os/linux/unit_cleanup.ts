@@ -20,7 +20,7 @@ import { invocationLinkOf } from "./unit_family.ts";
 import type { Target } from "./unit_reach.ts";
 
 /** After this time, the commands are killed. */
-export const CLEANUP_MS = 10_000;
+export const UNIT_CLEANUP_TIMEOUT_MS = 10_000;
 /** Container managers and desktops mount these on many machines. */
 const PRIVATE_FUSE = /^fuse\.(?:lxcfs|portal|gvfsd-fuse|snapfuse)$/;
 

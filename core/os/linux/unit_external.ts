@@ -12,7 +12,7 @@
  */
 import { join } from "node:path";
 import { entryNames } from "../machine_files.ts";
-import { TOP } from "./cgroups.ts";
+import { GROUPS_CGROUP } from "./cgroups.ts";
 import { ignoreGone } from "./freezer.ts";
 import { firstOpenFiles, listeningSockets } from "./listeners.ts";
 import { cgroupIn } from "./process_cgroups.ts";
@@ -41,7 +41,7 @@ export class ExternalProcesses {
   constructor(private readonly isManaged: (unit: string) => boolean) {}
 
   /** Records where running units listen. It is cheap to call often. */
-  async learn(units: readonly Target[], signal: AbortSignal): Promise<void> {
+  async recordListeners(units: readonly Target[], signal: AbortSignal): Promise<void> {
     const nowMs = performance.now();
     for (const unit of units.filter((one) => !isDown(one) && Number(one.MainPID) > 0)) {
       const { Id, InvocationID: run, MainPID } = unit;
@@ -63,7 +63,7 @@ export class ExternalProcesses {
     const extras = extraCgroupsOf(units);
     for (const unit of units.filter((one) => processesWith(one, extras).length === 0)) {
       const external: number[] = [];
-      for (const pid of [...await namedInPidFile(unit), ...await this.#listening(unit, signal)]) {
+      for (const pid of [...await namedInPidFile(unit), ...await this.#findByListener(unit, signal)]) {
         // Systemd may have started the unit meanwhile.
         if (pid > 1 && pid !== Deno.pid && !await this.#hasResource(pid, units)) external.push(pid);
       }
@@ -75,11 +75,13 @@ export class ExternalProcesses {
   async #hasResource(pid: number, units: readonly Target[]): Promise<boolean> {
     const cgroup = cgroupIn(await Deno.readTextFile(`/proc/${pid}/cgroup`).catch(() => ""), "unified") ?? "";
     const extras = extraCgroupsOf(units);
-    return cgroup.split("/").some((name) => name === TOP || (name.endsWith(".service") && this.isManaged(name))) ||
+    return cgroup.split("/").some((name) =>
+      name === GROUPS_CGROUP || (name.endsWith(".service") && this.isManaged(name))
+    ) ||
       units.some((unit) => processesWith(unit, extras).includes(pid));
   }
 
-  async #listening({ Id }: Target, signal: AbortSignal): Promise<number[]> {
+  async #findByListener({ Id }: Target, signal: AbortSignal): Promise<number[]> {
     const known = this.#known.get(Id);
     if (known === undefined) return [];
     const taken = new Map([...await listeners(signal)].filter(([, address]) => known.addresses.includes(address)));

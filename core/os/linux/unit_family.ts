@@ -17,7 +17,7 @@ const LISTS = [
   ...["ConsistsOf", "TriggeredBy", "Triggers", "Wants", "Requires", "BindsTo"],
   ...["WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "Before", "Upholds", "RequisiteOf", "PropagatesStopTo"],
 ] as const;
-const WORDS = [
+const SCALARS = [
   ...["Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "Job", "Type", "Restart", "NRestarts", "Result"],
   ...["MainPID", "InvocationID", "ControlGroup", "ConditionResult", "ConditionTimestampMonotonic", "RemainAfterExit"],
   ...[
@@ -34,11 +34,11 @@ const WORDS = [
 ] as const;
 
 /** The properties that are queried. */
-export const UNIT_PROPERTIES: readonly string[] = [...WORDS, ...LISTS];
+export const UNIT_PROPERTIES: readonly string[] = [...SCALARS, ...LISTS];
 
 /** A unit as systemd shows it. A property that it does not have is empty. */
 export type Unit = Readonly<
-  Record<(typeof WORDS)[number], string> & Record<(typeof LISTS)[number], string[]> & { isDependent?: true }
+  Record<(typeof SCALARS)[number], string> & Record<(typeof LISTS)[number], string[]> & { isDependent?: true }
 >;
 
 /** Baton's own units, and the stages of the boot (systemd.special(7)). */
@@ -61,14 +61,14 @@ export function parseUnits(output: string): Unit[] {
     // A name with a backslash is quoted as for a shell.
     const unquoted = (name: string) => name.startsWith('"') ? name.slice(1, -1).replace(/\\(.)/g, "$1") : name;
     return Object.fromEntries([
-      ...WORDS.map((key) => [key, value(key)]),
+      ...SCALARS.map((key) => [key, value(key)]),
       ...LISTS.map((key) => [key, value(key).split(" ").filter((name) => name !== "").map(unquoted)]),
     ]) as Unit;
   });
 }
 
 /** Wraps `show`, so that systemd is queried only if a unit is not among `shown`. */
-export function showerWith(shown: readonly Unit[], show: ShowUnits): ShowUnits {
+export function cachedUnitQuery(shown: readonly Unit[], show: ShowUnits): ShowUnits {
   return (names) => {
     const found = names.flatMap((name) => shown.find(({ Id }) => Id === name) ?? []);
     return found.length === names.length ? Promise.resolve(found) : show(names);
@@ -76,16 +76,16 @@ export function showerWith(shown: readonly Unit[], show: ShowUnits): ShowUnits {
 }
 
 /** Returns `units`, followed by all units that are transitively reachable through `next`. Queries once per level. */
-export async function reached(
+export async function reachableUnits(
   units: readonly Unit[],
   next: (unit: Unit) => readonly string[],
   show: ShowUnits,
 ): Promise<Unit[]> {
-  const [found, asked] = [[...units], new Set(units.map(({ Id }) => Id))];
+  const [found, queried] = [[...units], new Set(units.map(({ Id }) => Id))];
   for (;;) {
-    const names = [...new Set(found.flatMap(next))].filter((name) => !asked.has(name));
+    const names = [...new Set(found.flatMap(next))].filter((name) => !queried.has(name));
     if (names.length === 0) return found;
-    for (const name of names) asked.add(name);
+    for (const name of names) queried.add(name);
     found.push(...await show(names));
   }
 }
@@ -94,7 +94,7 @@ export async function reached(
  * Returns the core units directly related to a unit. They include the unit that a socket, timer or path has started,
  * because it outlives its trigger.
  */
-export function kinOf({ Id, ConsistsOf, TriggeredBy, Triggers }: Unit): string[] {
+export function coreNeighboursOf({ Id, ConsistsOf, TriggeredBy, Triggers }: Unit): string[] {
   return [...ConsistsOf, ...TriggeredBy, .../\.(?:socket|timer|path)$/.test(Id) ? Triggers : []];
 }
 
@@ -104,10 +104,10 @@ export async function familyFrom(
   show: ShowUnits,
   isForeign: (name: string) => boolean,
 ): Promise<Unit[]> {
-  const core = await reached(first, kinOf, show);
+  const core = await reachableUnits(first, coreNeighboursOf, show);
   const next = (unit: Unit): string[] =>
     stoppedWith(unit).filter((name) => !NEVER_DEPENDENT.test(name) && !isForeign(name));
-  const dependents = (await reached(core, next, show)).slice(core.length);
+  const dependents = (await reachableUnits(core, next, show)).slice(core.length);
   return [...core, ...dependents.map((unit): Unit => ({ ...unit, isDependent: true }))];
 }
 
@@ -174,7 +174,7 @@ export function workingUnits(family: readonly Unit[]): Unit[] {
 /** Returns the health of a family's main (first) unit. */
 export function healthOf(family: readonly Unit[]): ServiceHealth {
   const vital = vitalUnits(family);
-  const all = vital.map((unit) => ({ unit: unit.Id, ...judged(unit, family) }));
+  const all = vital.map((unit) => ({ unit: unit.Id, ...unitHealth(unit, family) }));
   const worst = (["down", "changing", "running", "idle"] as const)
     .map((wanted) => all.find(({ state }) => state === wanted)).find((one) => one !== undefined);
   const part = vital.slice(1).find(({ SubState }) => SubState === "running")?.Id;
@@ -185,14 +185,14 @@ export function healthOf(family: readonly Unit[]): ServiceHealth {
   };
 }
 
-function judged(unit: Unit, family: readonly Unit[]): Pick<ServiceHealth, "state" | "detail"> {
+function unitHealth(unit: Unit, family: readonly Unit[]): Pick<ServiceHealth, "state" | "detail"> {
   const { LoadState, ActiveState, SubState, Job, Type, RemainAfterExit, Restart, Result, TriggeredBy } = unit;
   if (["active", "reloading", "refreshing"].includes(ActiveState)) return { state: "running", detail: "running" };
   if (Type === "oneshot" && (RemainAfterExit !== "yes" || isSkipped(unit))) return { state: "idle", detail: "done" };
   if (SubState.startsWith("auto-restart")) return { state: "changing", detail: "being restarted by systemd" };
-  const isWell = ActiveState !== "failed" && ["", "success"].includes(Result);
-  const isAwaited = family.some((other) => TriggeredBy.includes(other.Id) && other.ActiveState === "active");
-  if (isAwaited && isWell && Job === "" && ActiveState !== "activating" && !isSkipped(unit)) {
+  const isClean = ActiveState !== "failed" && ["", "success"].includes(Result);
+  const hasActiveTrigger = family.some((other) => TriggeredBy.includes(other.Id) && other.ActiveState === "active");
+  if (hasActiveTrigger && isClean && Job === "" && ActiveState !== "activating" && !isSkipped(unit)) {
     return { state: "running", detail: "waiting to be triggered" };
   }
   if (ActiveState === "activating" || (Job !== "" && isDown(unit))) return { state: "changing", detail: "starting" };
@@ -202,7 +202,7 @@ function judged(unit: Unit, family: readonly Unit[]): Pick<ServiceHealth, "state
   }
   if (LoadState === "not-found") return { state: "down", detail: "missing" };
   if (isSkipped(unit)) return { state: "down", detail: "skipped, because a condition of the unit is not met" };
-  return { state: "down", detail: isWell || Result === "" ? "stopped" : `failed (${Result})` };
+  return { state: "down", detail: isClean || Result === "" ? "stopped" : `failed (${Result})` };
 }
 
 function isSkipped({ ActiveState, ConditionResult, ConditionTimestampMonotonic, Result }: Unit): boolean {
@@ -223,7 +223,7 @@ export async function processesInUnitCgroups(units: readonly Unit[]): Promise<nu
 }
 
 /** Returns those of these processes that still run, each as `NAME (process PID)`. */
-export async function named(pids: readonly number[]): Promise<string[]> {
+export async function describeProcesses(pids: readonly number[]): Promise<string[]> {
   const programs = await Promise.all(pids.map((pid) => programOf(String(pid))));
   return programs.flatMap((program, at) => program === undefined ? [] : [`${program} (process ${pids[at]})`]);
 }

@@ -29,7 +29,7 @@ import * as freezer from "./freezer.ts";
 import { networkLockOf } from "./network_locks.ts";
 import { tagOf } from "./process_tags.ts";
 import { barOf, BARS_DIR, canBar, isBarred, isTagged, liftBar, linkBars, setBar, unlinkBars } from "./unit_bar.ts";
-import { CLEANUP_MS, mayCleanUp } from "./unit_cleanup.ts";
+import { mayCleanUp, UNIT_CLEANUP_TIMEOUT_MS } from "./unit_cleanup.ts";
 import { coreOf, isTrigger, parseUnits, type Unit } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
 import {
@@ -209,7 +209,7 @@ export class UnitFence implements ServiceFence {
   thaw(): void {
     if (this.#fenced === "killed") throw new Error("the service was killed");
     if (this.#fenced === undefined) return;
-    release(this.#all);
+    resumeUnits(this.#all);
     this.#fenced = undefined;
   }
 
@@ -242,7 +242,7 @@ export class UnitFence implements ServiceFence {
     this.cleaning = units.map(({ Id }) => Id);
     this.#killing?.[Symbol.dispose]();
     let killing = keepKilling(this.#targets.filter((unit) => !units.includes(unit)));
-    const timer = later("the end of a unit's clean-up", CLEANUP_MS, () => {
+    const timer = later("the end of a unit's clean-up", UNIT_CLEANUP_TIMEOUT_MS, () => {
       killing[Symbol.dispose]();
       killing = keepKilling(this.#targets);
     });
@@ -264,7 +264,7 @@ export class UnitFence implements ServiceFence {
   async #watchKernel(signal: AbortSignal): Promise<string> {
     if (this.#fenced !== "paused") return "the service is not paused";
     const watched = this.#all.map((unit) => ({ ...unit, before: new Set(freezer.processesOf(unit.cgroup)) }));
-    for (const { cgroup } of watched) await freezer.secure(cgroup, signal);
+    for (const { cgroup } of watched) await freezer.moveToFrozenChild(cgroup, signal);
     for (;; await delay(KERNEL_POLL_MS, signal)) {
       signal.throwIfAborted();
       const [login] = this.#findExtras();
@@ -275,7 +275,7 @@ export class UnitFence implements ServiceFence {
         if (!isDependent && (now.length === 0 || (before.has(main) && !now.includes(main)))) {
           return `the main process of ${Id} has exited, so the service can no longer be resumed`;
         }
-        if (!freezer.isFrozen(cgroup) || !freezer.isSecured(cgroup)) {
+        if (!freezer.isFrozen(cgroup) || !freezer.hasFrozenChild(cgroup)) {
           return `another program unfroze the cgroup of ${Id}, so the service could run without quorum`;
         }
         if (now.some((pid) => !before.has(pid)) || blocksSystemd(now)) {
@@ -343,8 +343,9 @@ export function rehearseKill(): void {
 
 /** Returns whether a unit was paused or killed, by any agent or switch. `systemctl freeze` alone does not count. */
 function isFenced(unit: Target): boolean {
-  const isOperators = ["frozen", "freezing"].includes(unit.FreezerState);
-  return isBarred(unit) || freezer.isSecured(unit.cgroup) || (freezer.isFrozen(unit.cgroup) && !isOperators);
+  const isFrozenByOperator = ["frozen", "freezing"].includes(unit.FreezerState);
+  return isBarred(unit) || freezer.hasFrozenChild(unit.cgroup) ||
+    (freezer.isFrozen(unit.cgroup) && !isFrozenByOperator);
 }
 
 /** Kills whatever appears in these units, until the result is disposed or none of them is fenced any more. */
@@ -359,7 +360,7 @@ export function keepKilling(units: readonly Target[]): Disposable {
 }
 
 /** Resumes units and lifts their bars. */
-export function release(units: readonly Target[]): void {
+export function resumeUnits(units: readonly Target[]): void {
   for (const { cgroup } of units) freezer.thaw(cgroup);
   units.forEach(liftBar);
 }

@@ -9,7 +9,7 @@ import { plainText } from "../../base/plain_text.ts";
 import { exec } from "../exec.ts";
 import type { Unit } from "./unit_family.ts";
 
-const READ_MS = 750;
+const READ_TIMEOUT_MS = 750;
 /** A quote has to fit into a heartbeat, together with the failure. */
 const [MAX_LINES, MAX_LINE, MAX_QUOTE] = [6, 200, 400];
 /** Secrets are masked before a line is cut. This bounds the time for that. */
@@ -39,6 +39,6 @@ async function newestFirst(filter: readonly string[], signal: AbortSignal): Prom
   // Without --reverse, some versions print the first lines after --since.
   const options = ["--quiet", "--no-pager", "--output=cat", "--reverse", `--lines=${MAX_LINES}`];
   const read = (within: AbortSignal) => exec(["journalctl", ...options, ...filter], { signal: within });
-  const result = await bounded(signal, READ_MS, read, 0).catch(() => undefined);
+  const result = await bounded(signal, READ_TIMEOUT_MS, read, 0).catch(() => undefined);
   return result?.status === 0 ? result.stdout.split("\n").filter((line) => line.trim() !== "") : [];
 }

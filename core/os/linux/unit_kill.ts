@@ -40,10 +40,11 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
   const busy = family.filter((unit) => !isDown(unit) || unit.Job !== "");
   if (busy.length > 0) await systemctlOutput(commands.queueStop(loadedNames(inStopOrder(busy)), isShutdown), signal);
   const untilMs = performance.now() + STOP_COMMAND_MS;
-  const commanded = killable.filter((unit) => busy.includes(unit) && unit.ExecStop !== "");
+  const withStopCommand = killable.filter((unit) => busy.includes(unit) && unit.ExecStop !== "");
   // A large service takes seconds to exit, and can't act meanwhile.
   for (let round = 0, signalled: number[] = [];;) {
-    const mayBegin = performance.now() < untilMs && (await Promise.all(commanded.map(isInRun))).includes(true);
+    const mayBegin = performance.now() < untilMs &&
+      (await Promise.all(withStopCommand.map(hasInvocation))).includes(true);
     const pids = await processesOfUnits(killable, [...extras, ...extraCgroupsOf(targetsOf(killable))]);
     if (pids.every((pid) => signalled.includes(pid))) {
       if (!mayBegin) break;
@@ -60,7 +61,7 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
   if (names.length > 0) throw new Error(`killing processes is not enough to stop these units: ${names.join(" ")}`);
 }
 
-function isInRun(unit: Unit): Promise<boolean> {
+function hasInvocation(unit: Unit): Promise<boolean> {
   return Deno.lstat(invocationLinkOf(unit)).then(() => true, () => false);
 }
 
@@ -80,6 +81,6 @@ function reachOf(unit: Unit, pids: readonly number[]): "all" | "some" | "none" {
     return onlyGroups(unit) ? "all" : "none";
   }
   const hasLeft = Number(MainPID) > 0 && !pids.includes(Number(MainPID)) && statusOf(Number(MainPID)) !== "";
-  const mayHandOn = ActiveState === "activating" && RemainAfterExit === "yes";
-  return hasLeft || mayHandOn || delegationIn(statuses) !== undefined ? "some" : "all";
+  const mayDelegate = ActiveState === "activating" && RemainAfterExit === "yes";
+  return hasLeft || mayDelegate || delegationIn(statuses) !== undefined ? "some" : "all";
 }

@@ -9,7 +9,7 @@
  * @module
  */
 import type { CommandLine } from "../exec.ts";
-import { reached, type ShowUnits, type Unit } from "./unit_family.ts";
+import { reachableUnits, type ShowUnits, type Unit } from "./unit_family.ts";
 
 /** The unit that has a job while the machine shuts down. */
 export const SHUTDOWN = "shutdown.target";
@@ -29,7 +29,7 @@ export async function holdCommand(
   show: ShowUnits,
 ): Promise<CommandLine | undefined> {
   // For a unit that starts after the agent, the hold would close a cycle, and systemd would drop one of the stops.
-  const later = new Set((await reached(await show([agent]), ({ Before }) => Before, show)).map(({ Id }) => Id));
+  const later = new Set((await reachableUnits(await show([agent]), ({ Before }) => Before, show)).map(({ Id }) => Id));
   const held = family.filter(({ Id, LoadState }) => LoadState === "loaded" && !later.has(Id));
   if (held.length === 0) return undefined;
   const after = held.map(({ Id }) => `After=${Id.replaceAll("\\", "\\\\")}`);
@@ -47,7 +47,7 @@ export async function holdCommand(
 export async function bootStarters(family: readonly Unit[], show: ShowUnits): Promise<string[]> {
   const parentsOf = (unit: Unit) => [...unit.WantedBy, ...unit.RequiredBy, ...unit.BoundBy, ...unit.UpheldBy];
   const above = (unit: Unit) => [...parentsOf(unit), ...unit.TriggeredBy];
-  const all = await reached(family, above, show);
+  const all = await reachableUnits(family, above, show);
   const booted = new Set((await show(["default.target"])).map(({ Id }) => Id));
   for (const name of booted) for (const unit of all) if (above(unit).includes(name)) booted.add(unit.Id);
   const isOwn = (name: string) => family.some(({ Id }) => Id === name);

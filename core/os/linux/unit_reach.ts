@@ -10,7 +10,7 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
-import { TOP } from "./cgroups.ts";
+import { GROUPS_CGROUP } from "./cgroups.ts";
 import { ignoreGone, isPopulated, processesOf, unlessGone } from "./freezer.ts";
 import { type Login, readLogins } from "./logins.ts";
 import { cgroupIn } from "./process_cgroups.ts";
@@ -54,7 +54,7 @@ export function extraCgroupsOf(units: readonly Target[]): Target[] {
 
 /** Returns the cgroup for the processes of a unit that were started outside it (`unit_external.ts`). */
 export function externalCgroupOf({ Id }: Target): string {
-  return join(unifiedMount()!, TOP, "external", Id);
+  return join(unifiedMount()!, GROUPS_CGROUP, "external", Id);
 }
 
 /**

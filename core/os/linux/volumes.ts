@@ -27,9 +27,9 @@ const LINKS: Readonly<Record<string, string>> = {
   PARTLABEL: "by-partlabel",
 };
 /** The file system types that have an entry for each mounted device in /sys/fs. */
-const ONE_DISK = ["ext4", "xfs", "f2fs"];
+const SINGLE_DEVICE_TYPES = ["ext4", "xfs", "f2fs"];
 /** Longer than any caller's timeout. */
-const LONGEST_MS = 86_400_000;
+const FOR_EVER_MS = 86_400_000;
 /** The highest exit status of `fsck` that leaves the file system usable: 1 is "errors were corrected". */
 const FSCK_CORRECTED = 1;
 
@@ -39,7 +39,7 @@ export class LinuxVolumes implements Volumes {
   readonly #hanging = new Set<string>();
 
   /** The devices of each `mount` that was abandoned but hangs in the kernel, where it may still succeed. */
-  readonly #unsure = new Map<Promise<unknown>, string>();
+  readonly #stuckMounts = new Map<Promise<unknown>, string>();
 
   constructor(private readonly root = "/") {}
 
@@ -96,17 +96,17 @@ export class LinuxVolumes implements Volumes {
   async mount({ device, path, fsType, options }: MountPlan, signal: AbortSignal): Promise<void> {
     await run(["mkdir", "-p", "--", path], "mount-failed", signal);
     const { stdout } = await exec(["readlink", "-f", "--", path], { env: ENGLISH, signal });
-    const place = stdout.replace(/\n$/, "");
-    if (place !== path) {
-      throw new Fault(FAULT_CODES.fileSystem, `${path} resolves to ${place}`, {
+    const resolved = stdout.replace(/\n$/, "");
+    if (resolved !== path) {
+      throw new Fault(FAULT_CODES.fileSystem, `${path} resolves to ${resolved}`, {
         symptom: "mount-failed",
-        remedy: `set \`path\` to ${place}, because the system would list the mount under that path`,
+        remedy: `set \`path\` to ${resolved}, because the system would list the mount under that path`,
       });
     }
     const type = fsType === undefined ? [] : ["-t", fsType];
     const hangs = (ended: Promise<unknown>) => {
-      this.#unsure.set(ended, device);
-      ended.finally(() => this.#unsure.delete(ended)).catch(() => {});
+      this.#stuckMounts.set(ended, device);
+      ended.finally(() => this.#stuckMounts.delete(ended)).catch(() => {});
     };
     await run(["mount", ...type, "-o", options.join(","), "--", device, path], "mount-failed", signal, hangs);
   }
@@ -120,11 +120,11 @@ export class LinuxVolumes implements Volumes {
   }
 
   async copies({ name, number }: BlockDevice, signal: AbortSignal): Promise<string[]> {
-    const unsure = [...this.#unsure.values()].includes(name)
+    const stuck = [...this.#stuckMounts.values()].includes(name)
       ? ["an earlier mount attempt that is stuck in the kernel"]
       : [];
-    const found = [...unsure, ...await this.#processes(listHiddenUsers(number), signal)];
-    if (found.length > 0 || !await this.#isAtWork(basename(name))) return found;
+    const found = [...stuck, ...await this.#processes(listHiddenUsers(number), signal)];
+    if (found.length > 0 || !await this.#isHeldByKernel(basename(name))) return found;
     return ["the kernel, which is still flushing writes"];
   }
 
@@ -132,10 +132,10 @@ export class LinuxVolumes implements Volumes {
    * Returns true while the kernel still holds the file system of a device. `umount` removes it from the mount table
    * first, and then flushes it. That can take minutes, and continues even if `umount` is killed.
    */
-  async #isAtWork(device: string): Promise<boolean> {
+  async #isHeldByKernel(device: string): Promise<boolean> {
     const types = join(this.root, "sys/fs");
     const disks = (await entryNames(join(types, "btrfs"))).map((id) => join("btrfs", id, "devices"));
-    const places = [...ONE_DISK, ...disks].map((directory) => isThere(join(types, directory, device)));
+    const places = [...SINGLE_DEVICE_TYPES, ...disks].map((directory) => isThere(join(types, directory, device)));
     return (await Promise.all(places)).includes(true);
   }
 
@@ -163,7 +163,7 @@ export class LinuxVolumes implements Volumes {
       });
     }
     // An earlier probe still hangs in the kernel, and another one would too.
-    if (this.#hanging.has(path)) return await delay(LONGEST_MS, signal);
+    if (this.#hanging.has(path)) return await delay(FOR_EVER_MS, signal);
     const hangs = (ended: Promise<unknown>) => {
       this.#hanging.add(path);
       ended.finally(() => this.#hanging.delete(path)).catch(() => {});
@@ -181,7 +181,7 @@ export class LinuxVolumes implements Volumes {
   }
 
   unmountCommand(path: string): CommandLine {
-    return unmountForGood(path);
+    return unmountAndKillCommand(path);
   }
 
   endUsersCommand(path: string, how: "ask" | "force"): CommandLine {
@@ -239,7 +239,7 @@ async function run(
 }
 
 /** Returns the command line with which the dead man's switch unmounts. */
-function unmountForGood(path: string): CommandLine {
+function unmountAndKillCommand(path: string): CommandLine {
   return ["sh", "-c", UNMOUNT + COPIES, "mount-end", escaped(path), path, String(Deno.pid)];
 }
 

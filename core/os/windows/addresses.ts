@@ -29,7 +29,7 @@ const [LOOPBACK, FILTER_INTERFACE, NOT_PRESENT, MANUAL, FOR_EVER] = [24, 2, 6, 1
 const POLL_INTERVAL_MS = 50;
 
 /** The latest address addition. An aborted one may still complete, so a removal must wait for it. */
-let changed: Promise<unknown> = Promise.resolve();
+let pendingAdd: Promise<unknown> = Promise.resolve();
 
 /** Returns the adapters, without the loopback. */
 export async function nics(signal: AbortSignal): Promise<Nic[]> {
@@ -66,7 +66,7 @@ export function newAddressRow(adapter: number, ip: string, detect: boolean): Uin
 export async function addAddress(nic: string, ip: string, signal: AbortSignal, { detect = false } = {}): Promise<void> {
   const row = newAddressRow(await indexOf(nic, signal), ip, detect);
   const adding = iphlpapi().CreateUnicastIpAddressEntry?.(row) ?? Promise.resolve(ERROR.unsupported);
-  changed = Promise.allSettled([changed, adding]).then(() => {});
+  pendingAdd = Promise.allSettled([pendingAdd, adding]).then(() => {});
   const error = await until(adding, signal);
   if (error !== 0 && error !== ERROR.exists) throw windowsFault(`add ${ip} to ${nic}`, error);
   const stateNow = async () => (await rowsOf(ip, signal))[0]?.number("DadState");
@@ -81,7 +81,7 @@ export async function addAddress(nic: string, ip: string, signal: AbortSignal, {
 
 /** Removes an address from the adapters that have it as a host address. */
 export async function removeAddress(ip: string, signal: AbortSignal): Promise<void> {
-  await until(changed, signal);
+  await until(pendingAdd, signal);
   for (const { bytes } of await rowsOf(ip, signal)) {
     const removing = iphlpapi().DeleteUnicastIpAddressEntry?.(bytes) ?? Promise.resolve(ERROR.unsupported);
     const error = await until(removing, signal);
@@ -93,9 +93,9 @@ export async function removeAddress(ip: string, signal: AbortSignal): Promise<vo
 export async function whoHas(nic: string, ip: string, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
   const row = new Struct(MIB_IPNET_ROW2).set({ InterfaceIndex: await indexOf(nic, signal) });
   row.field("Address").set(socketAddress(ip));
-  const asking = iphlpapi().ResolveIpNetEntry2?.(row.bytes, null);
-  if (asking === undefined) throw windowsFault(`look up the hardware address of ${ip}`, ERROR.unsupported);
-  if (!await until(atMost(timeoutMs, asking), signal) || await asking !== 0) return null;
+  const resolving = iphlpapi().ResolveIpNetEntry2?.(row.bytes, null);
+  if (resolving === undefined) throw windowsFault(`look up the hardware address of ${ip}`, ERROR.unsupported);
+  if (!await until(atMost(timeoutMs, resolving), signal) || await resolving !== 0) return null;
   return macText(row.field("PhysicalAddress"), row.number("PhysicalAddressLength")) || null;
 }
 
@@ -152,14 +152,14 @@ function hostPrefix(ip: string): number {
 }
 
 /** Each ping occupies a thread. Deno has four per processor, and also needs them to persist votes. */
-const MOST_AT_ONCE = 2 * navigator.hardwareConcurrency;
+const MAX_CONCURRENT_PINGS = 2 * navigator.hardwareConcurrency;
 /** The interval at which a waiting ping checks for a free slot. */
 const PING_SLOT_POLL_MS = 10;
 let inFlight = 0;
 
 /** Sends one echo request. Returns the round trip in milliseconds, or null without an answer within `timeoutMs`. */
 export async function ping(ip: string, timeoutMs: number, signal: AbortSignal): Promise<number | null> {
-  while (inFlight >= MOST_AT_ONCE) await delay(PING_SLOT_POLL_MS, signal);
+  while (inFlight >= MAX_CONCURRENT_PINGS) await delay(PING_SLOT_POLL_MS, signal);
   inFlight++;
   return await until(echo(ip, Math.max(1, Math.ceil(timeoutMs))).finally(() => inFlight--), signal);
 }

@@ -12,7 +12,7 @@ import { type Handle, wide } from "../../win32/library.ts";
 import { isTrusted, ownerOf, shareWithAdministrators } from "../../win32/security.ts";
 import { Struct } from "../../win32/struct.ts";
 import { JOBOBJECT_BASIC_PROCESS_ID_LIST, JOBOBJECT_EXTENDED_LIMIT_INFORMATION } from "../../win32/structures.ts";
-import { KILLED, MAY, programOf, withProcess } from "./processes.ts";
+import { KILLED, PROCESS_ACCESS, programOf, withProcess } from "./processes.ts";
 
 /** JOBOBJECTINFOCLASS. */
 const [PROCESS_LIST, LIMITS] = [3, 9];
@@ -86,7 +86,7 @@ export class Job implements Disposable {
   anchorIn(pids: readonly number[]): void {
     const { DuplicateHandle, GetCurrentProcess } = kernel32();
     const give = (to: Handle) => DuplicateHandle(GetCurrentProcess(), this.handle, to, null, SYNCHRONIZE, 1, 0);
-    for (const pid of pids) withProcess(pid, MAY.give, give);
+    for (const pid of pids) withProcess(pid, PROCESS_ACCESS.give, give);
   }
 
   /** Returns whether Windows terminates its processes. */

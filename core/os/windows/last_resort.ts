@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { endMachine } from "../power.ts";
+import { runPowerSteps } from "../power.ts";
 import type { LastResort } from "../switch_plan.ts";
 import { powerSteps } from "./power.ts";
 
@@ -14,12 +14,12 @@ export const END_MACHINE = "baton:end-machine";
 export const WRITE_FILES = "baton:write-files";
 
 /** Executes a list of these commands. */
-export async function takeWays(ways: LastResort["ways"], withinMs: number): Promise<void> {
-  for (const [name, ...words] of ways) {
-    const action = words[0] === "reboot" ? "reboot" : "shutdown";
-    if (name === END_MACHINE) await endMachine(action, powerSteps(action), withinMs);
+export async function runPowerCommands(commands: LastResort["ways"], withinMs: number): Promise<void> {
+  for (const [name, ...args] of commands) {
+    const action = args[0] === "reboot" ? "reboot" : "shutdown";
+    if (name === END_MACHINE) await runPowerSteps(action, powerSteps(action), withinMs);
     if (name !== WRITE_FILES) continue;
-    if (await Deno.readTextFile(words[0]!).catch(() => "") === words[1]) return;
-    for (let at = 0; at < words.length; at += 2) await Deno.writeTextFile(words[at]!, words[at + 1]!);
+    if (await Deno.readTextFile(args[0]!).catch(() => "") === args[1]) return;
+    for (let at = 0; at < args.length; at += 2) await Deno.writeTextFile(args[at]!, args[at + 1]!);
   }
 }

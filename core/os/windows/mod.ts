@@ -8,7 +8,7 @@ import { checked, exec } from "../exec.ts";
 import { fingerprint, isUuid } from "../machine_facts.ts";
 import { killMarked, marked } from "../marked_processes.ts";
 import type { MachineFacts, Os } from "../os.ts";
-import { endMachine } from "../power.ts";
+import { runPowerSteps } from "../power.ts";
 import type { StopOptions } from "../service_control.ts";
 import { addAddress, nics, ping, removeAddress, whoHas } from "./addresses.ts";
 import type { BuiltIn } from "./built_in.ts";
@@ -34,7 +34,7 @@ import { STORAGE_DEVICE_DESCRIPTOR } from "../../win32/structures.ts";
 import { closeAddress, resetClients } from "./connections.ts";
 
 /** The time limit for reading the facts of this machine while it starts, in milliseconds. */
-const FACTS_MS = 20_000;
+const FACTS_TIMEOUT_MS = 20_000;
 
 /** Windows Server 2016 or later. */
 export class WindowsOs implements Os {
@@ -65,7 +65,7 @@ export class WindowsOs implements Os {
   /** If the facts can't be read, stored state that was written with known facts counts as that of another machine. */
   facts(dir: string): Promise<MachineFacts> {
     const read = (signal: AbortSignal) => until(machineFacts(dir), signal);
-    return withDeadline(new AbortController().signal, FACTS_MS, read).catch(() => ({}));
+    return withDeadline(new AbortController().signal, FACTS_TIMEOUT_MS, read).catch(() => ({}));
   }
 
   routes(signal: AbortSignal): Promise<string> {
@@ -99,7 +99,7 @@ export class WindowsOs implements Os {
   }
 
   async power(action: "shutdown" | "reboot", _reason: string, withinMs: number): Promise<void> {
-    await endMachine(action, powerSteps(action), withinMs);
+    await runPowerSteps(action, powerSteps(action), withinMs);
   }
 }
 

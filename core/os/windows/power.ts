@@ -27,7 +27,7 @@ export function powerSteps(action: "shutdown" | "reboot"): PowerStep[] {
 function step(name: string, call: () => number | Promise<number>): PowerStep {
   return {
     name,
-    async take() {
+    async run() {
       const status = await call();
       if (status !== 0) throw new Error(`the kernel call failed with status 0x${status.toString(16)}`);
     },

@@ -12,7 +12,7 @@ import { PROCESS_MEMORY_COUNTERS, PROCESSENTRY32W } from "../../win32/structures
 /**
  * Process access rights: to terminate it (`end`), to query it and wait for it (`query`), to give it a handle (`give`).
  */
-export const MAY = { end: 0x1, query: 0x10_1000, give: 0x40 } as const;
+export const PROCESS_ACCESS = { end: 0x1, query: 0x10_1000, give: 0x40 } as const;
 /** The exit status of a process that was killed, as a shell reports SIGKILL. */
 export const KILLED = 137;
 const TH32CS_SNAPPROCESS = 2;
@@ -36,10 +36,10 @@ export function hasEnded(process: Handle): boolean {
 /**
  * Returns when a process was created, in units of 100 ns. Together with the process id, that identifies it uniquely.
  */
-export function birthOf(process: Handle): bigint {
-  const [birth, unused] = [new BigUint64Array(1), new BigUint64Array(1)];
-  kernel32().GetProcessTimes(process, birth, unused, unused, unused);
-  return birth[0]!;
+export function creationTimeOf(process: Handle): bigint {
+  const [creationTime, unused] = [new BigUint64Array(1), new BigUint64Array(1)];
+  kernel32().GetProcessTimes(process, creationTime, unused, unused, unused);
+  return creationTime[0]!;
 }
 
 /** Returns the id of each process and of its original parent. */
@@ -63,7 +63,7 @@ export async function processParents(): Promise<[pid: number, parent: number][]>
 
 /** Returns the file name of the program of a process, or undefined if it does not run. */
 export function programOf(pid: number): string | undefined {
-  return withProcess(pid, MAY.query, (process) => {
+  return withProcess(pid, PROCESS_ACCESS.query, (process) => {
     if (hasEnded(process)) return undefined;
     const path = new Uint8Array(4_096);
     kernel32().QueryFullProcessImageNameW(process, 0, path, Uint32Array.of(path.length / 2));
@@ -73,7 +73,7 @@ export function programOf(pid: number): string | undefined {
 
 /** Returns the working set of a process in MiB, and its processor time in milliseconds; undefined if it does not run. */
 export function usageOfProcess(pid: number): { memoryMb: number; cpuMs: number } | undefined {
-  return withProcess(pid, MAY.query, (process) => {
+  return withProcess(pid, PROCESS_ACCESS.query, (process) => {
     const { K32GetProcessMemoryInfo, GetProcessTimes } = kernel32();
     const memory = new Struct(PROCESS_MEMORY_COUNTERS);
     // In units of 100 ns.
@@ -87,5 +87,5 @@ export function usageOfProcess(pid: number): { memoryMb: number; cpuMs: number }
 
 /** Kills one process, if it still runs. Returns whether Windows has begun to terminate it. */
 export function killProcess(pid: number): boolean {
-  return Boolean(withProcess(pid, MAY.end, (process) => kernel32().TerminateProcess(process, KILLED)));
+  return Boolean(withProcess(pid, PROCESS_ACCESS.end, (process) => kernel32().TerminateProcess(process, KILLED)));
 }

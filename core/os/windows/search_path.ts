@@ -17,9 +17,9 @@ const BROADCAST_TIMEOUT_MS = 1_000;
 /** Adds a directory to the end of PATH, or removes it. The other entries stay as they are written. */
 export async function setInPath(directory: string, isWanted: boolean): Promise<void> {
   const entries = (await readUnexpanded(ENVIRONMENT_KEY, "Path"))?.split(";");
-  const isIt = (entry: string) => entry.replace(/\\$/, "").toLowerCase() === directory.toLowerCase();
-  if (entries === undefined || entries.some(isIt) === isWanted) return;
-  const path = isWanted ? [...entries.filter(Boolean), directory] : entries.filter((entry) => !isIt(entry));
+  const matches = (entry: string) => entry.replace(/\\$/, "").toLowerCase() === directory.toLowerCase();
+  if (entries === undefined || entries.some(matches) === isWanted) return;
+  const path = isWanted ? [...entries.filter(Boolean), directory] : entries.filter((entry) => !matches(entry));
   const error = await writeValue(ENVIRONMENT_KEY, "Path", path.join(";"));
   if (error !== 0) throw windowsFault("change PATH", error);
   // Otherwise new windows get the old PATH until the next log-on.

@@ -6,7 +6,7 @@ import { rename } from "../../base/held_files.ts";
  * the copies of other versions, unless they are still running. A hard link would keep an update from replacing the
  * original.
  */
-export async function secondName(directory: string, name: string): Promise<string> {
+export async function copyExecutable(directory: string, name: string): Promise<string> {
   const { size, mtime } = await Deno.stat(Deno.execPath());
   const wanted = `${name}-${size.toString(36)}-${mtime?.getTime().toString(36)}.exe`;
   const present = (await Array.fromAsync(Deno.readDir(directory))).map((entry) => entry.name);

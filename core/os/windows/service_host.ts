@@ -16,14 +16,14 @@ import { OWN_PROCESS, STATE } from "./services.ts";
  * The control codes that stop the service. The second (preshutdown) arrives before the network stops, and, because of
  * `PreshutdownOrder`, before other services get it.
  */
-const STOPS: Readonly<Record<number, string>> = { 1: "the service manager", 15: "a Windows shutdown" };
+const STOP_CONTROLS: Readonly<Record<number, string>> = { 1: "the service manager", 15: "a Windows shutdown" };
 /** SERVICE_ACCEPT_STOP and SERVICE_ACCEPT_PRESHUTDOWN. */
 const ACCEPTED = 0x101;
 const [INTERROGATE, ERROR_CALL_NOT_IMPLEMENTED, ERROR_SERVICE_SPECIFIC_ERROR] = [4, 120, 1_066];
 /** While it starts or stops, the service reports at this interval, and asks for this much time. In milliseconds. */
 const [PROGRESS_MS, WAIT_HINT_MS] = [2_000, 30_000];
 /** The exit statuses after which the agent stays down: it was stopped gracefully, or by a final action. */
-const FINAL = [0, 3];
+const FINAL_EXIT_STATUSES = [0, 3];
 
 /**
  * Connects to the service manager; undefined if it has not started this process. `stop` is called with the requester.
@@ -46,9 +46,9 @@ export async function joinServiceManager(stop: (by: string) => void): Promise<Se
   };
   const handler = Deno.UnsafeCallback.threadSafe(
     { parameters: ["u32", "u32", "pointer", "pointer"], result: "u32" } as const,
-    (order) => {
-      const by = STOPS[order];
-      if (by === undefined) return order === INTERROGATE ? 0 : ERROR_CALL_NOT_IMPLEMENTED;
+    (control) => {
+      const by = STOP_CONTROLS[control];
+      if (by === undefined) return control === INTERROGATE ? 0 : ERROR_CALL_NOT_IMPLEMENTED;
       state = STATE.stopping;
       report();
       runNamed("the stop of the service", () => stop(by));
@@ -66,7 +66,7 @@ export async function joinServiceManager(stop: (by: string) => void): Promise<Se
     async ended(status) {
       clearInterval(timer);
       // Windows takes its recovery actions when a service ends without this report.
-      if (state !== STATE.stopping && !FINAL.includes(status)) return;
+      if (state !== STATE.stopping && !FINAL_EXIT_STATUSES.includes(status)) return;
       state = STATE.stopped;
       report(status);
       await atMost(PROGRESS_MS, reported);

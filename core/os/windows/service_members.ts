@@ -11,18 +11,18 @@
 import { kernel32 } from "../../win32/kernel32.ts";
 import { fromWide, type Handle } from "../../win32/library.ts";
 import { readValue, writeValue } from "../../win32/registry.ts";
-import { birthOf, hasEnded, MAY, processParents } from "./processes.ts";
+import { creationTimeOf, hasEnded, PROCESS_ACCESS, processParents } from "./processes.ts";
 
 /** The key in the registry that has a value for each service. */
 export const PROCESSES_KEY = "SOFTWARE\\Baton\\Services";
 /**
  * The maximum number of processes stored in the registry. The oldest are stored, because the others descend from them.
  */
-const MAX_NOTED = 64;
+const MAX_STORED = 64;
 
 interface HeldProcess {
   handle: Handle;
-  birth: bigint;
+  createdAt: bigint;
 }
 
 /** The processes that were alive at the last scan, by service and process id. */
@@ -31,23 +31,25 @@ const held = new Map<string, Map<number, HeldProcess>>();
 /** Returns the live processes of a service. `own` is its main process, if that is known for certain. */
 export async function serviceProcesses(service: string, own?: number): Promise<number[]> {
   const name = service.toLowerCase();
-  const noted = fromWide(await readValue(PROCESSES_KEY, name) ?? new Uint8Array());
+  const stored = fromWide(await readValue(PROCESSES_KEY, name) ?? new Uint8Array());
   const processes = held.get(name) ?? new Map<number, HeldProcess>();
   held.set(name, processes);
-  const add = (pid: number, isRight: (birth: bigint) => boolean) => {
-    const handle = processes.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(MAY.query, 0, pid);
+  const add = (pid: number, isExpected: (createdAt: bigint) => boolean) => {
+    const handle = processes.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(PROCESS_ACCESS.query, 0, pid);
     if (handle === 0n) return;
-    const birth = birthOf(handle);
-    if (isRight(birth)) processes.set(pid, { handle, birth });
+    const createdAt = creationTimeOf(handle);
+    if (isExpected(createdAt)) processes.set(pid, { handle, createdAt });
     else kernel32().CloseHandle(handle);
   };
   if (own !== undefined) add(own, () => true);
-  for (const [, pid, birth] of noted.matchAll(/(\d+):(\d+)/g)) add(Number(pid), (real) => real === BigInt(birth!));
+  for (const [, pid, createdAt] of stored.matchAll(/(\d+):(\d+)/g)) {
+    add(Number(pid), (real) => real === BigInt(createdAt!));
+  }
   // A process that exits after this line may have a child that the snapshot lacks, so it is kept until the next scan.
   const ended = [...processes].filter(([, { handle }]) => hasEnded(handle));
   const parents = processes.size === 0 ? [] : await processParents();
-  for (const [parent, { birth }] of processes) {
-    for (const [pid, of] of parents) if (of === parent) add(pid, (real) => real >= birth);
+  for (const [parent, { createdAt }] of processes) {
+    for (const [pid, of] of parents) if (of === parent) add(pid, (real) => real >= createdAt);
   }
   for (const [pid, member] of ended) {
     if (processes.get(pid) !== member) continue;
@@ -55,9 +57,9 @@ export async function serviceProcesses(service: string, own?: number): Promise<n
     kernel32().CloseHandle(member.handle);
   }
   const pids = [...processes.keys()];
-  const note = [...processes].sort(([, a], [, b]) => Number(a.birth - b.birth)).slice(0, MAX_NOTED)
-    .map(([pid, { birth }]) => `${pid}:${birth}`).join(" ");
+  const serialized = [...processes].sort(([, a], [, b]) => Number(a.createdAt - b.createdAt)).slice(0, MAX_STORED)
+    .map(([pid, { createdAt }]) => `${pid}:${createdAt}`).join(" ");
   // An account that may not write this may not control services either.
-  if (note !== noted) await writeValue(PROCESSES_KEY, name, note);
+  if (serialized !== stored) await writeValue(PROCESSES_KEY, name, serialized);
   return pids;
 }

@@ -54,7 +54,7 @@ const STATES: readonly ServiceState[] = [
   "failed",
 ];
 /** Service access rights. Each includes `query`, the right to query the state. */
-const MAY = { query: 0x4, start: 0x54, stop: 0x2c, change: 0x6, list: 0xc } as const;
+const SERVICE_ACCESS = { query: 0x4, start: 0x54, stop: 0x2c, change: 0x6, list: 0xc } as const;
 const CONTROL = { stop: 1, continue: 3 } as const;
 const [SC_MANAGER_CONNECT, DISABLED, NEVER_STARTED] = [1, 4, 1_077];
 const [SERVICE_ACTIVE, SERVICE_STATE_ALL, SHARED_PROCESS] = [1, 3, 0x20];
@@ -62,7 +62,7 @@ const POLL_INTERVAL_MS = 25;
 /** The interval between scans of a running service's processes. */
 const PROCESS_SCAN_INTERVAL_MS = 5_000;
 /** The longest wait for processes that outlive a stop, before they are killed. In milliseconds. */
-const PATIENCE_MS = 10_000;
+const MAX_WAIT_BEFORE_KILL_MS = 10_000;
 
 type Status = Struct<keyof typeof SERVICE_STATUS_PROCESS.fields>;
 
@@ -110,12 +110,12 @@ export function withService<T>(
 
 /** Returns the state of a service. */
 export async function serviceState(name: string, signal: AbortSignal): Promise<ServiceState> {
-  return STATES[await withService(name, MAY.query, signal, stateOf) ?? 0]!;
+  return STATES[await withService(name, SERVICE_ACCESS.query, signal, stateOf) ?? 0]!;
 }
 
 /** Returns the health of a service, and keeps track of its processes. */
 export async function serviceHealth(name: string, signal: AbortSignal): Promise<ServiceHealth> {
-  const status = await withService(name, MAY.query, signal, statusOf);
+  const status = await withService(name, SERVICE_ACCESS.query, signal, statusOf);
   const state = STATES[status?.number("dwCurrentState") ?? 0]!;
   if (state === "running" && performance.now() - (lastScanMs.get(name) ?? -Infinity) >= PROCESS_SCAN_INTERVAL_MS) {
     lastScanMs.set(name, performance.now());
@@ -132,7 +132,7 @@ export async function serviceHealth(name: string, signal: AbortSignal): Promise<
 export async function startService(name: string, signal: AbortSignal): Promise<void> {
   // If Windows refuses, the start continues, and the preflight check keeps warning about the recovery actions.
   if (name !== SERVICE_NAME) await removeRecovery(name, signal).catch(() => signal.throwIfAborted());
-  const status = await withService(name, MAY.start, signal, async (service) => {
+  const status = await withService(name, SERVICE_ACCESS.start, signal, async (service) => {
     const before = await settled(service, signal);
     if (before === STATE.stopped) await advapi32().StartServiceW(service, 0, null);
     if (before === STATE.paused) await control(service, CONTROL.continue);
@@ -164,7 +164,7 @@ export async function stopService(
 ): Promise<void> {
   const stopped = new Set([name]);
   const stop = (one: string) =>
-    withService(one, MAY.stop, signal, async (service) => {
+    withService(one, SERVICE_ACCESS.stop, signal, async (service) => {
       stopped.add(one);
       await processesOf(one, signal);
       for (;; await delay(POLL_INTERVAL_MS, signal)) {
@@ -175,7 +175,7 @@ export async function stopService(
       }
     });
   await stop(name);
-  const killAtMs = performance.now() + Math.min(PATIENCE_MS, (remainingMs(signal) ?? Infinity) / 2);
+  const killAtMs = performance.now() + Math.min(MAX_WAIT_BEFORE_KILL_MS, (remainingMs(signal) ?? Infinity) / 2);
   for (const one of keepsLeftovers ? [] : stopped) {
     for (
       let pids;
@@ -197,7 +197,8 @@ export async function selfStarts(name: string, signal: AbortSignal): Promise<Sel
 
 /** Returns the services that depend on a service, and are not disabled. */
 export async function dependentServices(name: string, signal: AbortSignal): Promise<string[]> {
-  const all = await withService(name, MAY.list, signal, (service) => dependentsOf(service, SERVICE_STATE_ALL)) ?? [];
+  const all =
+    await withService(name, SERVICE_ACCESS.list, signal, (service) => dependentsOf(service, SERVICE_STATE_ALL)) ?? [];
   const types = await until(Promise.all(all.map(startType)), signal);
   return all.filter((_, at) => types[at] !== DISABLED);
 }
@@ -208,13 +209,18 @@ export async function dependentServices(name: string, signal: AbortSignal): Prom
  * first. Throws after the kill if Windows refuses that.
  */
 export async function killService(name: string, signal: AbortSignal): Promise<void> {
-  const dependents = await withService(name, MAY.list, signal, (service) => dependentsOf(service, SERVICE_ACTIVE));
+  const dependents = await withService(
+    name,
+    SERVICE_ACCESS.list,
+    signal,
+    (service) => dependentsOf(service, SERVICE_ACTIVE),
+  );
   const results = await Promise.allSettled([name, ...dependents ?? []].map((one) => killOne(one, signal)));
   for (const result of results) if (result.status === "rejected") throw result.reason;
 }
 
 async function killOne(name: string, signal: AbortSignal): Promise<void> {
-  const status = await withService(name, MAY.query, signal, statusOf);
+  const status = await withService(name, SERVICE_ACCESS.query, signal, statusOf);
   let isReached = !status || status.number("dwCurrentState") === STATE.stopped;
   try {
     if (!isReached) await removeRecovery(name, signal);
@@ -243,7 +249,7 @@ export async function namedProcesses(name: string, signal: AbortSignal): Promise
 
 /** Returns the processes of a service. One that shares its process has none of its own. */
 async function processesOf(name: string, signal: AbortSignal): Promise<number[]> {
-  const status = await withService(name, MAY.query, signal, statusOf);
+  const status = await withService(name, SERVICE_ACCESS.query, signal, statusOf);
   const own = status && isSteady(status) && !isShared(status) ? status.number("dwProcessId") : undefined;
   return await until(serviceProcesses(name, own), signal);
 }
@@ -279,7 +285,7 @@ async function removeRecovery(name: string, signal: AbortSignal): Promise<void> 
   // Without a pointer, Windows would keep the actions.
   const none = new Struct(SERVICE_FAILURE_ACTIONSW).set({ cActions: 0, lpsaActions: new Struct(SC_ACTION).bytes });
   const remove = (service: Handle) => advapi32().ChangeServiceConfig2W(service, CONFIG.failureActions, none.bytes);
-  if (await withService(name, MAY.change, signal, remove) === 0) {
+  if (await withService(name, SERVICE_ACCESS.change, signal, remove) === 0) {
     throw windowsFault(`remove the recovery actions of the service ${name}`, ERROR.denied);
   }
 }
@@ -308,8 +314,8 @@ async function statusOf(service: Handle): Promise<Status> {
   });
 }
 
-async function control(service: Handle, order: number): Promise<void> {
-  await advapi32().ControlService(service, order, new Struct(SERVICE_STATUS_PROCESS).bytes);
+async function control(service: Handle, controlCode: number): Promise<void> {
+  await advapi32().ControlService(service, controlCode, new Struct(SERVICE_STATUS_PROCESS).bytes);
 }
 
 /** Returns the direct and indirect dependents in that state, in the order in which they must stop. */

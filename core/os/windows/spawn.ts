@@ -21,7 +21,7 @@ export interface SpawnOptions {
   /** The mark of its group, which names the group's job object (`jobs.ts`). */
   mark?: string | undefined;
   /** If true, it has no console and no job of its own, and outlives this process. It may start programs of groups. */
-  apart?: boolean;
+  detached?: boolean;
   /** If true, it may start programs in the jobs of groups. Everything else that it starts is killed when it exits. */
   host?: boolean;
   /** If this has aborted by the time that Windows has created the process, no instruction of the program runs. */
@@ -38,7 +38,7 @@ export interface Child {
 }
 
 /** CREATE_SUSPENDED, CREATE_UNICODE_ENVIRONMENT and EXTENDED_STARTUPINFO_PRESENT. */
-const ALWAYS = 0x4 | 0x400 | 0x8_0000;
+const BASE_FLAGS = 0x4 | 0x400 | 0x8_0000;
 const [DETACHED_PROCESS, CREATE_NO_WINDOW, CREATE_BREAKAWAY_FROM_JOB] = [0x8, 0x800_0000, 0x100_0000];
 const [STARTF_USESTDHANDLES, HANDLE_FLAG_INHERIT, HANDLE_LIST, JOB_LIST] = [0x100, 1, 0x2_0002n, 0x2_000dn];
 
@@ -68,25 +68,25 @@ export async function startWith(
   // This job kills the new process if this one dies before resuming it. Otherwise it would stay suspended for ever.
   using starting = Job.create();
   starting.limit({ tied: true });
-  const made = await createSuspended(handles, group ? [group, starting] : [starting], command, options);
-  const [process, pid] = [made.big("hProcess"), made.number("dwProcessId")];
+  const processInfo = await createSuspended(handles, group ? [group, starting] : [starting], command, options);
+  const [process, pid] = [processInfo.big("hProcess"), processInfo.number("dwProcessId")];
   let job: Job | undefined;
   try {
     options.signal?.throwIfAborted();
-    job = options.apart ? undefined : Job.create(pid);
+    job = options.detached ? undefined : Job.create(pid);
     // Jobs nest as a tree, so a process has to leave this one before it can enter that of a group.
-    const open = options.host === true || options.apart === true;
+    const open = options.host === true || options.detached === true;
     job?.limit({ tied: true, open });
     job?.add(process);
-    ResumeThread(made.big("hThread"));
+    ResumeThread(processInfo.big("hThread"));
     starting.limit({ tied: false, open });
-    return { pid, status: endOf(process, job, group, options.host ?? false) };
+    return { pid, status: waitForExit(process, job, group, options.host ?? false) };
   } catch (error) {
     job?.[Symbol.dispose]();
     CloseHandle(process);
     throw error;
   } finally {
-    CloseHandle(made.big("hThread"));
+    CloseHandle(processInfo.big("hThread"));
   }
 }
 
@@ -95,7 +95,7 @@ async function createSuspended(
   handles: readonly [Handle, Handle, Handle],
   jobs: readonly Job[],
   [program, ...args]: readonly [string, ...string[]],
-  { env, cwd, apart }: SpawnOptions,
+  { env, cwd, detached }: SpawnOptions,
 ) {
   const api = kernel32();
   // Variable names are case-insensitive, and Windows requires them sorted.
@@ -107,13 +107,13 @@ async function createSuspended(
   // It inherits these handles only, and not those of a program that starts at the same time.
   const memory = new ArrayBuffer(256);
   const [list, inherited] = [new Uint8Array(memory, 0, 128), new BigUint64Array(memory, 128, 3)];
-  const around = new BigUint64Array(memory, 192, jobs.length);
+  const jobHandles = new BigUint64Array(memory, 192, jobs.length);
   inherited.set(handles);
-  around.set(jobs.map(({ handle }) => handle));
+  jobHandles.set(jobs.map(({ handle }) => handle));
   for (const handle of handles) api.SetHandleInformation(handle, HANDLE_FLAG_INHERIT, HANDLE_FLAG_INHERIT);
   api.InitializeProcThreadAttributeList(list, 2, 0, BigUint64Array.of(128n));
   api.UpdateProcThreadAttribute(list, 0, HANDLE_LIST, inherited, BigInt(inherited.byteLength), null, null);
-  api.UpdateProcThreadAttribute(list, 0, JOB_LIST, around, BigInt(around.byteLength), null, null);
+  api.UpdateProcThreadAttribute(list, 0, JOB_LIST, jobHandles, BigInt(jobHandles.byteLength), null, null);
   const startup = new Struct(STARTUPINFOEXW).set({
     "StartupInfo.cb": STARTUPINFOEXW.size,
     "StartupInfo.dwFlags": STARTF_USESTDHANDLES,
@@ -122,11 +122,22 @@ async function createSuspended(
     "StartupInfo.hStdError": handles[2],
     lpAttributeList: list,
   });
-  const made = new Struct(PROCESS_INFORMATION);
+  const processInfo = new Struct(PROCESS_INFORMATION);
   const [path, directory] = [longPath(interpreter ? systemFile(interpreter) : file), cwd ? wide(cwd) : null];
-  const flags = ALWAYS | (apart ? DETACHED_PROCESS : CREATE_NO_WINDOW);
+  const flags = BASE_FLAGS | (detached ? DETACHED_PROCESS : CREATE_NO_WINDOW);
   const create = (more: number) =>
-    api.CreateProcessW(path, wide(line), null, null, 1, flags | more, block, directory, startup.bytes, made.bytes);
+    api.CreateProcessW(
+      path,
+      wide(line),
+      null,
+      null,
+      1,
+      flags | more,
+      block,
+      directory,
+      startup.bytes,
+      processInfo.bytes,
+    );
   // It leaves the job of this process, if that job allows it.
   const exists = await create(CREATE_BREAKAWAY_FROM_JOB) || await create(0);
   api.DeleteProcThreadAttributeList(list);
@@ -136,10 +147,15 @@ async function createSuspended(
         "start the program manually to see why",
     );
   }
-  return made;
+  return processInfo;
 }
 
-async function endOf(process: Handle, job: Job | undefined, group: Job | undefined, isHost: boolean): Child["status"] {
+async function waitForExit(
+  process: Handle,
+  job: Job | undefined,
+  group: Job | undefined,
+  isHost: boolean,
+): Child["status"] {
   await poll(() => hasEnded(process) || undefined);
   const code = new Uint32Array(1);
   kernel32().GetExitCodeProcess(process, code);

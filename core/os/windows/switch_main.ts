@@ -12,27 +12,27 @@ import { kernel32 } from "../../win32/kernel32.ts";
 import { linesOf } from "../lines.ts";
 import { uptimeMs } from "../machine_facts.ts";
 import type { SwitchPlan } from "../os.ts";
-import { goAhead } from "../priority.ts";
+import { raisePriority } from "../priority.ts";
 import { TICK_MS } from "../switch_lines.ts";
 import { type SwitchMachine, SwitchRun, type SwitchState } from "../switch_run.ts";
 import { inJob, jobOfMark, killProgram } from "./jobs.ts";
-import { takeWays } from "./last_resort.ts";
+import { runPowerCommands } from "./last_resort.ts";
 import { startWith } from "./spawn.ts";
 
 /** The lowest shutdown priority that an application may have, so that Windows terminates this process last. */
 const LAST_TO_END = 0x100;
 /** The timeout for writing the reason for a power action. */
-const DISK_MS = 2_000;
+const DISK_TIMEOUT_MS = 2_000;
 
 /** Runs the hidden command. Returns the exit status. */
 export async function main([role]: readonly string[]): Promise<number> {
   const { GetStdHandle, SetProcessShutdownParameters } = kernel32();
   if (role === SWITCH_LAUNCH) {
     const handles = [GetStdHandle(-10), GetStdHandle(-11), GetStdHandle(-12)] as const;
-    await startWith(handles, ownCommand([SWITCH_COMMAND]), { env: Deno.env.toObject(), apart: true });
+    await startWith(handles, ownCommand([SWITCH_COMMAND]), { env: Deno.env.toObject(), detached: true });
     return 0;
   }
-  goAhead();
+  raisePriority();
   SetProcessShutdownParameters(LAST_TO_END, 0);
   // A shutdown sends its event to every process of the services.
   Deno.addSignalListener("SIGTERM", () => {});
@@ -52,18 +52,18 @@ export async function main([role]: readonly string[]): Promise<number> {
   return 0;
 }
 
-function machineFor(plan: SwitchPlan, takesOtherWays: boolean): SwitchMachine {
+function machineFor(plan: SwitchPlan, usesOtherAction: boolean): SwitchMachine {
   const last = plan.resources.findLastIndex(({ programs, keepsLeftovers }) => programs && !keepsLeftovers);
   return {
     // A job object does not distinguish resources, so its processes are awaited after the last resource that has any.
     hasProcesses: (mark, entry) => (entry === undefined || entry.resource === last) && inJob(mark).length > 0,
     killProcesses: (mark) => jobOfMark(mark).kill(),
-    async endMachine({ action, ways, otherWays = ways, withinMs, reasonFile }, reason): Promise<void> {
+    async takePowerAction({ action, ways, otherWays = ways, withinMs, reasonFile }, reason): Promise<void> {
       const other = action === "reboot" ? "shutdown" : "reboot";
-      const text = ["format 1", `action ${takesOtherWays ? other : action}`, ...reason, ""].join("\n");
+      const text = ["format 1", `action ${usesOtherAction ? other : action}`, ...reason, ""].join("\n");
       await Promise.all([
-        reasonFile && atMost(DISK_MS, writeSynced(reasonFile, text)),
-        takeWays(takesOtherWays ? otherWays : ways, withinMs),
+        reasonFile && atMost(DISK_TIMEOUT_MS, writeSynced(reasonFile, text)),
+        runPowerCommands(usesOtherAction ? otherWays : ways, withinMs),
       ]);
     },
   };
@@ -89,7 +89,7 @@ interface ReportedState extends SwitchState {
  */
 async function watch(
   lines: AsyncGenerator<string, undefined>,
-  reseal: (input: string) => void,
+  replaceRelease: (input: string) => void,
 ): Promise<"disarmed" | ReportedState> {
   const [running, excused] = [new Set<number>(), new Set<number>()];
   let [deadlineMs, fenced, otherWays] = [0, false, false];
@@ -107,7 +107,7 @@ async function watch(
     if (word === "fenced" || word === "calm") fenced = word === "fenced";
     if (word === "hurry" || word === "calm") hurried = word === "hurry";
     if (word === "settled" || word === "unsettled") settled = word === "settled";
-    if (word === "release") reseal(value!);
+    if (word === "release") replaceRelease(value!);
     if (word === "begun") running.add(Number(value));
     if (word === "ended") running.delete(Number(value));
   }

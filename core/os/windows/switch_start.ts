@@ -22,12 +22,12 @@ import type { DeadMansSwitch, SwitchPlan } from "../os.ts";
 import { LINES, SWITCH_NAME } from "../switch_lines.ts";
 import { sharesOwnJob } from "./jobs.ts";
 import { killProcess } from "./processes.ts";
-import { secondName } from "./second_name.ts";
+import { copyExecutable } from "./second_name.ts";
 import { spawn } from "./spawn.ts";
 
 /** The timeout for each response of a switch. A virus scanner may read a new executable first. */
-const ANSWER_MS = 30_000;
-const TIED = "the agent's Windows job object does not let child processes run outside the job. Run the " +
+const RESPONSE_TIMEOUT_MS = 30_000;
+const CANNOT_LEAVE_JOB = "the agent's Windows job object does not let child processes run outside the job. Run the " +
   "agent as the Windows service that `baton install` creates";
 
 /** The pipes to a switch. */
@@ -43,7 +43,7 @@ let spare: Promise<Pipes | undefined> | undefined;
 
 /** Copies the executable into `directory`, and starts the first spare switch. Throws if that fails. */
 export async function prepareSwitches(directory: string): Promise<void> {
-  program ??= await secondName(directory, SWITCH_NAME);
+  program ??= await copyExecutable(directory, SWITCH_NAME);
   spare ??= Promise.resolve(await launch());
 }
 
@@ -62,32 +62,32 @@ async function launch(): Promise<Pipes> {
   const child = await spawn(ownCommand([SWITCH_COMMAND, SWITCH_LAUNCH], program), {
     env,
     cwd: systemFile(""),
-    apart: true,
+    detached: true,
   });
   await child.stderr.cancel();
   const pipes = { pipe: child.stdin.getWriter(), output: child.stdout.getReader() };
   // A broken pipe means that the switch has exited, which the end of its output reports.
   pipes.pipe.closed.catch(() => {});
-  await answer(pipes, Promise.all([reportedPid(pipes.output, "ready"), child.status]));
+  await awaitResponse(pipes, Promise.all([reportedPid(pipes.output, "ready"), child.status]));
   return pipes;
 }
 
 async function arm({ pipe, output }: Pipes, plan: SwitchPlan): Promise<DeadMansSwitch> {
   const sent = pipe.write(new TextEncoder().encode(`${JSON.stringify(plan)}\n`));
-  const [pid] = await answer({ pipe, output }, Promise.all([reportedPid(output, "armed"), sent]));
+  const [pid] = await awaitResponse({ pipe, output }, Promise.all([reportedPid(output, "armed"), sent]));
   return new ArmedSwitch(
     pid,
     pipe,
     output,
     () => void killProcess(pid),
-    sharesOwnJob(pid) ? TIED : undefined,
+    sharesOwnJob(pid) ? CANNOT_LEAVE_JOB : undefined,
     plan.mark,
   );
 }
 
-async function answer<T>({ pipe, output }: Pipes, awaited: Promise<T>): Promise<T> {
+async function awaitResponse<T>({ pipe, output }: Pipes, awaited: Promise<T>): Promise<T> {
   try {
-    return await withDeadline(new AbortController().signal, ANSWER_MS, (signal) => until(awaited, signal));
+    return await withDeadline(new AbortController().signal, RESPONSE_TIMEOUT_MS, (signal) => until(awaited, signal));
   } catch (cause) {
     // If the switch reads its plan late, it must not mistake the closed pipe for the agent's death.
     void Promise.allSettled([pipe.write(new TextEncoder().encode(LINES.disarm())), pipe.close(), output.cancel()]);

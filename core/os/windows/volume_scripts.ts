@@ -167,13 +167,13 @@ export class PowerShell {
     const idle = this.#idle;
     this.#idle = undefined;
     const session = idle ?? await this.#open();
-    const answer = await until(ask(session, { text, given }), signal).catch((thrown) => {
-      end(session);
+    const answer = await until(sendRequest(session, { text, given }), signal).catch((thrown) => {
+      closeSession(session);
       throw thrown;
     });
     const other = this.#idle;
     this.#idle = session;
-    if (other) end(other);
+    if (other) closeSession(other);
     if (answer.error !== undefined) throw new Error(answer.error);
     return answer.found as Found[];
   }
@@ -190,7 +190,7 @@ export class PowerShell {
   }
 }
 
-async function ask({ input, lines }: Session, call: object): Promise<{ found?: unknown[]; error?: string }> {
+async function sendRequest({ input, lines }: Session, call: object): Promise<{ found?: unknown[]; error?: string }> {
   await input.write(Buffer.from(`${Buffer.from(JSON.stringify(call)).toString("base64")}\n`));
   for (let line = await lines.next(); !line.done; line = await lines.next()) {
     // Other lines are warnings.
@@ -200,7 +200,7 @@ async function ask({ input, lines }: Session, call: object): Promise<{ found?: u
   throw new Error("PowerShell exited without returning a result");
 }
 
-function end({ input, lines, kill }: Session): void {
+function closeSession({ input, lines, kill }: Session): void {
   kill();
   // A process that hangs in the kernel closes its pipes late.
   void Promise.allSettled([input.abort(), lines.return(undefined)]);

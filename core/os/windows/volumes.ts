@@ -22,16 +22,16 @@ import {
 } from "./volume_scripts.ts";
 
 /** The timeout for taking a volume offline after its repair, even an aborted one. */
-const OFFLINE_MS = 10_000;
+const OFFLINE_TIMEOUT_MS = 10_000;
 
 /** After a disk comes online, its volume is polled for this many times (`looks`), at this interval (`intervalMs`). */
-const APPEARS = { polls: 40, intervalMs: 250 } as const;
+const VOLUME_POLL = { polls: 40, intervalMs: 250 } as const;
 
 /** The volumes of this machine. */
 export class WindowsVolumes implements Volumes {
   readonly unmountsByForce = true;
 
-  constructor(private readonly shell = new PowerShell(), private readonly run = plain) {}
+  constructor(private readonly shell = new PowerShell(), private readonly run = runProgram) {}
 
   async mounts(signal: AbortSignal): Promise<Mount[]> {
     const mounts = await this.shell.run<Mount>(LIST_MOUNTS, {}, signal).catch(failed("list the volumes", signal));
@@ -56,8 +56,8 @@ export class WindowsVolumes implements Volumes {
         failed(`find ${device}`, signal),
       );
       if (found && !found.offline) return await this.#removePaths(found, signal);
-      if (attempt === APPEARS.polls) throw absent(device);
-      await delay(APPEARS.intervalMs, signal);
+      if (attempt === VOLUME_POLL.polls) throw absent(device);
+      await delay(VOLUME_POLL.intervalMs, signal);
     }
   }
 
@@ -94,7 +94,7 @@ export class WindowsVolumes implements Volumes {
     await using after = new AsyncDisposableStack();
     after.defer(() => Deno.remove(path));
     await this.mount({ device: name, path, options: [] }, signal);
-    after.defer(() => withDeadline(new AbortController().signal, OFFLINE_MS, (own) => this.unmount(path, own)));
+    after.defer(() => withDeadline(new AbortController().signal, OFFLINE_TIMEOUT_MS, (own) => this.unmount(path, own)));
     await this.shell.run(REPAIR_VOLUME, { name }, signal).catch(failed(`repair ${name}`, signal, "mount-failed"));
   }
 
@@ -160,7 +160,7 @@ function failed(purpose: string, signal: AbortSignal, symptom: Symptom = "comman
   };
 }
 
-async function plain(command: CommandLine, symptom: Symptom, signal: AbortSignal): Promise<void> {
+async function runProgram(command: CommandLine, symptom: Symptom, signal: AbortSignal): Promise<void> {
   const result = await exec(command, { signal });
   if (result.status === 0) return;
   throw new Fault(FAULT_CODES.fileSystem, commandFault(command, result).message, { symptom });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { InheritedSwitch, noteWaitingSwitch } from "../../../core/agent/groups/inherited_switch.ts";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
-import { posixGuard } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
 import { eventually, inFolder, sleep } from "../../unit/agent/helpers.ts";
 import { stops } from "../os/plan.ts";
@@ -16,7 +16,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
   Deno.test(`an inherited switch (${shell}) follows the lease of the next agent, and fires when that ends`, () =>
     inFolder(async (directory) => {
       const [stopped, switches] = [join(directory, "stopped"), new SwitchPidFiles(directory)];
-      const first = await startDeadMansSwitch(posixGuard(stops([["touch", stopped]], 1_000), shell));
+      const first = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", stopped]], 1_000), shell));
       await switches.add("g", first.pid);
       const firesMs = uptimeMs() + 3_000;
       // A switch does not keep the event loop going by itself.

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
-import { programBegun, watchPrograms } from "../../../core/os/programs.ts";
+import { trackProgram, watchPrograms } from "../../../core/os/programs.ts";
 import type { MonitorConfig } from "../../../core/config/config.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, monitor, sleep } from "../../unit/agent/helpers.ts";
@@ -140,7 +140,7 @@ timerTest("the programs of a check concern only the dead man's switch of the mon
   const reported = [];
   const ends = [":web:", ":db:"].map((mark) => watchPrograms({ mark, begun: () => reported.push(mark), ended() {} }));
   const config = monitor(() => {
-    programBegun(1).end();
+    trackProgram(1).end();
     return Promise.resolve(normal("fine"));
   });
   config.recovery = { ...config.recovery, target: { group: "web" } };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { keepOwnProgram, letGoOfOwnProgram, ownProgram } from "../../../core/os/own_program.ts";
+import { keepOwnProgram, ownProgram, releaseOwnProgram } from "../../../core/os/own_program.ts";
 
 /** Runs a test with a directory that has a program, and a link to it like the kernel's /proc/self/exe. */
 async function withProgram(body: (directory: string, state: string, exe: string) => Promise<void>): Promise<void> {
@@ -13,7 +13,7 @@ async function withProgram(body: (directory: string, state: string, exe: string)
     await Deno.mkdir(state);
     await body(directory, state, exe);
   } finally {
-    await letGoOfOwnProgram();
+    await releaseOwnProgram();
     await Deno.remove(directory, { recursive: true });
   }
 }
@@ -35,7 +35,7 @@ Deno.test("the running executable keeps a link when its file is replaced, until 
     assert.equal(names.length, 1, "what an earlier run has left is removed");
     assert.equal(ownProgram(), join(state, names[0]!));
     assert.equal(await run(ownProgram()), "first");
-    await letGoOfOwnProgram();
+    await releaseOwnProgram();
     assert.deepEqual([...Deno.readDirSync(state)], []);
   }));
 

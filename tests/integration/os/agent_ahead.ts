@@ -2,8 +2,8 @@
 import os from "node:os";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { posixGuard } from "../../../core/os/guard_script.ts";
-import { goAhead } from "../../../core/os/priority.ts";
+import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
+import { raisePriority } from "../../../core/os/priority.ts";
 import { stops } from "./plan.ts";
 
 const niceIn = (text: string) => Number(text.split(" ").at(-1));
@@ -11,7 +11,7 @@ const niceOf = (pid: number) => niceIn(Deno.readTextFileSync(`/proc/${pid}/autog
 
 if (Deno.args[0] === "threads") {
   const before = os.getPriority(0);
-  goAhead();
+  raisePriority();
   const script = await exec(["nice"], { signal: AbortSignal.timeout(10_000) });
   const threads = [...Deno.readDirSync("/proc/self/task")].map(({ name }) => os.getPriority(Number(name)));
   console.log(JSON.stringify({ before, threads: [...new Set(threads)], script: Number(script.stdout) }));
@@ -19,8 +19,8 @@ if (Deno.args[0] === "threads") {
 }
 
 const before = niceOf(Deno.pid);
-goAhead();
-const armed = await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000)));
+raisePriority();
+const armed = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000)));
 const script = await exec(["cat", "/proc/self/autogroup"], { signal: AbortSignal.timeout(10_000) });
 const raised = { agent: niceOf(Deno.pid) < before, switch: niceOf(armed.pid) < 0, script: niceIn(script.stdout) < 0 };
 console.log(JSON.stringify(raised));

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { type GuardShell, posixGuard } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram, type SwitchShell } from "../../../core/os/guard_script.ts";
 import { LINE_BYTES, LINES } from "../../../core/os/switch_lines.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { activatingFor } from "../../../core/os/programs.ts";
@@ -102,7 +102,7 @@ Deno.test("a start program does not run if the agent dies before the switch know
 });
 
 Deno.test("a switch accepts a deadline that has passed before its line is written", async () => {
-  const guard = await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000)));
+  const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000)));
   guard.alive(Number.MIN_VALUE);
   await until(() => Promise.race([guard.fired, sleep(10)]));
   await guard.disarm();
@@ -111,7 +111,7 @@ Deno.test("a switch accepts a deadline that has passed before its line is writte
 Deno.test("a start program stays held when the switch is due to fire", async () => {
   await withDirectory(async (directory) => {
     const flag = join(directory, "flag");
-    const guard = await startDeadMansSwitch(posixGuard(stops([["sleep", "60"]], 60_000)));
+    const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["sleep", "60"]], 60_000)));
     guard.alive(1);
     await until(() => Promise.race([guard.fired, sleep(10)]));
     const start = activatingFor(undefined, () => exec(["touch", flag], { signal: AbortSignal.timeout(200) }));
@@ -122,7 +122,7 @@ Deno.test("a start program stays held when the switch is due to fire", async () 
 });
 
 Deno.test("a start program that waited for the switch gets its own input, and nothing else", async () => {
-  const guard = await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000)));
+  const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000)));
   const signal = AbortSignal.timeout(20_000);
   const start = (command, stdin) => activatingFor(undefined, () => exec(command, { signal, stdin }));
   try {
@@ -138,7 +138,7 @@ Deno.test("a start program that waited for the switch gets its own input, and no
 Deno.test("signals to the switch neither fire it nor kill it", async () => {
   await withDirectory(async (directory) => {
     const flag = join(directory, "flag");
-    const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000)));
+    const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000)));
     for (const name of ["SIGTERM", "SIGHUP", "SIGINT"] as const) Deno.kill(guard.pid, name);
     await new Promise((resolve) => setTimeout(resolve, 50));
     assert.ok(await running(guard.pid));
@@ -150,7 +150,7 @@ Deno.test("signals to the switch neither fire it nor kill it", async () => {
 Deno.test("a disarmed switch has run nothing and leaves no process", async () => {
   await withDirectory(async (directory) => {
     const flag = join(directory, "flag");
-    const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000)));
+    const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000)));
     const own = (await Deno.readTextFile(`/proc/${guard.pid}/stat`)).split(") ").at(-1)!.split(" ");
     const ours = (await Deno.readTextFile("/proc/self/stat")).split(") ").at(-1)!.split(" ");
     assert.notEqual(own[3], ours[3], "it has a session of its own");
@@ -165,7 +165,7 @@ Deno.test("disarming a switch that has fired also ends the stop command that it 
   await withDirectory(async (directory) => {
     const file = join(directory, "pid");
     const guard = await startDeadMansSwitch(
-      posixGuard(stops([["sh", "-c", 'echo $$ >"$0"; exec sleep 60', file]], 60_000)),
+      shellSwitchProgram(stops([["sh", "-c", 'echo $$ >"$0"; exec sleep 60', file]], 60_000)),
     );
     guard.alive(1);
     const pid = async () => Number(await Deno.readTextFile(file).catch(() => ""));
@@ -177,7 +177,7 @@ Deno.test("disarming a switch that has fired also ends the stop command that it 
 });
 
 Deno.test("disarming a killed switch succeeds", async () => {
-  const guard = await startDeadMansSwitch(posixGuard(stops([["false"]], 1_000)));
+  const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["false"]], 1_000)));
   Deno.kill(guard.pid, "SIGKILL");
   await guard.disarm();
 });
@@ -189,7 +189,7 @@ Deno.test("every line to a switch has the same length", () => {
 });
 
 // Covers both ways to wait: bash has `read -t`, but Debian's /bin/sh does not, and some containers have no bash.
-for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardShell[]) {
+for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchShell[]) {
   const ignore = Deno.build.os !== "windows" && lacks(`switches of ${shell}`, shell, await exists(shell));
 
   Deno.test({
@@ -198,7 +198,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     fn: () =>
       withDirectory(async (directory) => {
         const flag = join(directory, "flag");
-        const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
+        const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000), shell));
         // Before its first keep-alive, it waits only for the pipe to close.
         await sleep(150);
         for (let heartbeat = 0; heartbeat < 8; heartbeat++) {
@@ -223,7 +223,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     fn: () =>
       withDirectory(async (directory) => {
         const [flag, pid, go] = ["flag", "pid", "go"].map((name) => join(directory, name)) as [string, string, string];
-        const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
+        const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000), shell));
         guard.alive(30_000);
         const signal = AbortSignal.timeout(20_000);
         // A program that exits normally and leaves a daemon in its own process group.
@@ -253,7 +253,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     fn: () =>
       withDirectory(async (directory) => {
         const flag = join(directory, "flag");
-        const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
+        const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["touch", flag]], 1_000), shell));
         guard.alive(10_000);
         await guard.disarm();
         await ended(guard);
@@ -279,7 +279,7 @@ Deno.test("SIGSTOP of an agent: the commands run although the agent is not dead"
 Deno.test("a plan's length is counted in bytes, and a truncated plan runs nothing", () =>
   withDirectory(async (directory) => {
     const flag = join(directory, "größe");
-    const { command: [program, ...args], env, plan } = posixGuard(stops([["touch", flag]], 10_000));
+    const { command: [program, ...args], env, plan } = shellSwitchProgram(stops([["touch", flag]], 10_000));
     for (const text of [plan.slice(0, -1), plan]) {
       const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
       await new Response(text).body!.pipeTo(child.stdin);
@@ -294,12 +294,12 @@ Deno.test("a switch that does not start causes a fault", async () => {
   await assert.rejects(startDeadMansSwitch({ command: ["true"], ...rest }), /did not start/);
 });
 
-for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardShell[]) {
+for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchShell[]) {
   Deno.test({
     name: `${shell}: a switch does not descend from its agent, and shows its name and nothing of what it would run`,
     ignore: !await exists(shell),
     fn: async () => {
-      const guard = await startDeadMansSwitch(posixGuard(stops([["echo", "a secret"]], 1_000), shell));
+      const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["echo", "a secret"]], 1_000), shell));
       try {
         const stat = await Deno.readTextFile(`/proc/${guard.pid}/stat`);
         assert.match(stat, /^\d+ \(deadmans-switch\) /);
@@ -323,7 +323,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
 Deno.test("a switch that starts after the agent has given up on it runs nothing", async () => {
   await withDirectory(async (directory) => {
     const flag = join(directory, "flag");
-    const program = posixGuard(stops([["touch", flag]], 1_000), "/bin/sh");
+    const program = shellSwitchProgram(stops([["touch", flag]], 1_000), "/bin/sh");
     // This switch never confirms that it is armed, but keeps running.
     const late = program.env.BATON_SWITCH!.replace('echo "armed $$" >&3', "exec 3>&-");
     await assert.rejects(startDeadMansSwitch({ ...program, env: { BATON_SWITCH: late } }), /did not start/);

@@ -4,7 +4,7 @@
  */
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { posixGuard } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
 import { activatingFor, watchPrograms } from "../../../core/os/programs.ts";
 import { stops } from "./plan.ts";
 
@@ -16,5 +16,7 @@ watchPrograms({
   },
   ended() {},
 });
-await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000)), { leave: () => Promise.resolve(undefined) });
+await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000)), {
+  leaveCgroup: () => Promise.resolve(undefined),
+});
 await activatingFor(undefined, () => exec(["touch", Deno.args[0]], { signal: AbortSignal.timeout(60_000) }));

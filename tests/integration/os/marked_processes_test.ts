@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { type GuardShell, posixGuard } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram, type SwitchShell } from "../../../core/os/guard_script.ts";
 import { belonging, killMarked, marked, type ProcessRow } from "../../../core/os/marked_processes.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { stops } from "./plan.ts";
@@ -42,10 +42,10 @@ Deno.test("marked: a process is killed even in its own group or session or witho
     assert.deepEqual(await running(pids), ["escaped"]);
   }));
 
-for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardShell[]) {
+for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchShell[]) {
   Deno.test(`marked: the switch in ${shell} follows the same rule`, () =>
     withLeftovers(async (pids, mark) => {
-      const guard = await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000, { mark }), shell));
+      const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000, { mark }), shell));
       guard.alive(1);
       await until(async () => (await running(pids)).length === 1 ? true : undefined);
       await guard.disarm();
@@ -58,7 +58,7 @@ Deno.test("marked: the switch marks its own stop commands, so the processes that
   const pidFile = `${directory}/pid`;
   try {
     const hanging = ["sh", "-c", 'setsid sh -c \'echo $$ >"$0"; exec sleep 30\' "$0" & sleep 30', pidFile] as const;
-    const guard = await startDeadMansSwitch(posixGuard(stops([hanging], 300, { mark: markOf() })));
+    const guard = await startDeadMansSwitch(shellSwitchProgram(stops([hanging], 300, { mark: markOf() })));
     guard.alive(1);
     await until(async () => await exists(`/proc/${guard.pid}`) ? undefined : true);
     const pids = new Map([["daemon", Number(await Deno.readTextFile(pidFile))]]);

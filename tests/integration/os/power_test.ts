@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type KernelDoor, linuxPower } from "../../../core/os/linux/power.ts";
-import { endMachine, type PowerStep } from "../../../core/os/power.ts";
+import { linuxPowerSteps, type SysRqPaths } from "../../../core/os/linux/power.ts";
+import { type PowerStep, runPowerSteps } from "../../../core/os/power.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 
 interface Machine {
-  door: KernelDoor;
+  door: SysRqPaths;
   /** Returns a program that runs this shell text, with the log's path as $0. */
   program(text: string): [string, ...string[]];
   /** The events, with times in milliseconds from the start. */
@@ -55,13 +55,13 @@ async function upToTheDoor(steps: PowerStep[], withinMs: number, opened: () => P
   const over = new Promise<void>((resolve) => ended = resolve);
   const doored = [...steps.slice(0, -1), {
     ...last,
-    take: async (signal: AbortSignal) => {
-      await last.take(signal);
+    run: async (signal: AbortSignal) => {
+      await last.run(signal);
       ended();
       throw new Error("this machine is not a real one");
     },
   }];
-  await assert.rejects(endMachine("shutdown", doored, withinMs), /not a real one/);
+  await assert.rejects(runPowerSteps("shutdown", doored, withinMs), /not a real one/);
   await over;
   assert.ok(await opened());
   return watch.ownMs;
@@ -71,7 +71,11 @@ Deno.test("power: a method that claims success, hangs or fails is followed by th
   withMachine(async ({ door, program, log, triggered }) => {
     const lines = [program("true"), program("sleep 30"), program("false")];
     // On a busy machine a program can take a few hundred milliseconds to start.
-    const ms = await upToTheDoor(linuxPower("shutdown", lines, door), 3_000, async () => await triggered() === "o");
+    const ms = await upToTheDoor(
+      linuxPowerSteps("shutdown", lines, door),
+      3_000,
+      async () => await triggered() === "o",
+    );
     const logged = await log();
     assert.deepEqual(logged.map(({ what }) => what), ["true", "sleep 30", "false"]);
     // Each method gets a third of the time, but one that fails is not waited for.
@@ -83,14 +87,14 @@ Deno.test("power: a method that claims success, hangs or fails is followed by th
 Deno.test("power: if none of the programs exists, the kernel is triggered at once", () =>
   withMachine(async ({ door, triggered }) => {
     const lines = [["/nowhere/systemctl"], ["/nowhere/poweroff", "-f"]] as [string, ...string[]][];
-    const ms = await upToTheDoor(linuxPower("reboot", lines, door), 10_000, async () => await triggered() === "b");
+    const ms = await upToTheDoor(linuxPowerSteps("reboot", lines, door), 10_000, async () => await triggered() === "b");
     assert.ok(ms < 4_000, `${ms} ms`);
   }));
 
 Deno.test("power: an agent in a container never shuts down the host through the kernel", () =>
   withMachine(async ({ door, program, triggered }) => {
     await assert.rejects(
-      endMachine("shutdown", linuxPower("shutdown", [program("false")], door), 50),
+      runPowerSteps("shutdown", linuxPowerSteps("shutdown", [program("false")], door), 50),
       /shutdown .*: \(1\) sh .*; .*trigger: refused.*network namespace/s,
     );
     assert.equal(await triggered(), "");
@@ -99,7 +103,10 @@ Deno.test("power: an agent in a container never shuts down the host through the 
 Deno.test("power: a kernel without the SysRq trigger is listed among the failures", () =>
   withMachine(async ({ door }) => {
     await Deno.remove(door.trigger);
-    await assert.rejects(endMachine("reboot", linuxPower("reboot", [], door), 50), /reboot .*trigger: .*No such file/s);
+    await assert.rejects(
+      runPowerSteps("reboot", linuxPowerSteps("reboot", [], door), 50),
+      /reboot .*trigger: .*No such file/s,
+    );
     await assert.rejects(Deno.stat(door.trigger), "it was not made either");
   }));
 
@@ -107,14 +114,14 @@ Deno.test("power: a method that ignores its abort is not waited for", async () =
   let wasAborted = false;
   const deaf: PowerStep = {
     name: "deaf",
-    take: (signal) => {
+    run: (signal) => {
       signal.addEventListener("abort", () => wasAborted = true);
       return new Promise(() => {});
     },
   };
   const watch = new Stopwatch();
   await assert.rejects(
-    endMachine("reboot", [deaf, { name: "last", take: () => Promise.reject(new Error("no")) }], 80),
+    runPowerSteps("reboot", [deaf, { name: "last", run: () => Promise.reject(new Error("no")) }], 80),
     /\(1\) deaf: .* 80 ms; \(2\) last: no/,
   );
   assert.ok(watch.ownMs < 400);

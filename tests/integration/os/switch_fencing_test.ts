@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { posixGuard } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
 import { cgroupOf, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
@@ -25,10 +25,10 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
   const fire = async (dir: string, resource: SwitchResource, withinMs: number, network = "true") => {
     const lastResort = { action: "shutdown", ways: [["touch", join(dir, "power")]], withinMs: 10 } as const;
     const program = alone(
-      posixGuard(stops([], 10_000, { resources: [resource], lastResort, killsFirst: true }), shell),
+      shellSwitchProgram(stops([], 10_000, { resources: [resource], lastResort, killsFirst: true }), shell),
     );
     const command = ["unshare", "--net", "sh", "-c", `${network} && exec "$@"`, "sh", ...program.command] as const;
-    const armed = await startDeadMansSwitch({ ...program, command }, { leave: () => Promise.resolve(undefined) });
+    const armed = await startDeadMansSwitch({ ...program, command }, { leaveCgroup: () => Promise.resolve(undefined) });
     armed.hurry();
     armed.deadline!(withinMs);
     armed.alive(100);

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { cgroupOf } from "../../../core/os/linux/cgroups.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { posixGuard } from "../../../core/os/guard_script.ts";
-import { knockCommand } from "../../../core/os/linux/power.ts";
+import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
+import { sysRqCommand } from "../../../core/os/linux/power.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import { LINES, ticks } from "../../../core/os/switch_lines.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
@@ -33,7 +33,7 @@ function afterDeath(shell, { stop, lines = () => "", ways = ["echo power >>log"]
       withinMs: withinMs ?? 20_000 * (ways.length - 1) + 2_000,
       later,
     };
-    const { command: [program, ...args], env, plan } = posixGuard(
+    const { command: [program, ...args], env, plan } = shellSwitchProgram(
       stops(stop.map(command), NEVER_MS, { lastResort, pidFile, sharesMs: 0, ...more }),
       shell,
     );
@@ -88,7 +88,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       const stop = ["sh", "-c", 'sleep 600 & touch "$0"; sleep 0.1; exit 1', stopped] as const;
       const lastResort = { ways: [["touch", power] as const], withinMs: 20_000 };
       const armed = await startDeadMansSwitch(
-        posixGuard(stops([stop], NEVER_MS, { mark, lastResort, sharesMs: 1_500 }), shell),
+        shellSwitchProgram(stops([stop], NEVER_MS, { mark, lastResort, sharesMs: 1_500 }), shell),
       );
       try {
         armed.deadline!(1_500);
@@ -179,9 +179,9 @@ Deno.test("a switch uses the kernel's SysRq trigger only in the host's network n
       await Deno.symlink(to, link);
     }
     for (const apart of [other, join(dir, "missing")]) {
-      assert.equal((await exec(knockCommand("reboot", { trigger, own: apart, first }), { signal })).status, 1);
+      assert.equal((await exec(sysRqCommand("reboot", { trigger, own: apart, first }), { signal })).status, 1);
     }
     assert.ok(!existsSync(trigger));
-    await exec(knockCommand("shutdown", { trigger, own, first }), { signal });
+    await exec(sysRqCommand("shutdown", { trigger, own, first }), { signal });
     assert.equal(await Deno.readTextFile(trigger), "o");
   }));

@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { ownCommand, RELEASE_COMMAND } from "../../../core/base/own_command.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { type GuardShell, posixGuard } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram, type SwitchShell } from "../../../core/os/guard_script.ts";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { killMarked, MARK_VARIABLE } from "../../../core/os/marked_processes.ts";
 import type { SwitchPlan } from "../../../core/os/os.ts";
-import type { ReleaseOrder } from "../../../core/os/send_release.ts";
+import type { ReleaseRequest } from "../../../core/os/send_release.ts";
 import { LINES } from "../../../core/os/switch_lines.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { planned, stops } from "./plan.ts";
@@ -28,11 +28,11 @@ function planWith(log: string, more: Partial<SwitchPlan> = {}): SwitchPlan {
 }
 
 /** Simulates an agent that sends these lines to its switch and dies. Returns the log when the switch has exited. */
-async function afterDeath(shell: GuardShell, lines: string, more: Partial<SwitchPlan> = {}): Promise<string[]> {
+async function afterDeath(shell: SwitchShell, lines: string, more: Partial<SwitchPlan> = {}): Promise<string[]> {
   let logged = "";
   await inFolder(async (directory) => {
     const log = join(directory, "log");
-    const { command: [program, ...args], env, plan } = posixGuard(planWith(log, more), shell);
+    const { command: [program, ...args], env, plan } = shellSwitchProgram(planWith(log, more), shell);
     const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
     await new Response(plan + lines).body!.pipeTo(child.stdin);
     await child.output();
@@ -41,7 +41,7 @@ async function afterDeath(shell: GuardShell, lines: string, more: Partial<Switch
   return logged.trim().split("\n");
 }
 
-for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardShell[]) {
+for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchShell[]) {
   Deno.test(`${shell}: a switch releases its group when the agent has died with nothing in flight`, async () => {
     assert.deepEqual(await afterDeath(shell, SETTLED), ["stopped", "released"]);
     assert.deepEqual(await afterDeath(shell, SETTLED + LINES.alive(PATIENCE_MS)), ["stopped", "released"]);
@@ -71,7 +71,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
   Deno.test(`${shell}: a switch that fires while its agent is alive reports that, and releases nothing`, () =>
     inFolder(async (directory) => {
       const log = join(directory, "log");
-      const armed = await startDeadMansSwitch(posixGuard(planWith(log), shell));
+      const armed = await startDeadMansSwitch(shellSwitchProgram(planWith(log), shell));
       // The switch does not keep the event loop going by itself.
       const waiting = setInterval(() => {}, 1_000);
       try {
@@ -108,7 +108,7 @@ Deno.test("a release is sent only if no address and no process of the group is l
     const { port } = socket.addr as Deno.NetAddr;
     // The first path is down.
     const packets = ["192.0.2.1", "127.0.0.1"].map((from) => ({ from, host: "127.0.0.1", port, bytes: btoa(text) }));
-    const stdin = JSON.stringify({ addresses, mark, packets } satisfies ReleaseOrder);
+    const stdin = JSON.stringify({ addresses, mark, packets } satisfies ReleaseRequest);
     const env = { DENO_DIR: Deno.env.get("DENO_DIR") ?? "" };
     return (await exec(ownCommand([RELEASE_COMMAND, JSON.stringify(checks)]), {
       stdin,

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import * as freezer from "../../../core/os/linux/freezer.ts";
 import { barOf } from "../../../core/os/linux/unit_bar.ts";
 import { parseUnits } from "../../../core/os/linux/unit_family.ts";
-import { killFenced, release, UnitFence } from "../../../core/os/linux/unit_fence.ts";
+import { killFenced, resumeUnits, UnitFence } from "../../../core/os/linux/unit_fence.ts";
 import { kernelHas, targetsOf } from "../../../core/os/linux/unit_reach.ts";
 import { removeIfThere } from "../../../core/os/machine_files.ts";
 import { lacks } from "../../needs.ts";
@@ -55,7 +55,7 @@ async function service(properties: string, program: string) {
         await Promise.allSettled([child.status, child.stdin.close(), child.stdout.cancel()]);
       }
       await eventually(() => !freezer.isPopulated(cgroup));
-      release(targetsOf(family));
+      resumeUnits(targetsOf(family));
       for (const path of [`${cgroup}/own`, cgroup, fence.file, `${fence.file}.json`]) await removeIfThere(path);
       await Deno.remove(directory, { recursive: true });
     },
@@ -132,7 +132,7 @@ test("a new process ends the pause, and one that follows the kill is killed too"
 
 test("paused processes can be killed without cgroup.kill", async ({ cgroup, fence, main, signal }) => {
   fence.freeze();
-  await freezer.secure(cgroup, signal);
+  await freezer.moveToFrozenChild(cgroup, signal);
   freezer.killEach(cgroup);
   assert.equal((await main.status).signal, "SIGKILL");
 });
@@ -142,7 +142,7 @@ test("the switch's fence file names the restart bar and the cgroup, and restarts
   assert.equal(await Deno.readTextFile(fence.file), `bar ${unit.bar}\ncgroup ${unit.cgroup}\n`);
   assert.deepEqual(killFenced(family), []);
   fence.freeze();
-  release(killFenced(family));
+  resumeUnits(killFenced(family));
   await eventually(() => !freezer.isPopulated(unit.cgroup));
   fence.stopped();
   assert.equal(fence.kill(), true);

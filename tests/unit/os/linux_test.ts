@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as commands from "../../../core/os/linux/commands.ts";
-import { linuxPowerLines } from "../../../core/os/linux/power.ts";
+import { linuxPowerCommands } from "../../../core/os/linux/power.ts";
 import {
   parseDetection,
   parseIpAddr,
@@ -77,12 +77,12 @@ Deno.test("linux: values are arguments of their own, and can't be taken for opti
 
 Deno.test("linux: there are several ways to power off, each more forceful than the previous one", () => {
   const message = "--message=the lease ended\nlong ago";
-  assert.deepEqual(linuxPowerLines("shutdown", "the lease ended\nlong ago"), [
+  assert.deepEqual(linuxPowerCommands("shutdown", "the lease ended\nlong ago"), [
     ["systemctl", "--force", "--no-wall", message, "poweroff"],
     ["systemctl", "--force", "--force", "--no-wall", message, "poweroff"],
     ["poweroff", "-f"],
   ]);
-  assert.deepEqual(linuxPowerLines("reboot", "x").at(-1), ["reboot", "-f"]);
+  assert.deepEqual(linuxPowerCommands("reboot", "x").at(-1), ["reboot", "-f"]);
 });
 
 Deno.test("linux: who answered for an address, from ip -j neigh", () => {
@@ -115,5 +115,5 @@ Deno.test("linux: duplicate address detection is skipped in a VPC and requested 
     "0",
   ]);
   const asked = ["ip", "neigh", "replace", "10.0.0.1", "dev", "eth0", "nud", "none", "use"];
-  assert.deepEqual(commands.askForNeighbour("eth0", "10.0.0.1"), asked);
+  assert.deepEqual(commands.resolveNeighbour("eth0", "10.0.0.1"), asked);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { programBegun, startingFor, watchPrograms } from "../../../core/os/programs.ts";
+import { startingFor, trackProgram, watchPrograms } from "../../../core/os/programs.ts";
 import { turnToStart } from "../../../core/os/spawn_pacing.ts";
 
 Deno.test("programs: a dead man's switch is notified of its group's programs, and of those that no other switch covers", async () => {
@@ -9,9 +9,9 @@ Deno.test("programs: a dead man's switch is notified of its group's programs, an
   const stops = [watch("a"), watch("b")];
   try {
     const ends = [
-      await startingFor("a", () => Promise.resolve().then(() => programBegun(-1))),
-      programBegun(-2),
-      startingFor("unarmed", () => programBegun(-3)),
+      await startingFor("a", () => Promise.resolve().then(() => trackProgram(-1))),
+      trackProgram(-2),
+      startingFor("unarmed", () => trackProgram(-3)),
     ];
     // A switch that was killed is armed again.
     stops.push(watch("c"), watch("a"));

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import {
+  cachedUnitQuery,
+  coreNeighboursOf,
   familyFrom,
   healthOf,
   inStopOrder,
-  kinOf,
   parseUnits,
-  reached,
-  showerWith,
+  reachableUnits,
   type Unit,
 } from "../../../core/os/linux/unit_family.ts";
 import { bootStarters, holdCommand } from "../../../core/os/linux/unit_order.ts";
@@ -28,7 +28,7 @@ Deno.test("units: names with a backslash are unquoted, and a family is followed 
   const top = unit("top.target", String.raw`ConsistsOf="p@a\\x2db.service" q.service`);
   const all = [top, unit("q.service", "TriggeredBy=q.socket"), unit("q.socket", "Triggers=q.service")];
   assert.equal(
-    ids(await reached([top], kinOf, showing(...all))),
+    ids(await reachableUnits([top], coreNeighboursOf, showing(...all))),
     String.raw`top.target p@a\x2db.service q.service q.socket`,
   );
 });
@@ -36,7 +36,7 @@ Deno.test("units: names with a backslash are unquoted, and a family is followed 
 Deno.test("units: systemd is not asked again for known relatives, and one that has left is dropped", async () => {
   const [asked, gone] = [[], unit("gone.service", RUNS)];
   const show = (names) => (asked.push(...names), showing()(names));
-  const family = async (...shown) => ids(await familyFrom([EMPTY], showerWith(shown, show), () => false));
+  const family = async (...shown) => ids(await familyFrom([EMPTY], cachedUnitQuery(shown, show), () => false));
   assert.deepEqual([await family(unit("a", RUNS), unit("b", RUNS), gone), asked], ["pg.service a b", []]);
   assert.deepEqual([await family(unit("a", RUNS)), asked], ["pg.service a b", ["a", "b"]]);
 });
