@@ -23,7 +23,7 @@ export interface InstanceEventOptions {
 type Reader = (text: string, options: InstanceEventOptions) => Verdict[];
 
 /** The states of Auto Scaling in which an instance does not run. */
-const ENDS = /^(?:Terminated|Warmed:(?:Stopped|Hibernated|Terminated))$/;
+const NOT_RUNNING_STATES = /^(?:Terminated|Warmed:(?:Stopped|Hibernated|Terminated))$/;
 
 const READERS: Readonly<Record<string, Reader>> = {
   "spot/instance-action"(text) {
@@ -31,7 +31,9 @@ const READERS: Readonly<Record<string, Reader>> = {
     return [notice("error", `AWS will ${action} this Spot Instance at ${time}`)];
   },
   "autoscaling/target-lifecycle-state": (state) =>
-    ENDS.test(state) ? [notice("error", `Auto Scaling is moving this instance to the state ${state}`)] : [],
+    NOT_RUNNING_STATES.test(state)
+      ? [notice("error", `Auto Scaling is moving this instance to the state ${state}`)]
+      : [],
   "events/recommendations/rebalance": (_, { rebalance }) => [
     notice(rebalance, "AWS expects to interrupt this Spot Instance soon"),
   ],
@@ -80,10 +82,10 @@ const awsInstanceEvent: MonitorPlugin<InstanceEventOptions> = {
     signal.throwIfAborted();
     const notices = results.flatMap((result) => result.status === "fulfilled" ? result.value : []);
     // A failure to read one path must not hide an interruption that another path announces.
-    const grave = notices.find(({ status }) => status === "error");
+    const errorNotice = notices.find(({ status }) => status === "error");
     const failed = results.find((result) => result.status === "rejected");
-    if (!grave && failed) return unknownVerdict(failed.reason);
-    return grave ?? notices[0] ?? normal("AWS has announced no interruption or maintenance for this instance");
+    if (!errorNotice && failed) return unknownVerdict(failed.reason);
+    return errorNotice ?? notices[0] ?? normal("AWS has announced no interruption or maintenance for this instance");
   },
 };
 

@@ -72,7 +72,7 @@ const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
       return unknownVerdict(error);
     }
     const zone = zoneVerdict(found, wanted, options.zone);
-    return zone.status === "normal" && options.resolve ? await resolved(context, wanted) : zone;
+    return zone.status === "normal" && options.resolve ? await checkResolution(context, wanted) : zone;
   },
 };
 
@@ -101,9 +101,9 @@ function zoneVerdict(found: FoundRecord | null, wanted: DnsRecord, zone: string)
   return normal(`${record} is ${wanted.values[0]}`);
 }
 
-async function resolved(context: PluginContext<AwsDnsMonitorOptions>, wanted: DnsRecord): Promise<Verdict> {
+async function checkResolution(context: PluginContext<AwsDnsMonitorOptions>, wanted: DnsRecord): Promise<Verdict> {
   const { options: { nameServer }, signal } = context;
-  const asked = nameServer === undefined ? "this server's resolver" : `${nameServer.host}:${nameServer.port}`;
+  const resolverLabel = nameServer === undefined ? "this server's resolver" : `${nameServer.host}:${nameServer.port}`;
   const different = (message: string): Verdict => ({
     status: "warning",
     code: FAULT_CODES.recordChanged,
@@ -115,17 +115,17 @@ async function resolved(context: PluginContext<AwsDnsMonitorOptions>, wanted: Dn
     const answers = await Deno.resolveDns(wanted.name, wanted.type, { ...settings, signal });
     if (answers.some((answer) => canonical(wanted.type, answer) === wanted.values[0])) {
       return normal(
-        `${recordLabel(wanted)} is ${wanted.values[0]}, both in the hosted zone and according to ${asked}`,
+        `${recordLabel(wanted)} is ${wanted.values[0]}, both in the hosted zone and according to ${resolverLabel}`,
       );
     }
     return different(
-      `${asked} returns ${answers.join(", ") || "nothing"} for ${recordLabel(wanted)} instead of ` +
+      `${resolverLabel} returns ${answers.join(", ") || "nothing"} for ${recordLabel(wanted)} instead of ` +
         `${wanted.values[0]}`,
     );
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof Deno.errors.NotFound) {
-      return different(`${asked} can't find ${recordLabel(wanted)}`);
+      return different(`${resolverLabel} can't find ${recordLabel(wanted)}`);
     }
     return unknownVerdict(error);
   }

@@ -11,7 +11,7 @@ import { delay, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { doubtful, fine } from "../../core/plugin/finding.ts";
 import { runCheck } from "../lib/aws_findings.ts";
-import { persist } from "../lib/retry.ts";
+import { retryUntilDeadline } from "../lib/retry.ts";
 import {
   DNS_RECORD_OPTIONS,
   dnsPermissions,
@@ -36,7 +36,7 @@ const MAX_POLL_INTERVAL_MS = 4_000;
 /** Only bounds the loop; the timeout expires long before. */
 const MAX_POLLS = 1_000;
 /** The time limit for deleting the record during startup cleanup. */
-const QUICK_MS = 5_000;
+const CLEANUP_TIMEOUT_MS = 5_000;
 
 const awsDns: ResourcePlugin<AwsDnsOptions> = {
   kind: "resource",
@@ -69,14 +69,14 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     const records = recordsOf(context);
     await records.prepare(context.signal);
     // Checks that the zone exists, long before a failover needs it.
-    refusePolicy(await records.find(name, type, context.signal), name);
+    assertSimpleRecord(await records.find(name, type, context.signal), name);
   },
 
   preflight: (context) =>
     runCheck(context.name, async () => {
       const wanted = wantedRecord(context.options);
       const found = await recordsOf(context).find(wanted.name, wanted.type, context.signal);
-      refusePolicy(found, wanted.name);
+      assertSimpleRecord(found, wanted.name);
       const own = [...context.everywhere.values()].map(wantedRecord);
       if (found === null || own.some((each) => hasWantedValue(found, each))) {
         const description = found === null ? "does not exist yet" : `is ${found.values.join(", ")}`;
@@ -107,14 +107,14 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     if (!options.delete || (reason !== "stop" && reason !== "sweep")) return;
     const wanted = wantedRecord(options);
     if (reason === "stop") {
-      return await persist(
+      return await retryUntilDeadline(
         `the deletion of ${recordLabel(wanted)}`,
         context,
-        () => takeAway(context, wanted, signal),
+        () => deleteOwnRecord(context, wanted, signal),
       );
     }
     try {
-      await withDeadline(signal, QUICK_MS, (both) => takeAway(context, wanted, both));
+      await withDeadline(signal, CLEANUP_TIMEOUT_MS, (both) => deleteOwnRecord(context, wanted, both));
     } catch (error) {
       signal.throwIfAborted();
       const description = error instanceof Error ? error.message : String(error);
@@ -135,9 +135,9 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
   const wanted = wantedRecord(options);
   const records = recordsOf(context);
   // Each attempt first reads the record, so that a change whose response was lost is not made twice.
-  return await persist(`the update of ${recordLabel(wanted)}`, context, async () => {
+  return await retryUntilDeadline(`the update of ${recordLabel(wanted)}`, context, async () => {
     const found = await records.find(wanted.name, wanted.type, signal);
-    refusePolicy(found, wanted.name);
+    assertSimpleRecord(found, wanted.name);
     if (found !== null && hasWantedValue(found, wanted) && found.ttlSeconds === wanted.ttlSeconds) {
       log.info(`${recordLabel(wanted)} is already ${wanted.values[0]}`);
       return undefined;
@@ -155,7 +155,7 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
  * Throws for an alias or a weighted record. Those are set up on purpose; overwriting one would be wrong, and could
  * succeed.
  */
-function refusePolicy(found: { policy?: string } | null, name: string): void {
+function assertSimpleRecord(found: { policy?: string } | null, name: string): void {
   if (found?.policy === undefined) return;
   throw new Fault(FAULT_CODES.requestFailed, `the record ${name} is ${found.policy}, which Baton does not overwrite`, {
     symptom: "record-not-writable",
@@ -196,7 +196,7 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
 /**
  * Deletes the record if it points to this server. Route 53 compares it too, so the next active server's record is safe.
  */
-async function takeAway(
+async function deleteOwnRecord(
   context: DeactivateContext<AwsDnsOptions>,
   wanted: DnsRecord,
   signal: AbortSignal,

@@ -12,7 +12,7 @@ import { volumesOf } from "../lib/mounted.ts";
 import type { AwsEbsOptions } from "../lib/aws_options.ts";
 
 /** The time limit for the metadata service to identify this instance, in milliseconds. */
-const IDENTITY_MS = 2_000;
+const IDENTITY_TIMEOUT_MS = 2_000;
 
 /**
  * Returns the block device, or null if it is not on this server. On Nitro instances, its serial number is the volume
@@ -33,13 +33,13 @@ export async function diskOf(context: PluginContext<AwsEbsOptions>): Promise<Blo
 }
 
 /** Throws a `Fault` if the option `instance` is not this server's instance, or the volume is in another zone. */
-export async function refuseElsewhere(
+export async function assertAttachable(
   { options: { volume, instance }, imds, signal, server }: PluginContext<AwsEbsOptions>,
   { availabilityZone }: EbsVolume,
 ): Promise<void> {
   const [id, zone] = await withDeadline(
     signal,
-    IDENTITY_MS,
+    IDENTITY_TIMEOUT_MS,
     (within) => Promise.all([imds.instanceId({ signal: within }), imds.availabilityZone({ signal: within })]),
   );
   if (id !== instance) {
@@ -68,7 +68,7 @@ export async function refuseElsewhere(
 }
 
 /** Returns the fault for a volume that is missing from this server. */
-export function goneFault({ volume, instance }: AwsEbsOptions): Fault {
+export function diskMissingFault({ volume, instance }: AwsEbsOptions): Fault {
   return new Fault(FAULT_CODES.requestFailed, `${volume} is not present as a disk on ${instance}`, {
     symptom: "volume-elsewhere",
     remedy: "find out what detached the volume",

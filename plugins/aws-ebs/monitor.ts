@@ -9,8 +9,8 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { type AwsEbsOptions, EBS_OPTIONS } from "../lib/aws_options.ts";
-import { EBS_READS, ebsPreflight } from "./preflight.ts";
-import { diskOf, goneFault } from "./disk.ts";
+import { EBS_READ_PERMISSIONS, ebsPreflight } from "./preflight.ts";
+import { diskMissingFault, diskOf } from "./disk.ts";
 
 const awsEbs: MonitorPlugin<AwsEbsOptions> = {
   kind: "monitor",
@@ -21,14 +21,14 @@ const awsEbs: MonitorPlugin<AwsEbsOptions> = {
 
   preflight: (context) => ebsPreflight(context, false),
 
-  permissions: () => EBS_READS,
+  permissions: () => EBS_READ_PERMISSIONS,
 
-  look: local,
+  look: checkLocalDisk,
 
   async check(context) {
     const { options: { volume, instance }, signal } = context;
-    const here = await local(context);
-    if (here.status !== "normal") return here;
+    const localVerdict = await checkLocalDisk(context);
+    if (localVerdict.status !== "normal") return localVerdict;
     let found: EbsVolume;
     try {
       found = await (await context.ec2()).volume(volume, { signal });
@@ -37,7 +37,7 @@ const awsEbs: MonitorPlugin<AwsEbsOptions> = {
       return unknownVerdict(error);
     }
     const [holder] = found.attachments;
-    if (holder?.instanceId === instance && holder.state === "attached") return here;
+    if (holder?.instanceId === instance && holder.state === "attached") return localVerdict;
     const where = holder === undefined
       ? "it is detached"
       : holder.instanceId === instance
@@ -51,11 +51,11 @@ const awsEbs: MonitorPlugin<AwsEbsOptions> = {
 
 export default awsEbs;
 
-async function local(context: PluginContext<AwsEbsOptions>): Promise<Verdict> {
+async function checkLocalDisk(context: PluginContext<AwsEbsOptions>): Promise<Verdict> {
   try {
     const disk = await diskOf(context);
     return disk === null
-      ? faultVerdict(goneFault(context.options))
+      ? faultVerdict(diskMissingFault(context.options))
       : normal(`${context.options.volume} is attached as ${disk.name}`);
   } catch (error) {
     context.signal.throwIfAborted();

@@ -10,9 +10,9 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext, PreflightContext } from "../../core/plugin/contract.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
-import { attemptFinding, runCheck } from "../lib/aws_findings.ts";
+import { dryRunFinding, runCheck } from "../lib/aws_findings.ts";
 import type { AwsEbsOptions } from "../lib/aws_options.ts";
-import { refuseElsewhere } from "./disk.ts";
+import { assertAttachable } from "./disk.ts";
 
 /** `changes` is true for the resource, which needs the permission to move the volume, and false for a monitor. */
 export function ebsPreflight(
@@ -23,29 +23,29 @@ export function ebsPreflight(
   const { volume: volumeId, instance: instanceId, device, snapshot } = options;
   return runCheck(name, async () => {
     const volume = await (await context.ec2()).volume(volumeId, { signal });
-    await refuseElsewhere(context, volume);
+    await assertAttachable(context, volume);
     const findings = [fine(name, `${volumeId} is in ${volume.availabilityZone}, the same zone as this server`)];
     const servers = new Set([...all.values()].map(({ instance }) => instance));
-    const stranger = volume.attachments.find((one) => !servers.has(one.instanceId));
-    if (stranger !== undefined) {
+    const foreignAttachment = volume.attachments.find((one) => !servers.has(one.instanceId));
+    if (foreignAttachment !== undefined) {
       findings.push(broken(
         name,
         FAULT_CODES.foreign,
-        `${volumeId} is attached to ${stranger.instanceId}, which does not belong to any server of this cluster`,
+        `${volumeId} is attached to ${foreignAttachment.instanceId}, which does not belong to any server of this cluster`,
         "check whether another cluster or instance uses the volume, and choose an unused volume",
       ));
     }
     if (!changes) return findings;
     if (volume.key !== undefined) findings.push(await keyFinding(context, volume.id, volume.key));
-    findings.push(await attemptFinding(context, { action: "AttachVolume", volumeId, instanceId, device }));
-    findings.push(await attemptFinding(context, { action: "DetachVolume", volumeId, instanceId }));
-    if (snapshot === "failover") findings.push(await attemptFinding(context, { action: "CreateSnapshot", volumeId }));
+    findings.push(await dryRunFinding(context, { action: "AttachVolume", volumeId, instanceId, device }));
+    findings.push(await dryRunFinding(context, { action: "DetachVolume", volumeId, instanceId }));
+    if (snapshot === "failover") findings.push(await dryRunFinding(context, { action: "CreateSnapshot", volumeId }));
     return findings;
   });
 }
 
 /** The longest time by which a KMS call may delay a failover. */
-const KMS_MS = 3_000;
+const KMS_TIMEOUT_MS = 3_000;
 
 /**
  * Checks access to the volume's KMS key. A denial is only a warning: a policy may let the role use the key only through
@@ -55,7 +55,7 @@ async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: stri
   const key = await keyOf(context, arn);
   try {
     const { state, isOfAws } = await key.describe(context.signal);
-    if (state !== "Enabled") return findingOfThrown(context.name, unusable(volume, arn, state), true);
+    if (state !== "Enabled") return findingOfThrown(context.name, unusableKeyFault(volume, arn, state), true);
     if (!isOfAws) await key.tryUse(context.signal);
     return fine(context.name, `this server is allowed to use the KMS key of ${volume}`);
   } catch (thrown) {
@@ -75,15 +75,15 @@ async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: stri
  * Throws a `Fault` if KMS reports the volume's key as unusable. Called before a detachment: the server that has the
  * volume can still read it, but no server could attach it again.
  */
-export async function refuseUnusableKey(context: PluginContext<AwsEbsOptions>, { id, key }: EbsVolume): Promise<void> {
+export async function assertKeyUsable(context: PluginContext<AwsEbsOptions>, { id, key }: EbsVolume): Promise<void> {
   if (key === undefined) return;
-  const asked = withDeadline(
+  const describing = withDeadline(
     context.signal,
-    KMS_MS,
+    KMS_TIMEOUT_MS,
     async (within) => await (await keyOf(context, key)).describe(within),
   );
-  const { state = "Enabled" } = await asked.catch(() => undefined) ?? {};
-  if (state !== "Enabled" && state !== "Updating") throw unusable(id, key, state);
+  const { state = "Enabled" } = await describing.catch(() => undefined) ?? {};
+  if (state !== "Enabled" && state !== "Updating") throw unusableKeyFault(id, key, state);
 }
 
 async function keyOf({ imds, way }: PluginContext<AwsEbsOptions>, arn: string) {
@@ -91,7 +91,7 @@ async function keyOf({ imds, way }: PluginContext<AwsEbsOptions>, arn: string) {
   return new KmsKey(arn, { imds, way });
 }
 
-function unusable(volume: string, key: string, state: string): Fault {
+function unusableKeyFault(volume: string, key: string, state: string): Fault {
   return new Fault(FAULT_CODES.requestFailed, `${volume} can't be attached, because its KMS key is ${state}: ${key}`, {
     symptom: "aws-refuses",
     remedy: "enable the key in KMS, or cancel its deletion",
@@ -99,13 +99,15 @@ function unusable(volume: string, key: string, state: string): Fault {
 }
 
 /** The permission for reading the state of the volume. */
-export const EBS_READS: readonly Permission[] = [everywhere("ec2:DescribeVolumes", "reading the EBS volume")];
+export const EBS_READ_PERMISSIONS: readonly Permission[] = [
+  everywhere("ec2:DescribeVolumes", "reading the EBS volume"),
+];
 
 /**
  * Returns the permissions for moving the volume. Combined over all servers, they name only the cluster's instances, so
  * EC2 refuses to detach the volume from any other.
  */
-export function ebsChanges({ volume, instance, snapshot }: AwsEbsOptions): Permission[] {
+export function ebsWritePermissions({ volume, instance, snapshot }: AwsEbsOptions): Permission[] {
   const resources = [ec2Arn(`volume/${volume}`), ec2Arn(`instance/${instance}`)];
   const moves = [
     ...["ec2:AttachVolume", "ec2:DetachVolume"].map((action) => ({

@@ -28,11 +28,11 @@ import { releaseInCloud } from "../lib/cloud_release.ts";
 import { volumesOf } from "../lib/mounted.ts";
 import { backoff } from "../lib/retry.ts";
 import { type AwsEbsOptions, EBS_OPTIONS } from "../lib/aws_options.ts";
-import { EBS_READS, ebsChanges, ebsPreflight, refuseUnusableKey } from "./preflight.ts";
-import { diskOf, goneFault, refuseElsewhere } from "./disk.ts";
+import { assertKeyUsable, EBS_READ_PERMISSIONS, ebsPreflight, ebsWritePermissions } from "./preflight.ts";
+import { assertAttachable, diskMissingFault, diskOf } from "./disk.ts";
 
 /** A paused group is stopped if EC2 takes longer than this to report the volume's state. */
-const ANSWER_MS = 2_000;
+const OBSTRUCTION_TIMEOUT_MS = 2_000;
 
 const awsEbs: ResourcePlugin<AwsEbsOptions> = {
   kind: "resource",
@@ -55,19 +55,19 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
 
   async prepare(context) {
     const ec2 = await context.ec2();
-    await refuseElsewhere(context, await ec2.volume(context.options.volume, { signal: context.signal }));
+    await assertAttachable(context, await ec2.volume(context.options.volume, { signal: context.signal }));
   },
 
   async activate(context) {
     const { options: { volume, instance }, log } = context;
     const ec2 = await context.ec2();
-    let secured = context.options.snapshot !== "failover" || context.lostServer === undefined;
-    const secureOnce = async () => {
-      if (!secured) await secure(ec2, context);
-      secured = true;
+    let isSnapshotDone = context.options.snapshot !== "failover" || context.lostServer === undefined;
+    const snapshotOnce = async () => {
+      if (!isSnapshotDone) await takeSnapshot(ec2, context);
+      isSnapshotDone = true;
     };
-    await reached(context, () => attached(ec2, context, secureOnce));
-    await reached(context, async () => {
+    await retryUntilDone(context, () => advanceAttachment(ec2, context, snapshotOnce));
+    await retryUntilDone(context, async () => {
       const disk = await diskOf(context);
       if (disk === null) {
         return notYet(`EC2 has attached ${volume} to ${instance}, but the disk has not appeared on this server yet`);
@@ -78,7 +78,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
 
   async deactivate(context) {
     const { volume, instance } = context.options;
-    await refuseMounted(context);
+    await assertUnmounted(context);
     // Nothing is mounted here any more, so if this fails, the next active server can detach the volume itself.
     await releaseInCloud(volume, instance, context, (signal) => release(context, signal));
   },
@@ -86,7 +86,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
   check: async (context) => {
     const disk = await diskOf(context);
     return disk === null
-      ? faultVerdict(goneFault(context.options))
+      ? faultVerdict(diskMissingFault(context.options))
       : normal(`${context.options.volume} is attached as ${disk.name}`);
   },
 
@@ -101,7 +101,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     const { volume, instance } = context.options;
     const { attachments, multiAttach } = await withDeadline(
       context.signal,
-      ANSWER_MS,
+      OBSTRUCTION_TIMEOUT_MS,
       async (signal) => await (await context.ec2()).volume(volume, { signal }),
     );
     if (multiAttach) {
@@ -116,7 +116,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
 
   preflight: (context) => ebsPreflight(context, true),
 
-  permissions: (options) => [...EBS_READS, ...ebsChanges(options)],
+  permissions: (options) => [...EBS_READ_PERMISSIONS, ...ebsWritePermissions(options)],
 
   companion: ({ volume, instance, device }) => ({ type: "aws-ebs", options: { volume, instance, device } }),
 };
@@ -124,7 +124,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
 export default awsEbs;
 
 /** Retries a step while it throws an uncertain (transient) fault. At the deadline, throws the last such fault. */
-async function reached({ signal, log }: Pick<PluginContext, "signal" | "log">, step: () => Promise<void>) {
+async function retryUntilDone({ signal, log }: Pick<PluginContext, "signal" | "log">, step: () => Promise<void>) {
   let last: Fault | undefined;
   for (let round = 1;; round++) {
     try {
@@ -146,14 +146,14 @@ function notYet(message: string, remedy = ""): never {
 }
 
 /** Takes the next step towards the attachment. Throws an uncertain fault until EC2 reports it. */
-async function attached(
+async function advanceAttachment(
   ec2: Ec2,
   context: ActivateContext<AwsEbsOptions>,
-  secureOnce: () => Promise<void>,
+  snapshotOnce: () => Promise<void>,
 ): Promise<void> {
   const { options: { volume: volumeId, instance, device }, signal } = context;
   const found = await ec2.volume(volumeId, { signal });
-  await refuseElsewhere(context, found);
+  await assertAttachable(context, found);
   const own = found.attachments.find(({ instanceId }) => instanceId === instance);
   if (own !== undefined && own.state !== "attached") notYet(`${volumeId} is ${own.state} on ${instance}`);
   const holder = found.attachments.find((one) => one !== own);
@@ -161,7 +161,7 @@ async function attached(
   if (holder !== undefined) {
     const { instanceId, state } = holder;
     if (state === "attached") {
-      await refuseUnusableKey(context, found);
+      await assertKeyUsable(context, found);
       await ec2.detachVolume({ volumeId, instanceId, heir: { instanceId: instance, device } }, { signal });
     }
     notYet(
@@ -171,14 +171,14 @@ async function attached(
     );
   }
   if (found.state === "available") {
-    await secureOnce();
+    await snapshotOnce();
     await ec2.attachVolume({ volumeId, instanceId: instance, device }, { signal });
   }
   notYet(`${volumeId} is ${found.state}`);
 }
 
 /** Takes a snapshot of the volume. A failure is only logged: the group must not stay down for lack of one. */
-async function secure(ec2: Ec2, context: ActivateContext<AwsEbsOptions>): Promise<void> {
+async function takeSnapshot(ec2: Ec2, context: ActivateContext<AwsEbsOptions>): Promise<void> {
   const { options: { volume }, group, lostServer, epoch, signal, log } = context;
   try {
     const about = `Baton: ${group ?? "a group"} after the loss of ${lostServer}, epoch ${epoch}`;
@@ -190,7 +190,7 @@ async function secure(ec2: Ec2, context: ActivateContext<AwsEbsOptions>): Promis
 }
 
 /** Throws if the volume is still in use: detaching it under a mounted file system would lose unwritten data. */
-async function refuseMounted(context: DeactivateContext<AwsEbsOptions>): Promise<void> {
+async function assertUnmounted(context: DeactivateContext<AwsEbsOptions>): Promise<void> {
   const disk = await diskOf(context);
   if (disk === null) return;
   const { volume } = context.options;

@@ -11,14 +11,14 @@ import { normal, unknownVerdict } from "../../core/plugin/verdict.ts";
 import { together } from "../../core/base/deadline.ts";
 import { ClientCache } from "../lib/aws_store_options.ts";
 import { addressLosses, localAddress } from "../lib/local_address.ts";
-import { EIP_READS, eipPreflight } from "./preflight.ts";
-import { placeVerdict } from "../lib/own_eni.ts";
+import { EIP_READ_PERMISSIONS, eipPreflight } from "./preflight.ts";
+import { ownershipVerdict } from "../lib/own_eni.ts";
 import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
 import { nicLackingPrivateIp } from "./private_ip.ts";
 import { isInPlace } from "./resource.ts";
 
 /** Maps an EIP's allocation ID to its private address, if the latest check found that address on this server. */
-const LEADS_TO = new ClientCache<Map<string, string>>();
+const PRIVATE_IPS = new ClientCache<Map<string, string>>();
 
 const awsEip: MonitorPlugin<AwsEipOptions> = {
   kind: "monitor",
@@ -31,11 +31,11 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
 
   preflight: (context) => eipPreflight(context, false),
 
-  permissions: () => EIP_READS,
+  permissions: () => EIP_READ_PERMISSIONS,
 
   /** The quick local check. If this server loses its network interface, it also loses the EIP's private address. */
   look(context) {
-    const ip = leadsTo(context).get(context.options.allocation);
+    const ip = privateIpsOf(context).get(context.options.allocation);
     return ip === undefined
       ? Promise.resolve(normal("Baton has not yet read which private address the Elastic IP maps to"))
       : localAddress({ ...context, options: { ip } });
@@ -52,21 +52,21 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
     let lacking: Nic | undefined;
     try {
       const ec2 = await context.ec2();
-      const asking = { options, signal, ...context };
+      const queryContext = { options, signal, ...context };
       const listed = context.os.nics(signal);
-      const place = placeVerdict(ec2, asking, listed);
-      const [here, found] = await together([place, ec2.elasticIp(options.allocation, { signal })]);
-      if (here.status !== "normal") return here;
+      const ownership = ownershipVerdict(ec2, queryContext, listed);
+      const [eniVerdict, found] = await together([ownership, ec2.elasticIp(options.allocation, { signal })]);
+      if (eniVerdict.status !== "normal") return eniVerdict;
       [eip, nics] = [found, await listed];
-      lacking = await nicLackingPrivateIp(asking, nics);
+      lacking = await nicLackingPrivateIp(queryContext, nics);
     } catch (error) {
       signal.throwIfAborted();
       return unknownVerdict(error);
     }
     const { privateIp } = eip;
     const isHere = nics.some(({ addresses }) => addresses.some(({ ip }) => ip === privateIp));
-    if (privateIp !== undefined && isHere) leadsTo(context).set(options.allocation, privateIp);
-    else leadsTo(context).delete(options.allocation);
+    if (privateIp !== undefined && isHere) privateIpsOf(context).set(options.allocation, privateIp);
+    else privateIpsOf(context).delete(options.allocation);
     if (isInPlace(eip, options) && lacking) {
       const message = `${eip.publicIp} leads to ${privateIp}, which is not configured on ${lacking.name}`;
       return { status: "error", code: FAULT_CODES.address, symptom: "address-gone", message };
@@ -76,8 +76,9 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
       status: "error",
       code: FAULT_CODES.address,
       symptom: "elastic-ip-elsewhere",
-      message: `the EIP ${eip.publicIp} should be associated with ${placeOf(options.eni, options.privateIp)}, but is ` +
-        `associated with ${placeOf(eip.eniId, eip.eniId === options.eni ? eip.privateIp : undefined)}; check ` +
+      message:
+        `the EIP ${eip.publicIp} should be associated with ${describeTarget(options.eni, options.privateIp)}, but is ` +
+        `associated with ${describeTarget(eip.eniId, eip.eniId === options.eni ? eip.privateIp : undefined)}; check ` +
         `whether another cluster uses ${options.allocation}`,
     };
   },
@@ -85,11 +86,11 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
 
 export default awsEip;
 
-function leadsTo({ memory }: Pick<PluginContext, "memory">): Map<string, string> {
-  return LEADS_TO.of(memory, null, () => new Map());
+function privateIpsOf({ memory }: Pick<PluginContext, "memory">): Map<string, string> {
+  return PRIVATE_IPS.of(memory, null, () => new Map());
 }
 
-function placeOf(eni: string | undefined, privateIp: string | undefined): string {
+function describeTarget(eni: string | undefined, privateIp: string | undefined): string {
   if (eni === undefined) return "no network interface";
   return privateIp === undefined ? eni : `${privateIp} of ${eni}`;
 }

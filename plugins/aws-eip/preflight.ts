@@ -12,8 +12,15 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { canonicalIp, cidrContains } from "../../core/base/ip_address.ts";
 import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
-import { attemptFinding, inspectEni, ownershipFinding, runCheck, tableOf, wayOutFinding } from "../lib/aws_findings.ts";
-import { isStranger } from "../lib/own_eni.ts";
+import {
+  defaultRouteFinding,
+  dryRunFinding,
+  inspectEni,
+  ownershipFinding,
+  runCheck,
+  tableOf,
+} from "../lib/aws_findings.ts";
+import { isForeignEni } from "../lib/own_eni.ts";
 import { targetOf } from "./plan.ts";
 
 /** The private addresses of RFC 1918, and the shared ones of RFC 6598, which a VPC may have too. */
@@ -31,20 +38,20 @@ export async function eipPreflight(
       const findings = [holderFinding(context, eip)];
       if (changes && eip.associationId !== undefined) {
         const { associationId } = eip;
-        findings.push(await attemptFinding(context, { action: "DisassociateAddress", associationId }));
+        findings.push(await dryRunFinding(context, { action: "DisassociateAddress", associationId }));
       }
       return findings;
     }),
     runCheck(name, async () => {
       const eni = await inspectEni(context, options.eni);
       const tables = await (await context.inspect()).tables(eni.vpcId, { signal });
-      const out = tableOf(tables, eni.subnetId)?.routes.find(({ destination }) => destination === "0.0.0.0/0");
+      const defaultRoute = tableOf(tables, eni.subnetId)?.routes.find(({ destination }) => destination === "0.0.0.0/0");
       const findings = [
         await ownershipFinding(context, eni),
-        wayOutFinding(name, tables, eni),
-        ...placeFindings(context, eni),
+        defaultRouteFinding(name, tables, eni),
+        ...privateIpFindings(context, eni),
       ];
-      if (out?.target.startsWith("igw-")) findings.push(await publicFinding(context, eni));
+      if (defaultRoute?.target.startsWith("igw-")) findings.push(await publicFinding(context, eni));
       return findings;
     }),
   ]);
@@ -56,16 +63,16 @@ export async function eipPreflight(
   const target = targetOf(options);
   // If an earlier resource of the group assigns the private address, EC2 does not know it on this interface yet.
   const { privateIp: _, ...interfaceOnly } = target;
-  const tried = comesWithGroup(context) ? interfaceOnly : target;
-  return [...found, await attemptFinding(context, { action: "AssociateAddress", ...tried })];
+  const tried = isAssignedByGroup(context) ? interfaceOnly : target;
+  return [...found, await dryRunFinding(context, { action: "AssociateAddress", ...tried })];
 }
 
 /** Checks that the interface has the target private address, and that no other Elastic IP is associated with it. */
-function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Finding[] {
+function privateIpFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Finding[] {
   const { name, options: { allocation, privateIp }, server } = context;
-  const place = privateIp ?? eni.privateIps[0];
+  const targetIp = privateIp ?? eni.privateIps[0];
   if (privateIp !== undefined && !eni.privateIps.includes(privateIp)) {
-    if (comesWithGroup(context)) {
+    if (isAssignedByGroup(context)) {
       return [
         fine(
           name,
@@ -84,14 +91,14 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
     )];
   }
   const own = eni.associations.find((one) =>
-    one.privateIp === place && one.allocationId !== undefined && one.allocationId !== allocation
+    one.privateIp === targetIp && one.allocationId !== undefined && one.allocationId !== allocation
   );
   if (own === undefined) return [];
   return [broken(
     name,
     FAULT_CODES.wayOut,
     `this server will lose its own Elastic IP ${own.publicIp} (${own.allocationId}) when the group starts here, ` +
-      `and Baton will not restore it. The private address ${place} on ${eni.id} can have only one Elastic IP, ` +
+      `and Baton will not restore it. The private address ${targetIp} on ${eni.id} can have only one Elastic IP, ` +
       `and the group's Elastic IP (${allocation}) will take that place`,
     "associate one of the two Elastic IPs with another private address (option `privateIp`), or give this server a " +
       "public address that is not an Elastic IP",
@@ -99,7 +106,7 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
 }
 
 /** Returns true when a resource that is activated before this one adds the private address to the interface. */
-function comesWithGroup({ options: { privateIp }, below = [] }: PreflightContext<AwsEipOptions>): boolean {
+function isAssignedByGroup({ options: { privateIp }, below = [] }: PreflightContext<AwsEipOptions>): boolean {
   return privateIp !== undefined &&
     below.some(({ type, options }) => type === "aws-secondary-ip" && options.ip === privateIp);
 }
@@ -111,7 +118,7 @@ function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOpt
       `${options.allocation} (${eip.publicIp}) is free to use: it is not associated with any network interface`,
     );
   }
-  if (!isStranger(eip.eniId, { everywhere })) {
+  if (!isForeignEni(eip.eniId, { everywhere })) {
     return fine(name, `${options.allocation} (${eip.publicIp}) is associated with ${eip.eniId}`);
   }
   return broken(
@@ -161,14 +168,14 @@ async function privateEndpoint({ inspect, dns, signal }: PreflightContext<AwsEip
 }
 
 /** The permissions for reading. */
-export const EIP_READS: readonly Permission[] = [
+export const EIP_READ_PERMISSIONS: readonly Permission[] = [
   everywhere("ec2:DescribeAddresses", "reading the Elastic IP"),
   everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
   everywhere("ec2:DescribeRouteTables", "reading the default route of the subnet"),
 ];
 
 /** Returns the permissions for moving the Elastic IP. Both actions need the address and the interface as resources. */
-export function eipChanges({ allocation, eni }: AwsEipOptions): Permission[] {
+export function eipWritePermissions({ allocation, eni }: AwsEipOptions): Permission[] {
   const resources = [ec2Arn(`elastic-ip/${allocation}`), ec2Arn(`network-interface/${eni}`)];
   return [
     { action: "ec2:AssociateAddress", resources, purpose: "moving the Elastic IP" },

@@ -10,17 +10,17 @@ import { ClientCache } from "../lib/aws_store_options.ts";
 import type { DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
-import { persist, persistUntilSeen } from "../lib/retry.ts";
+import { retryUntilDeadline, retryUntilVisible } from "../lib/retry.ts";
 import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
 import { eniLinkFault } from "../lib/eni_waiting.ts";
 import { configurePrivateIp } from "./private_ip.ts";
 import { targetOf } from "./plan.ts";
-import { ownInterface, placeOf } from "../lib/own_eni.ts";
-import { EIP_READS, eipChanges, eipPreflight } from "./preflight.ts";
+import { locateEni, ownInterface } from "../lib/own_eni.ts";
+import { EIP_READ_PERMISSIONS, eipPreflight, eipWritePermissions } from "./preflight.ts";
 import { releasePublicAddress } from "../lib/client_connections.ts";
 
 /** Maps an allocation ID to the latest association that this server made, which is removed if EC2 can't be read. */
-const MADE = new ClientCache<Map<string, string>>();
+const OWN_ASSOCIATIONS = new ClientCache<Map<string, string>>();
 
 const awsEip: ResourcePlugin<AwsEipOptions> = {
   kind: "resource",
@@ -70,7 +70,7 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
 
   preflight: (context) => eipPreflight(context, true),
 
-  permissions: (options) => [...EIP_READS, ...eipChanges(options)],
+  permissions: (options) => [...EIP_READ_PERMISSIONS, ...eipWritePermissions(options)],
 
   companion: (options) => ({ type: "aws-eip", options: { ...options } }),
 };
@@ -85,29 +85,29 @@ export function isInPlace(eip: ElasticIp, { eni, privateIp }: AwsEipOptions): bo
 async function associate(context: PluginContext<AwsEipOptions>): Promise<void> {
   const { options, signal, log } = context;
   const ec2 = await context.ec2();
-  await persist(`the association of ${options.allocation} with ${options.eni}`, context, async () => {
+  await retryUntilDeadline(`the association of ${options.allocation} with ${options.eni}`, context, async () => {
     await ownInterface(ec2, context, context.os.nics(signal));
   });
-  await persistUntilSeen(
+  await retryUntilVisible(
     `the association of ${options.allocation} with ${options.eni}`,
     context,
     async () => {
       const associationId = await ec2.associateAddress(targetOf(options), { signal });
-      madeBy(context).set(options.allocation, associationId);
+      ownAssociationsOf(context).set(options.allocation, associationId);
     },
     async () => {
       const eip = await ec2.elasticIp(options.allocation, { signal });
       if (!isInPlace(eip, options)) return false;
       // Also recorded after a call whose response was lost.
-      if (eip.associationId !== undefined) madeBy(context).set(options.allocation, eip.associationId);
+      if (eip.associationId !== undefined) ownAssociationsOf(context).set(options.allocation, eip.associationId);
       log.info(`${eip.publicIp} is associated with ${options.eni} (${eip.associationId})`);
       return true;
     },
   );
 }
 
-function madeBy({ memory }: Pick<PluginContext, "memory">): Map<string, string> {
-  return MADE.of(memory, null, () => new Map());
+function ownAssociationsOf({ memory }: Pick<PluginContext, "memory">): Map<string, string> {
+  return OWN_ASSOCIATIONS.of(memory, null, () => new Map());
 }
 
 /**
@@ -117,21 +117,21 @@ function madeBy({ memory }: Pick<PluginContext, "memory">): Map<string, string> 
 async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortSignal): Promise<void> {
   const { options, log } = context;
   const ec2 = await context.ec2();
-  const made = madeBy(context).get(options.allocation);
-  if (made === undefined) {
-    const { here, description } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
+  const rememberedId = ownAssociationsOf(context).get(options.allocation);
+  if (rememberedId === undefined) {
+    const { here, description } = await locateEni(ec2, { ...context, signal }, context.os.nics(signal));
     // An association with the ENI of another server belongs to that server.
     if (here === false) return log.warn(`${options.allocation} was left unchanged: ${description}`);
   }
-  const { associationId, privateIp } = await ownAssociation(ec2, options, made, signal);
+  const { associationId, privateIp } = await ownAssociation(ec2, options, rememberedId, signal);
   if (associationId === undefined) return log.info(`${options.allocation} is not associated with ${options.eni}`);
   await releasePublicAddress(
     { ...context, signal },
     privateIp,
     () => ec2.disassociateAddress(associationId, { signal }),
   );
-  madeBy(context).delete(options.allocation);
-  await refuseAnother(ec2, options, associationId, signal);
+  ownAssociationsOf(context).delete(options.allocation);
+  await assertNotReassociated(ec2, options, associationId, signal);
   log.info(`${options.allocation} was disassociated from ${options.eni}`);
 }
 
@@ -139,7 +139,12 @@ async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortS
  * Throws if the EIP has a new association with this ENI, which a delayed call of this server may have made. The removed
  * association (`removedId`) is ignored: it is gone, even if a stale read still shows it.
  */
-async function refuseAnother(ec2: Ec2, { allocation, eni }: AwsEipOptions, gone: string, signal: AbortSignal) {
+async function assertNotReassociated(
+  ec2: Ec2,
+  { allocation, eni }: AwsEipOptions,
+  removedId: string,
+  signal: AbortSignal,
+) {
   let eip: ElasticIp;
   try {
     eip = await ec2.elasticIp(allocation, { signal });
@@ -148,7 +153,7 @@ async function refuseAnother(ec2: Ec2, { allocation, eni }: AwsEipOptions, gone:
     if (isHopeless(error)) throw error;
     return;
   }
-  if (eip.eniId !== eni || eip.associationId === gone) return;
+  if (eip.eniId !== eni || eip.associationId === removedId) return;
   throw new Fault(
     FAULT_CODES.requestFailed,
     `${allocation} was disassociated from ${eni}, but another request has associated it again`,
@@ -162,15 +167,15 @@ async function refuseAnother(ec2: Ec2, { allocation, eni }: AwsEipOptions, gone:
 async function ownAssociation(
   ec2: Ec2,
   options: AwsEipOptions,
-  made: string | undefined,
+  rememberedId: string | undefined,
   signal: AbortSignal,
 ): Promise<Pick<ElasticIp, "associationId" | "privateIp">> {
   try {
     const eip = await ec2.elasticIp(options.allocation, { signal });
     // EC2 may still show the state before our own association. The id that we created is ours wherever it is.
-    return eip.eniId === options.eni ? eip : { associationId: made };
+    return eip.eniId === options.eni ? eip : { associationId: rememberedId };
   } catch (error) {
-    if (made === undefined || signal.aborted) throw error;
-    return { associationId: made };
+    if (rememberedId === undefined || signal.aborted) throw error;
+    return { associationId: rememberedId };
   }
 }

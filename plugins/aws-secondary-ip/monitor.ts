@@ -7,11 +7,11 @@ import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { addressLosses, localAddress } from "../lib/local_address.ts";
-import { placeVerdict } from "../lib/own_eni.ts";
+import { ownershipVerdict } from "../lib/own_eni.ts";
 import { together } from "../../core/base/deadline.ts";
 import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
 import { hasAddress } from "./resource.ts";
-import { SECONDARY_IP_READS, secondaryIpPreflight } from "./preflight.ts";
+import { SECONDARY_IP_READ_PERMISSIONS, secondaryIpPreflight } from "./preflight.ts";
 
 const awsSecondaryIp: MonitorPlugin<AwsSecondaryIpOptions> = {
   kind: "monitor",
@@ -22,7 +22,7 @@ const awsSecondaryIp: MonitorPlugin<AwsSecondaryIpOptions> = {
 
   preflight: (context) => secondaryIpPreflight(context),
 
-  permissions: () => SECONDARY_IP_READS,
+  permissions: () => SECONDARY_IP_READ_PERMISSIONS,
 
   look: localAddress,
 
@@ -43,11 +43,11 @@ async function checkAssignment(
 ): Promise<Verdict> {
   try {
     const ec2 = await context.ec2();
-    const [place, eni] = await together([
-      placeVerdict(ec2, { options, signal, ...context }, context.os.nics(signal)),
+    const [ownership, eni] = await together([
+      ownershipVerdict(ec2, { options, signal, ...context }, context.os.nics(signal)),
       ec2.networkInterface(options.eni, { signal }),
     ]);
-    if (place.status !== "normal") return place;
+    if (ownership.status !== "normal") return ownership;
     if (hasAddress(eni, options.ip)) return normal(`${options.ip} is on this server and assigned to ${options.eni}`);
     return {
       status: "error",

@@ -11,7 +11,7 @@ import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
 import { cidrContains } from "../../core/base/ip_address.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
 import { inspectEni, ownershipAndNicFinding, runCheck } from "../lib/aws_findings.ts";
-import { isStranger } from "../lib/own_eni.ts";
+import { isForeignEni } from "../lib/own_eni.ts";
 
 /**
  * Used by both the resource and the monitor. The permission to move the address is not checked: EC2 has no dry run for
@@ -24,13 +24,13 @@ export function secondaryIpPreflight(context: PreflightContext<AwsSecondaryIpOpt
     const findings = [await ownershipAndNicFinding(context, eni)];
     const cidrs = await (await context.ec2()).subnetCidrs(eni.subnetId, { signal });
     if (eni.privateIps[0] === ip || !cidrs.some((cidr) => cidrContains(cidr, ip))) {
-      const first = eni.privateIps[0] === ip;
+      const isPrimary = eni.privateIps[0] === ip;
       return [
         ...findings,
         broken(
           name,
           FAULT_CODES.address,
-          first
+          isPrimary
             ? `${ip} is the primary address of ${eni.id}, and a primary address can't be moved`
             : `${ip} is outside ${eni.subnetId} (${cidrs.join(", ")}), the subnet of ${eni.id}`,
           "choose another address in the subnet that all servers share, or use the type aws-vip",
@@ -51,7 +51,7 @@ async function holderFinding(
   if (holder === null) {
     return fine(name, `the secondary IP address ${ip} is free to use: no network interface (ENI) in the VPC has it`);
   }
-  if (!isStranger(holder.id, { everywhere: all })) return fine(name, `${ip} is assigned to ${holder.id}`);
+  if (!isForeignEni(holder.id, { everywhere: all })) return fine(name, `${ip} is assigned to ${holder.id}`);
   return broken(
     name,
     FAULT_CODES.foreign,
@@ -61,7 +61,7 @@ async function holderFinding(
 }
 
 /** The permissions for reading. */
-export const SECONDARY_IP_READS: readonly Permission[] = [
+export const SECONDARY_IP_READ_PERMISSIONS: readonly Permission[] = [
   everywhere("ec2:DescribeNetworkInterfaces", "finding the ENI with the address"),
   everywhere("ec2:DescribeSubnets", "reading the CIDR blocks of the subnet"),
 ];
@@ -70,7 +70,7 @@ export const SECONDARY_IP_READS: readonly Permission[] = [
  * Returns the permissions for moving the address. An IPv6 address first has to be removed from its current ENI, with
  * other actions.
  */
-export function secondaryIpChanges({ ip, eni }: AwsSecondaryIpOptions): Permission[] {
+export function secondaryIpWritePermissions({ ip, eni }: AwsSecondaryIpOptions): Permission[] {
   const resources = [ec2Arn(`network-interface/${eni}`)];
   const actions = ip.includes(":")
     ? ["ec2:AssignIpv6Addresses", "ec2:UnassignIpv6Addresses"]

@@ -10,10 +10,10 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
 import { candidateNics, eniLinkFault, localNic, subnetCidrs } from "../lib/eni_waiting.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
-import { persist, persistUntilSeen } from "../lib/retry.ts";
+import { retryUntilDeadline, retryUntilVisible } from "../lib/retry.ts";
 import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
-import { ownInterface, placeOf } from "../lib/own_eni.ts";
-import { SECONDARY_IP_READS, secondaryIpChanges, secondaryIpPreflight } from "./preflight.ts";
+import { locateEni, ownInterface } from "../lib/own_eni.ts";
+import { SECONDARY_IP_READ_PERMISSIONS, secondaryIpPreflight, secondaryIpWritePermissions } from "./preflight.ts";
 import { removeLocalAddress } from "../lib/client_connections.ts";
 
 const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
@@ -33,17 +33,17 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
   async prepare(context) {
     const ec2 = await context.ec2();
     const eni = await ownInterface(ec2, context, context.os.nics(context.signal));
-    await refuseOutside(ec2, eni, context);
+    await assertMovableAddress(ec2, eni, context);
   },
 
   async activate(context) {
     const { options, signal, log, os } = context;
     const ec2 = await context.ec2();
     const what = `the assignment of ${options.ip} to ${options.eni}`;
-    const { eni, nic } = await persist(what, context, async () => {
+    const { eni, nic } = await retryUntilDeadline(what, context, async () => {
       const listed = os.nics(signal);
       const own = await ownInterface(ec2, context, listed);
-      await refuseOutside(ec2, own, context);
+      await assertMovableAddress(ec2, own, context);
       return { eni: own, nic: localNic(await listed, options, own).name };
     });
     // Configure the address first, so that it is ready when the assignment directs packets here.
@@ -79,7 +79,7 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
 
   preflight: (context) => secondaryIpPreflight(context),
 
-  permissions: (options) => [...SECONDARY_IP_READS, ...secondaryIpChanges(options)],
+  permissions: (options) => [...SECONDARY_IP_READ_PERMISSIONS, ...secondaryIpWritePermissions(options)],
 
   companion: (options) => ({ type: "aws-secondary-ip", options: { ...options } }),
 };
@@ -93,7 +93,7 @@ export function hasAddress(eni: NetworkInterface, ip: string): boolean {
 
 async function assign(ec2: Ec2, eni: NetworkInterface, context: PluginContext<AwsSecondaryIpOptions>): Promise<void> {
   const { options, signal } = context;
-  await persistUntilSeen(
+  await retryUntilVisible(
     `the assignment of ${options.ip} to ${options.eni}`,
     context,
     () => ec2.assignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal }),
@@ -101,7 +101,7 @@ async function assign(ec2: Ec2, eni: NetworkInterface, context: PluginContext<Aw
   );
 }
 
-async function refuseOutside(
+async function assertMovableAddress(
   ec2: Ec2,
   eni: NetworkInterface,
   context: PluginContext<AwsSecondaryIpOptions> | ActivateContext<AwsSecondaryIpOptions>,
@@ -132,7 +132,7 @@ async function refuseOutside(
 async function unassign(context: DeactivateContext<AwsSecondaryIpOptions>, signal: AbortSignal): Promise<void> {
   const { options } = context;
   const ec2 = await context.ec2();
-  const { eni, here, description } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
+  const { eni, here, description } = await locateEni(ec2, { ...context, signal }, context.os.nics(signal));
   // The ENI belongs to another server, which may be using the address.
   if (here === false) return context.log.warn(`${options.ip} was left unchanged: ${description}`);
   // Only possible with a wrong configuration; the primary address must never be touched.

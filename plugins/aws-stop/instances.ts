@@ -16,7 +16,7 @@ export interface AwsStopOptions {
 }
 
 /** The time limit for the metadata service to identify this server, in milliseconds. */
-const IDENTITY_MS = 2_000;
+const IDENTITY_TIMEOUT_MS = 2_000;
 
 /**
  * Throws a `Fault` if the configured instance IDs can't be right. A server that confuses its own instance with another
@@ -37,7 +37,7 @@ export async function checkIdentity(context: FenceContext<AwsStopOptions>): Prom
   }
   let actual: string;
   try {
-    actual = await withDeadline(signal, IDENTITY_MS, (within) => imds.instanceId({ signal: within }));
+    actual = await withDeadline(signal, IDENTITY_TIMEOUT_MS, (within) => imds.instanceId({ signal: within }));
   } catch (error) {
     signal.throwIfAborted();
     context.log.debug(`the metadata service did not return the id of this instance: ${String(error)}`);

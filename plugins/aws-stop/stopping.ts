@@ -17,7 +17,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type AwsStopOptions, unknownInstance } from "./instances.ts";
 
 /** A stop that is still in progress after this long is requested again, which completes one that is stuck. */
-const AGAIN_MS = 60_000;
+const REPEAT_STOP_AFTER_MS = 60_000;
 /** Only bounds the loop; the deadline expires long before. */
 const MAX_POLLS = 100_000;
 
@@ -36,14 +36,14 @@ export class AwsFence {
   /** True if the instance was already stopped before the request, so that the next read needs no delay. */
   #pollAtOnce = false;
   /** The state in the latest read. */
-  #seen = "";
+  #lastState = "";
   /** The failure of the latest read. */
-  #trouble: Fault | undefined;
+  #lastFailure: Fault | undefined;
 
   constructor(
     private readonly ec2: Ec2,
     private readonly context: FenceContext<AwsStopOptions>,
-    private readonly againMs = AGAIN_MS,
+    private readonly repeatStopAfterMs = REPEAT_STOP_AFTER_MS,
   ) {
     this.#instance = context.targetOptions.instance;
   }
@@ -59,35 +59,35 @@ export class AwsFence {
         this.#pollAtOnce = false;
       }
     } catch (error) {
-      throw signal.aborted ? this.#tooLate(signal.reason) : error;
+      throw signal.aborted ? this.#timeoutFault(signal.reason) : error;
     }
-    throw this.#tooLate(new Error(`the limit of ${MAX_POLLS} status requests to EC2 was reached`));
+    throw this.#timeoutFault(new Error(`the limit of ${MAX_POLLS} status requests to EC2 was reached`));
   }
 
   /** Polls once. A transient failure costs only this poll, not the whole attempt. */
   async #tryPoll(): Promise<string | undefined> {
     try {
       const proof = await this.#poll();
-      this.#trouble = undefined;
+      this.#lastFailure = undefined;
       return proof;
     } catch (error) {
-      if (this.context.signal.aborted || !(error instanceof Fault) || !passes(error)) throw error;
-      if (this.#trouble?.message !== error.message) this.context.log.warn(`retrying: ${error.message}`);
-      this.#trouble = error;
+      if (this.context.signal.aborted || !(error instanceof Fault) || !isTransient(error)) throw error;
+      if (this.#lastFailure?.message !== error.message) this.context.log.warn(`retrying: ${error.message}`);
+      this.#lastFailure = error;
       return undefined;
     }
   }
 
   async #poll(): Promise<string | undefined> {
     const state = await this.#read();
-    await this.#spareWhoIsFenced();
+    await this.#assertOwnInstanceRunning();
     if (state === null) return undefined;
-    this.#seen = state.name;
+    this.#lastState = state.name;
     if (state.name !== "stopped") this.#stale = false;
     if (state.name === "terminated" || (state.name === "stopped" && this.#isStopAccepted && !this.#stale)) {
       return `${this.#instance} is ${state.name}${state.reason === "" ? "" : ` (${state.reason})`}`;
     }
-    if (this.#isDue(state)) await this.#logState(state);
+    if (this.#isRequestDue(state)) await this.#requestStop(state);
     return undefined;
   }
 
@@ -95,7 +95,7 @@ export class AwsFence {
   async #read(): Promise<InstanceState | null> {
     const { signal, target } = this.context;
     const state = await this.ec2.instanceState(this.#instance, { signal });
-    if (state === null && this.#seen === "") throw unknownInstance(this.#instance, target);
+    if (state === null && this.#lastState === "") throw unknownInstance(this.#instance, target);
     return state;
   }
 
@@ -103,7 +103,7 @@ export class AwsFence {
    * Throws unless this server's own instance is running. In a partition, both sides may fence each other. A server that
    * is already being stopped must not fence the other, so that one of the two survives.
    */
-  async #spareWhoIsFenced(): Promise<void> {
+  async #assertOwnInstanceRunning(): Promise<void> {
     const { options, server, target, signal } = this.context;
     const own = await this.ec2.instanceState(options.instance, { signal });
     if (own?.name === "running") return;
@@ -116,16 +116,16 @@ export class AwsFence {
     );
   }
 
-  #isDue({ name }: InstanceState): boolean {
+  #isRequestDue({ name }: InstanceState): boolean {
     const nowMs = performance.now();
     if (name === "shutting-down") return false;
     if (name === "stopped" && !this.#isStopAccepted) return true;
     // Something else has requested the stop. Give it as much time as a request of this server.
-    if (name === "stopping" && this.#nextRequestMs === -Infinity) this.#nextRequestMs = nowMs + this.againMs;
+    if (name === "stopping" && this.#nextRequestMs === -Infinity) this.#nextRequestMs = nowMs + this.repeatStopAfterMs;
     return nowMs >= this.#nextRequestMs;
   }
 
-  async #logState(seen: InstanceState): Promise<void> {
+  async #requestStop(seen: InstanceState): Promise<void> {
     const { options, signal, log, target } = this.context;
     const skip = options.skipOsShutdown !== "never" && !this.#cannotSkip;
     const answer = await this.ec2.stopInstance(this.#instance, { force: true, skipOsShutdown: skip }, { signal });
@@ -143,7 +143,7 @@ export class AwsFence {
           `${answer.message}`,
       );
       this.#cannotSkip = true;
-      return await this.#logState(seen);
+      return await this.#requestStop(seen);
     }
     if (answer.kind !== "accepted") {
       throw new Fault(
@@ -154,33 +154,33 @@ export class AwsFence {
       );
     }
     this.#isStopAccepted = true;
-    this.#nextRequestMs = performance.now() + this.againMs;
+    this.#nextRequestMs = performance.now() + this.repeatStopAfterMs;
     this.#pollAtOnce = answer.previous === "stopped";
     const ran = answer.previous === "running" || answer.previous === "pending";
     if (seen.name === "stopped" && ran) this.#stale = true;
     log.info(`${this.#instance} (server ${target}) was ${answer.previous}; EC2 has been asked to stop it`);
   }
 
-  #tooLate(reason: unknown): Fault {
+  #timeoutFault(reason: unknown): Fault {
     if (reason instanceof Fault) return reason;
     const { target, server } = this.context;
     const why = reason instanceof Error ? reason.message : String(reason);
     const took = measured(performance.now() - this.#startedMs);
-    const state = this.#seen === ""
+    const state = this.#lastState === ""
       ? "the instance's state could not be read"
-      : `the instance's last known state is ${this.#seen}`;
+      : `the instance's last known state is ${this.#lastState}`;
     const requestStatus = this.#isStopAccepted
       ? "EC2 accepted the stop request"
       : `${server} could not send the stop request to EC2`;
-    const trouble = this.#trouble === undefined ? "" : `; ${this.#trouble.message}`;
+    const lastError = this.#lastFailure === undefined ? "" : `; ${this.#lastFailure.message}`;
     return new Fault(
       FAULT_CODES.timeout,
       `${this.#instance} (server ${target}) is not confirmed to be off after ${took} (${why}): ${requestStatus}, and ` +
-        `${state}${trouble}`,
+        `${state}${lastError}`,
       {
         symptom: "not-off-yet",
         uncertain: true,
-        remedy: this.#trouble?.remedy ||
+        remedy: this.#lastFailure?.remedy ||
           (this.#isStopAccepted
             ? "increase the timeout of the fence if the instances take longer to stop"
             : `check that ${server} can reach the EC2 API, or increase the timeout of the fence`),
@@ -191,7 +191,7 @@ export class AwsFence {
 }
 
 /** Returns true for a failure that another poll may resolve: throttling, no response, or a race with a state change. */
-function passes(fault: Fault): boolean {
+function isTransient(fault: Fault): boolean {
   if (isForbidden(fault)) return false;
   return fault.uncertain || classify(fault.cause).code === "IncorrectInstanceState";
 }

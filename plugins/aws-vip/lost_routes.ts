@@ -8,7 +8,7 @@
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { hasRoute, type PlannedTable, type VipRoute } from "./plan.ts";
-import { reaching, tableSets } from "./tables.ts";
+import { clientFor, tableSets } from "./tables.ts";
 
 type Context = Pick<PluginContext<VipRoute>, "options" | "remembered" | "signal">;
 type Table = PlannedTable & { role?: string };
@@ -37,7 +37,7 @@ export async function lostRoutes(ec2: Ec2, context: Context, tables: readonly Ta
     const key = keyOf(options, set.role);
     const tableIds = remembered?.get(key).filter((id) => !tables.some((table) => table.id === id)) ?? [];
     if (tableIds.length === 0) continue;
-    const found = await reaching(ec2, set).routeTables({ vpcId: options.vpc, tableIds }, { signal });
+    const found = await clientFor(ec2, set).routeTables({ vpcId: options.vpc, tableIds }, { signal });
     const deleted = tableIds.filter((id) => !found.some((table) => table.id === id));
     remembered?.set(key, remembered.get(key).filter((id) => !deleted.includes(id)));
     for (const table of found) if (!hasRoute(table, options.ip)) lost.add(table.id);

@@ -8,9 +8,9 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { together } from "../../core/base/deadline.ts";
-import { VIP_READS, vipPreflight } from "./preflight.ts";
+import { VIP_READ_PERMISSIONS, vipPreflight } from "./preflight.ts";
 import { addressLosses } from "../lib/local_address.ts";
-import { placeVerdict } from "../lib/own_eni.ts";
+import { ownershipVerdict } from "../lib/own_eni.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
 import { noTableFault, readVipTables, skippedTables, strayTables, targetOf, type VipTable } from "./tables.ts";
 import { lostRoutes, rememberRoutes } from "./lost_routes.ts";
@@ -29,7 +29,7 @@ const awsVip: MonitorPlugin<AwsVipOptions> = {
 
   preflight: (context) => vipPreflight(context, false),
 
-  permissions: () => VIP_READS,
+  permissions: () => VIP_READ_PERMISSIONS,
 
   look: checkAddress,
 
@@ -71,11 +71,11 @@ async function checkAddress({ options, os, signal }: PluginContext<AwsVipOptions
 async function checkEni({ options, signal, ...context }: PluginContext<AwsVipOptions>): Promise<Verdict> {
   try {
     const ec2 = await context.ec2();
-    const [place, { sourceDestCheck }] = await together([
-      placeVerdict(ec2, { options, signal, ...context }, context.os.nics(signal)),
+    const [ownership, { sourceDestCheck }] = await together([
+      ownershipVerdict(ec2, { options, signal, ...context }, context.os.nics(signal)),
       ec2.networkInterface(options.eni, { signal }),
     ]);
-    if (place.status !== "normal") return place;
+    if (ownership.status !== "normal") return ownership;
     if (!sourceDestCheck) return normal(`${options.eni} accepts packets for ${options.ip}`);
     return {
       status: "warning",

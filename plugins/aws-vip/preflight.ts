@@ -11,27 +11,33 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
 import { cidrContains, hostBlock } from "../../core/base/ip_address.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
-import { attemptFinding, inspectEni, ownershipAndNicFinding, runCheck, wayOutFinding } from "../lib/aws_findings.ts";
+import {
+  defaultRouteFinding,
+  dryRunFinding,
+  inspectEni,
+  ownershipAndNicFinding,
+  runCheck,
+} from "../lib/aws_findings.ts";
 import { together } from "../../core/base/deadline.ts";
-import { isStranger } from "../lib/own_eni.ts";
+import { isForeignEni } from "../lib/own_eni.ts";
 import { hasRoute, stepOf, type TableStep } from "./plan.ts";
 import { noTableFault, readVipTables, tableSets, targetOf, type VipTable } from "./tables.ts";
 import { rememberRoutes } from "./lost_routes.ts";
 
 /** The maximum number of tables to test with a dry run. A policy that lists tables individually is rarely longer. */
-const MAX_ATTEMPTS = 20;
+const MAX_DRY_RUNS = 20;
 
 /** `changes` is true for the resource, which needs the permission to change routes, and false for a monitor. */
 export async function vipPreflight(
   context: PreflightContext<AwsVipOptions>,
   changes: boolean,
 ): Promise<Finding[]> {
-  const [cidrs, things, fixed] = await Promise.all([
+  const [cidrs, cloudFindings, nicFindings] = await Promise.all([
     runCheck(context.name, () => checkCidrs(context)),
     runCheck(context.name, () => checkCloud(context, changes)),
     runCheck(context.name, () => checkNics(context)),
   ]);
-  return [...cidrs, ...things, ...fixed];
+  return [...cidrs, ...cloudFindings, ...nicFindings];
 }
 
 async function checkCidrs({ name, options: { ip, vpc }, signal, ...context }: PreflightContext<AwsVipOptions>) {
@@ -83,11 +89,11 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
       `correct the option vpc, or the option eni for ${context.server}`,
     ));
   }
-  findings.push(wayOutFinding(name, tables, eni), ...routeFindings(context, eni, tables));
+  findings.push(defaultRouteFinding(name, tables, eni), ...routeFindings(context, eni, tables));
   if (options.assumeRole !== undefined) findings.push(...await runCheck(name, () => roleFindings(context, changes)));
-  if (changes) findings.push(...await rightFindings(context, tables));
+  if (changes) findings.push(...await permissionFindings(context, tables));
   if (changes && eni.sourceDestCheck && options.sourceDestCheck === "disable") {
-    findings.push(await attemptFinding(context, { action: "ModifyNetworkInterfaceAttribute", eniId: eni.id }));
+    findings.push(await dryRunFinding(context, { action: "ModifyNetworkInterfaceAttribute", eniId: eni.id }));
   }
   return findings;
 }
@@ -126,7 +132,7 @@ function routeFindings(
   }
   const findings: Finding[] = [];
   for (const { table, route } of rows) {
-    if (route.state === "active" && isStranger(route.target, context)) {
+    if (route.state === "active" && isForeignEni(route.target, context)) {
       findings.push(broken(
         name,
         FAULT_CODES.foreign,
@@ -145,7 +151,7 @@ function routeFindings(
       ));
     } else findings.push(fine(name, `${table.id} routes ${block} to ${route.target}`));
   }
-  const named = tables.some(({ subnetIds }) => subnetIds.includes(eni.subnetId));
+  const hasOwnTable = tables.some(({ subnetIds }) => subnetIds.includes(eni.subnetId));
   for (const table of tables) {
     if (hasRoute(table, options.ip)) continue;
     const step = stepOf(options, table, options.tables);
@@ -158,7 +164,7 @@ function routeFindings(
       );
     } else if (step === "refused" && options.createRoute === true) findings.push(gatewayFinding(name, table, block));
     // The activation won't add the route to this table, so warn if clients may need it.
-    else if (step === "refused" || clientsMiss(options, table, named)) {
+    else if (step === "refused" || mayServeClients(options, table, hasOwnTable)) {
       findings.push(doubtful(
         name,
         FAULT_CODES.routeRow,
@@ -175,8 +181,12 @@ function routeFindings(
  * Returns true if the configuration lists no tables and subnets use this table. `hasOwnTable`: this server's subnet is
  * explicitly associated with a table, and so does not use the main one.
  */
-function clientsMiss({ tables }: AwsVipOptions, { subnetIds, main, gatewayIds }: InspectedTable, named: boolean) {
-  return tables === undefined && gatewayIds.length === 0 && (subnetIds.length > 0 || (main && !named));
+function mayServeClients(
+  { tables }: AwsVipOptions,
+  { subnetIds, main, gatewayIds }: InspectedTable,
+  hasOwnTable: boolean,
+) {
+  return tables === undefined && gatewayIds.length === 0 && (subnetIds.length > 0 || (main && !hasOwnTable));
 }
 
 function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block: string): Finding {
@@ -201,11 +211,11 @@ async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: b
   const found = await Promise.all(
     tableSets(options).map(async ({ role }) => {
       if (role === undefined) return [];
-      const reached = tables.filter((table) => table.role === role);
-      const routed = reached.filter(({ routes }) => routes.some(({ destination }) => destination === block));
-      if (routed.length > 0 || (reached.length > 0 && options.createRoute === true)) {
-        const leads = fine(name, `${role} has access to ${reached.map(({ id }) => id).join(", ")}`);
-        return changes ? [leads, ...await roleRightFindings(context, role, reached)] : [leads];
+      const accessible = tables.filter((table) => table.role === role);
+      const routed = accessible.filter(({ routes }) => routes.some(({ destination }) => destination === block));
+      if (routed.length > 0 || (accessible.length > 0 && options.createRoute === true)) {
+        const accessFinding = fine(name, `${role} has access to ${accessible.map(({ id }) => id).join(", ")}`);
+        return changes ? [accessFinding, ...await rolePermissionFindings(context, role, accessible)] : [accessFinding];
       }
       return [broken(
         name,
@@ -219,7 +229,7 @@ async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: b
 }
 
 /** Checks the permissions of a role for its tables. Each finding names the role, because it has a policy of its own. */
-async function roleRightFindings(
+async function rolePermissionFindings(
   context: PreflightContext<AwsVipOptions>,
   role: string,
   tables: readonly VipTable[],
@@ -229,17 +239,17 @@ async function roleRightFindings(
     step: stepOf(context.options, table, [table.id]),
     eniId: targetOf(table, context.options.ip),
   }));
-  const found = await triedFindings(context, planned, { roleArn: role });
+  const found = await dryRunFindings(context, planned, { roleArn: role });
   return found.map((finding) => ({ ...finding, message: `${role}: ${finding.message}` }));
 }
 
 /** Checks the permissions of this server for the tables of its own account. */
-function rightFindings(
+function permissionFindings(
   context: PreflightContext<AwsVipOptions>,
   tables: readonly InspectedTable[],
 ): Promise<Finding[]> {
   const { options } = context;
-  return triedFindings(
+  return dryRunFindings(
     context,
     tables.map((table) => {
       const target = table.routes.find(({ destination }) => destination === hostBlock(options.ip))?.target;
@@ -256,7 +266,7 @@ function rightFindings(
  * Tests the route changes with dry runs. Each route keeps its target, so nothing changes even if the endpoint ignores
  * DryRun.
  */
-async function triedFindings(
+async function dryRunFindings(
   context: PreflightContext<AwsVipOptions>,
   tables: readonly { id: string; step: TableStep; eniId: string | undefined }[],
   by: { roleArn?: string } = {},
@@ -264,23 +274,23 @@ async function triedFindings(
   const { ip, eni } = context.options;
   const found: Finding[] = [];
   const changed = tables.filter(({ step }) => step === "replace" || step === "create");
-  for (const { id: tableId, step, eniId = eni } of changed.slice(0, MAX_ATTEMPTS)) {
+  for (const { id: tableId, step, eniId = eni } of changed.slice(0, MAX_DRY_RUNS)) {
     const action = step === "create" ? "CreateRoute" : "ReplaceRoute";
-    const finding = await attemptFinding(context, { action, tableId, destination: hostBlock(ip), eniId, ...by });
+    const finding = await dryRunFinding(context, { action, tableId, destination: hostBlock(ip), eniId, ...by });
     if (!found.some(({ message }) => message === finding.message)) found.push(finding);
   }
   return found;
 }
 
 /** The permissions for reading. */
-export const VIP_READS: readonly Permission[] = [
+export const VIP_READ_PERMISSIONS: readonly Permission[] = [
   everywhere("ec2:DescribeVpcs", "reading the CIDR blocks of the VPC"),
   everywhere("ec2:DescribeRouteTables", "reading the routes of the VIP"),
   everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
 ];
 
 /** Returns the permissions for moving the VIP. */
-export function vipChanges(
+export function vipWritePermissions(
   { vpc, tables, assumeRole, createRoute, sourceDestCheck, eni }: AwsVipOptions,
 ): Permission[] {
   const resources = (tables ?? ["*"]).map((id) => ec2Arn(`route-table/${id}`));

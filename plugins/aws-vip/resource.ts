@@ -11,13 +11,13 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
 import { candidateNics, eniLinkFault, localNic, vpcCidrs } from "../lib/eni_waiting.ts";
 import { together } from "../../core/base/deadline.ts";
-import { persist } from "../lib/retry.ts";
+import { retryUntilDeadline } from "../lib/retry.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
 import { ownInterface } from "../lib/own_eni.ts";
 import { switchOffCheck, warnOfCheck } from "../lib/source_dest_check.ts";
-import { VIP_READS, vipChanges, vipPreflight } from "./preflight.ts";
-import { pointAhead, pointRoutes } from "./routes.ts";
-import { noTableFault, readVipTables, rememberedTables, tableProblems, type VipTable } from "./tables.ts";
+import { VIP_READ_PERMISSIONS, vipPreflight, vipWritePermissions } from "./preflight.ts";
+import { pointCachedRoutes, pointRoutes } from "./routes.ts";
+import { cachedTables, noTableFault, readVipTables, tableProblems, type VipTable } from "./tables.ts";
 import { removeLocalAddress } from "../lib/client_connections.ts";
 import { forgetListed, rememberRoutes } from "./lost_routes.ts";
 
@@ -50,32 +50,32 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
       readVipTables(ec2, options, context),
     ]);
     rememberRoutes(context, tables);
-    refuseInside(options, cidrs);
+    assertOutsideVpc(options, cidrs);
     if (eni.sourceDestCheck && options.sourceDestCheck !== "disable") warnOfCheck(context);
   },
 
   async preactivate(context) {
     const { options, os, signal, memory } = context;
     const ec2 = await context.ec2();
-    const isKnown = rememberedTables(options, memory).length > 0;
+    const isKnown = cachedTables(options, memory).length > 0;
     const [nic] = await together([
       findNic(context, ec2),
       isKnown ? Promise.resolve() : readVipTables(ec2, options, context),
     ]);
     // Move the routes early only if this server drops the packets until it has the address, as the old server does.
     if (!await os.discardsTraffic?.(nic, options.ip, signal)) return false;
-    await pointAhead(ec2, options, context);
+    await pointCachedRoutes(ec2, options, context);
     return true;
   },
 
   async activate(context) {
     const { options, signal, log, memory } = context;
     const ec2 = await context.ec2();
-    if (context.isKept) return await takeAddress(context, await findNic(context, ec2));
-    const { tables, ahead } = await persist(
+    if (context.isKept) return await addLocalAddress(context, await findNic(context, ec2));
+    const { tables, ahead } = await retryUntilDeadline(
       `the activation of the VIP ${options.ip}`,
       context,
-      () => begin(ec2, context),
+      () => beginActivation(ec2, context),
     );
     await pointRoutes(ec2, options, tables, { memory, signal, log, ahead });
   },
@@ -108,7 +108,7 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
 
   preflight: (context) => vipPreflight(context, true),
 
-  permissions: (options) => [...VIP_READS, ...vipChanges(options)],
+  permissions: (options) => [...VIP_READ_PERMISSIONS, ...vipWritePermissions(options)],
 
   companion: ({ sourceDestCheck: _, ...options }) => ({ type: "aws-vip", options }),
 };
@@ -119,20 +119,20 @@ export default awsVip;
  * Reads the route tables and adds the address. Returns the tables, and whether their routes were already written from
  * the cache (`ahead`). The caller then verifies and corrects the routes.
  */
-async function begin(
+async function beginActivation(
   ec2: Ec2,
   context: ActivateContext<AwsVipOptions>,
 ): Promise<{ tables: VipTable[]; ahead: boolean }> {
   const { options, memory } = context;
   const checked = options.sourceDestCheck === "disable" ? switchOffCheck(ec2, context) : Promise.resolve();
-  const ahead = rememberedTables(options, memory).length > 0;
+  const ahead = cachedTables(options, memory).length > 0;
   if (ahead) {
     const [tables] = await together([
       readVipTables(ec2, options, context),
       // Add the address first, so that it is ready when the routes direct packets here.
       findNic(context, ec2).then(async (nic) => {
-        await takeAddress(context, nic);
-        if (!await context.preactivated) await pointAhead(ec2, options, context);
+        await addLocalAddress(context, nic);
+        if (!await context.preactivated) await pointCachedRoutes(ec2, options, context);
       }),
       checked,
     ]);
@@ -141,7 +141,7 @@ async function begin(
   }
   const [tables, nic] = await together([readVipTables(ec2, options, context), findNic(context, ec2), checked]);
   if (tables.length === 0) throw noTableFault(options);
-  await takeAddress(context, nic);
+  await addLocalAddress(context, nic);
   return { tables, ahead: await context.preactivated ?? false };
 }
 
@@ -154,19 +154,22 @@ async function findNic(context: PluginContext<AwsVipOptions>, ec2: Ec2): Promise
     vpcCidrs(ec2, options.vpc, context),
     listed,
   ]);
-  refuseInside(options, cidrs);
-  refuseStatic(options, nics);
+  assertOutsideVpc(options, cidrs);
+  assertNotStatic(options, nics);
   const nic = localNic(nics, options, eni);
   if (eni.sourceDestCheck && options.sourceDestCheck !== "disable") warnOfCheck(context);
   return nic.name;
 }
 
-async function takeAddress({ options, os, signal, log }: ActivateContext<AwsVipOptions>, nic: string): Promise<void> {
+async function addLocalAddress(
+  { options, os, signal, log }: ActivateContext<AwsVipOptions>,
+  nic: string,
+): Promise<void> {
   await os.addAddress(nic, options.ip, signal);
   log.info(`${options.ip} is on ${nic}`);
 }
 
-function refuseInside({ ip, vpc }: AwsVipOptions, cidrs: readonly string[]): void {
+function assertOutsideVpc({ ip, vpc }: AwsVipOptions, cidrs: readonly string[]): void {
   const block = cidrs.find((cidr) => cidrContains(cidr, ip));
   if (block === undefined) return;
   throw new Fault(FAULT_CODES.address, `the VIP ${ip} is inside ${block}, a CIDR block of ${vpc}`, {
@@ -180,7 +183,7 @@ function refuseInside({ ip, vpc }: AwsVipOptions, cidrs: readonly string[]): voi
  * The fault code (12) means that the NIC's addresses are not configured as required; EXPRESSCLUSTER reports it for
  * DHCP, which Baton accepts.
  */
-function refuseStatic({ ip }: AwsVipOptions, nics: readonly Nic[]): void {
+function assertNotStatic({ ip }: AwsVipOptions, nics: readonly Nic[]): void {
   const host = ip.includes(":") ? 128 : 32;
   for (const nic of nics) {
     const fixed = nic.addresses.find((address) => address.ip === ip && address.prefix !== host);

@@ -12,10 +12,10 @@ import { hostBlock } from "../../core/base/ip_address.ts";
 import { backoff } from "../lib/retry.ts";
 import { stepOf, type VipRoute } from "./plan.ts";
 import {
-  type Asking,
-  reaching,
+  cachedTables,
+  clientFor,
+  type ReadContext,
   readVipTables,
-  rememberedTables,
   skippedTables,
   strayTables,
   targetOf,
@@ -26,8 +26,8 @@ import {
  * Points the cached tables to the ENI without reading them first, so that a failover does not wait for a list that
  * hardly ever changes. Failures are ignored: a later read shows the tables that are still wrong.
  */
-export async function pointAhead(ec2: Ec2, route: VipRoute, { memory, signal }: Asking): Promise<void> {
-  await writeAll(ec2, route, rememberedTables(route, memory), signal);
+export async function pointCachedRoutes(ec2: Ec2, route: VipRoute, { memory, signal }: ReadContext): Promise<void> {
+  await writeAll(ec2, route, cachedTables(route, memory), signal);
 }
 
 /**
@@ -39,7 +39,7 @@ export async function pointRoutes(
   ec2: Ec2,
   route: VipRoute,
   tables: readonly VipTable[],
-  options: Asking & { log: PluginLog; ahead: boolean },
+  options: ReadContext & { log: PluginLog; ahead: boolean },
 ): Promise<void> {
   const { signal, log } = options;
   let stray = strayTables(tables, route);
@@ -49,7 +49,7 @@ export async function pointRoutes(
   try {
     for (let round = 1; stray.length > 0; round++) {
       failures = await writeAll(ec2, route, stray, signal);
-      refuseHopeless(route, failures);
+      throwOnPermanentFailure(route, failures);
       stray = await readStray(ec2, route, stray, options);
       for (const table of stray) {
         log.debug(`${table.id} still routes ${route.ip} to ${targetOf(table, route.ip) ?? "nowhere"}`);
@@ -74,11 +74,11 @@ async function readStray(
   ec2: Ec2,
   route: VipRoute,
   before: VipTable[],
-  asking: Asking & { log: PluginLog },
+  context: ReadContext & { log: PluginLog },
 ): Promise<VipTable[]> {
-  const { signal, log } = asking;
+  const { signal, log } = context;
   try {
-    return strayTables(await readVipTables(ec2, route, asking), route);
+    return strayTables(await readVipTables(ec2, route, context), route);
   } catch (error) {
     if (signal.aborted || isHopeless(error)) throw error;
     log.debug(`the routes of ${route.ip} could not be read back: ${(error as Fault).message}`);
@@ -96,7 +96,7 @@ async function writeAll(
   const failures = new Map<string, unknown>();
   await Promise.all(tables.map(async (table) => {
     try {
-      await write(reaching(ec2, table), route, table, signal);
+      await write(clientFor(ec2, table), route, table, signal);
     } catch (error) {
       failures.set(table.id, error);
     }
@@ -124,15 +124,15 @@ async function write(ec2: Ec2, route: VipRoute, table: VipTable, signal: AbortSi
  * Throws for failures that a retry does not change (denied, not found). Temporary ones (throttled, timed out) get
  * another round.
  */
-function refuseHopeless(route: VipRoute, failures: Map<string, unknown>): void {
-  const hopeless = [...failures].filter(([, error]) => isHopeless(error));
-  const [first] = hopeless;
+function throwOnPermanentFailure(route: VipRoute, failures: Map<string, unknown>): void {
+  const permanent = [...failures].filter(([, error]) => isHopeless(error));
+  const [first] = permanent;
   if (first === undefined) return;
   const [, error] = first;
   const { symptom, remedy } = error instanceof Fault ? error : { symptom: undefined, remedy: "" };
   throw new Fault(
     error instanceof Fault ? error.code : FAULT_CODES.internal,
-    `${hopeless.length} route table(s) could not be pointed to ${route.eni}: ${list(hopeless)}`,
+    `${permanent.length} route table(s) could not be pointed to ${route.eni}: ${list(permanent)}`,
     { symptom, remedy, cause: error },
   );
 }

@@ -24,10 +24,10 @@ interface TableSet {
 }
 
 /** The parts of the context that reading the tables needs: the cache, and the signal of the call. */
-export type Asking = Pick<PluginContext, "memory" | "signal">;
+export type ReadContext = Pick<PluginContext, "memory" | "signal">;
 
 /** Caches the tables that had a route for a VIP at the latest read. */
-const SEEN = new ClientCache<{ tables: VipTable[] }>();
+const TABLE_CACHE = new ClientCache<{ tables: VipTable[] }>();
 
 /** Returns the sets of tables that the options name; that of this account comes first. */
 export function tableSets({ tables, assumeRole = [] }: Pick<VipRoute, "tables" | "assumeRole">): TableSet[] {
@@ -49,7 +49,7 @@ export function tableProblems(route: Pick<VipRoute, "tables" | "assumeRole">): s
 }
 
 /** Returns an EC2 client that can access the table, assuming its role if it has one. */
-export function reaching(ec2: Ec2, table: { role?: string }): Ec2 {
+export function clientFor(ec2: Ec2, table: { role?: string }): Ec2 {
   return table.role === undefined ? ec2 : ec2.assuming(table.role);
 }
 
@@ -57,12 +57,12 @@ export function reaching(ec2: Ec2, table: { role?: string }): Ec2 {
  * Returns the tables of the VIP: those with a route for it, the listed ones, and with `createRoute` all tables of the
  * VPC.
  */
-export async function readVipTables(ec2: Ec2, route: VipRoute, { memory, signal }: Asking): Promise<VipTable[]> {
+export async function readVipTables(ec2: Ec2, route: VipRoute, { memory, signal }: ReadContext): Promise<VipTable[]> {
   const sets = await Promise.all(tableSets(route).map((set) => readSet(ec2, route, set, signal)));
   // A table of another account may also be visible without its role, but only the role may change it.
   const tables = [...new Map(sets.flat().map((table) => [table.id, table])).values()];
   const routed = tables.filter((table) => routeOf(table, route.ip) !== undefined);
-  seenOf(route, memory).tables = routed;
+  cacheOf(route, memory).tables = routed;
   return tables;
 }
 
@@ -73,7 +73,7 @@ async function readSet(ec2: Ec2, route: VipRoute, set: TableSet, signal: AbortSi
     : route.createRoute
     ? { vpcId: route.vpc }
     : { vpcId: route.vpc, destination: hostBlock(route.ip) };
-  const found = await reaching(ec2, set).routeTables(query, { signal });
+  const found = await clientFor(ec2, set).routeTables(query, { signal });
   // Keep listed tables that don't exist, so that they are reported like any stray table, with EC2's own message.
   const missing = (listed ?? []).filter((id) => !found.some((table) => table.id === id))
     .map((id) => ({ id, vpcId: route.vpc, routes: [] }));
@@ -83,12 +83,12 @@ async function readSet(ec2: Ec2, route: VipRoute, set: TableSet, signal: AbortSi
 }
 
 /** Returns the tables that are cached from the latest read. */
-export function rememberedTables(route: VipRoute, memory: PluginMemory): VipTable[] {
-  return seenOf(route, memory).tables;
+export function cachedTables(route: VipRoute, memory: PluginMemory): VipTable[] {
+  return cacheOf(route, memory).tables;
 }
 
-function seenOf({ vpc, ip }: VipRoute, memory: PluginMemory): { tables: VipTable[] } {
-  return SEEN.of(memory, [vpc, ip], () => ({ tables: [] }));
+function cacheOf({ vpc, ip }: VipRoute, memory: PluginMemory): { tables: VipTable[] } {
+  return TABLE_CACHE.of(memory, [vpc, ip], () => ({ tables: [] }));
 }
 
 /** Returns the route of the VIP in a table. */

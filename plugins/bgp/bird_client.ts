@@ -29,14 +29,14 @@ export interface Session {
  * A BIRD that does not respond for this long has failed, because its peers have withdrawn the route by then. If the
  * monitor merely timed out, its result would be unknown, and the group would not fail over.
  */
-const ANSWER_MS = 8_000;
+const RESPONSE_TIMEOUT_MS = 8_000;
 
 /** Reply codes from 8000 on are errors. */
 const ERROR = /^[89]\d{3} (.*)$/m;
 
 /** Returns the sessions with all peers. Throws a `Fault` if BIRD does not respond. */
 export async function sessionsOf(context: Context): Promise<Session[]> {
-  const rows = (await ask(context, "show", "protocols")).split("\n")
+  const rows = (await birdc(context, "show", "protocols")).split("\n")
     .map((line) => line.replace(/^\d{4}[- ]/, "").trim().split(/\s+/));
   return context.options.peers.map((peer) => {
     // The name, the protocol, the table, the state, and a time of one or two words come first.
@@ -50,7 +50,7 @@ export async function announcedTo(context: Context, sessions: readonly Session[]
   const route = hostRoute(context.options.ip);
   const peers = await Promise.all(
     sessions.filter(({ isUp }) => isUp).map(async ({ peer }) => {
-      const shown = await ask(context, "show", "route", route, "export", sessionOf(peer));
+      const shown = await birdc(context, "show", "route", route, "export", sessionOf(peer));
       return shown.includes(route) ? [peer] : [];
     }),
   );
@@ -58,8 +58,8 @@ export async function announcedTo(context: Context, sessions: readonly Session[]
 }
 
 /** Returns the peers for which BFD is configured but not up. */
-export async function unwatchedPeers(context: Context): Promise<string[]> {
-  const rows = (await ask(context, "show", "bfd", "sessions")).split("\n")
+export async function peersWithBfdDown(context: Context): Promise<string[]> {
+  const rows = (await birdc(context, "show", "bfd", "sessions")).split("\n")
     .map((line) => line.replace(/^\d{4}[- ]/, "").trim().split(/\s+/));
   // The columns are address, interface and state.
   return context.options.peers.filter((peer) => rows.some(([ip, , state]) => ip === peer && state !== "Up"));
@@ -80,7 +80,7 @@ export async function outdatedFiles({ options, files }: PluginContext<BgpOptions
 export async function configure(context: PluginContext<BgpOptions>): Promise<void> {
   const { options } = context;
   for (const name of await outdatedFiles(context)) await write(context, name, filesOf(options)[name]!);
-  const [, refusal] = ERROR.exec(await ask(context, "configure")) ?? [];
+  const [, refusal] = ERROR.exec(await birdc(context, "configure")) ?? [];
   if (refusal !== undefined) {
     const remedy = "fix the file that BIRD reports, and test it with: birdc configure check";
     throw birdFault(`BIRD rejected its configuration: ${plainText(refusal)}`, remedy);
@@ -125,11 +125,14 @@ export function sessionsDown(sessions: readonly Session[]): Fault {
   });
 }
 
-async function ask({ options: { socket }, exec, signal }: Context, ...words: string[]): Promise<string> {
+async function birdc({ options: { socket }, exec, signal }: Context, ...words: string[]): Promise<string> {
   const run = (within: AbortSignal) => exec(["birdc", "-v", "-s", socket, ...words], { signal: within });
-  const { status, stdout, stderr } = await withDeadline(signal, ANSWER_MS, run).catch((thrown) => {
+  const { status, stdout, stderr } = await withDeadline(signal, RESPONSE_TIMEOUT_MS, run).catch((thrown) => {
     if (signal.aborted || !isTimeout(thrown)) throw thrown;
-    throw birdFault(`BIRD did not respond within ${duration(ANSWER_MS)}`, "restart BIRD: systemctl restart bird");
+    throw birdFault(
+      `BIRD did not respond within ${duration(RESPONSE_TIMEOUT_MS)}`,
+      "restart BIRD: systemctl restart bird",
+    );
   });
   if (status === 0) return stdout;
   throw birdFault(`BIRD is not responding: ${plainText(stderr.trim())}`, "start BIRD: systemctl enable --now bird");

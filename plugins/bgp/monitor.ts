@@ -13,7 +13,7 @@ import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts
 import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { ClientCache } from "../lib/aws_store_options.ts";
 import { localAddress } from "../lib/local_address.ts";
-import { announcedTo, sessionsDown, sessionsOf, unwatchedPeers } from "./bird_client.ts";
+import { announcedTo, peersWithBfdDown, sessionsDown, sessionsOf } from "./bird_client.ts";
 import { addressProblems, ANNOUNCEMENT_OPTIONS, type AnnouncementOptions } from "./options.ts";
 import { monitorPermissions } from "./route_server_preflight.ts";
 
@@ -29,21 +29,21 @@ const bgp: MonitorPlugin<AnnouncementOptions> = {
 
   async check(context) {
     const { options: { ip, routeServer }, signal } = context;
-    const here = await localAddress(context);
-    if (here.status !== "normal") return here;
+    const localVerdict = await localAddress(context);
+    if (localVerdict.status !== "normal") return localVerdict;
     try {
       const sessions = await sessionsOf(context);
       const peers = await announcedTo(context, sessions);
       if (peers.length === sessions.length) {
-        const unwatched = await unwatchedPeers(context);
-        if (unwatched.length === 0) {
+        const bfdDown = await peersWithBfdDown(context);
+        if (bfdDown.length === 0) {
           const announced = `${ip} is announced over BGP to ${peers.join(", ")}`;
           if (routeServer === undefined) return normal(announced);
           const installed = await installedRoute(context, routeServer);
           return { ...installed, message: `${announced}; ${installed.message}` };
         }
         const message =
-          `BFD with ${unwatched.join(", ")} is not up, so the route to this server would not be withdrawn promptly ` +
+          `BFD with ${bfdDown.join(", ")} is not up, so the route to this server would not be withdrawn promptly ` +
           "if this server failed; enable BFD on the peer, and allow UDP ports 3784 and 4784";
         return { status: "warning", code: FAULT_CODES.bgp, symptom: "session-down", message };
       }
@@ -64,9 +64,9 @@ export default bgp;
 // `onUnknown` setting must not make BGP depend on the EC2 API.
 
 /** How long a normal verdict is cached. */
-const STANDS_MS = 30_000;
+const VERDICT_TTL_MS = 30_000;
 /** Short enough to leave the monitor time to query BIRD. */
-const ASK_MS = 1_500;
+const EC2_TIMEOUT_MS = 1_500;
 
 const LATEST = new ClientCache<{ verdict?: Verdict; untilMs: number }>();
 
@@ -78,7 +78,7 @@ export async function installedRoute(context: PluginContext<{ ip: string }>, id:
   const own = (await os.nics(signal)).flatMap(({ addresses }) => addresses.map((address) => address.ip));
   const ec2 = await context.ec2();
   const query = { routeServerId: id, destination: hostBlock(ip) };
-  const verdict = await withDeadline(signal, ASK_MS, (within) => ec2.learntRoutes(query, { signal: within }))
+  const verdict = await withDeadline(signal, EC2_TIMEOUT_MS, (within) => ec2.learntRoutes(query, { signal: within }))
     .then(
       (routes) => verdictOf(id, ip, routes, own),
       (thrown) =>
@@ -89,7 +89,10 @@ export async function installedRoute(context: PluginContext<{ ip: string }>, id:
     );
   signal.throwIfAborted();
   // Warnings are not cached: the route may just be in the process of being installed.
-  Object.assign(latest, { verdict, untilMs: verdict.status === "warning" ? -Infinity : performance.now() + STANDS_MS });
+  Object.assign(latest, {
+    verdict,
+    untilMs: verdict.status === "warning" ? -Infinity : performance.now() + VERDICT_TTL_MS,
+  });
   return verdict;
 }
 

@@ -35,7 +35,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
     // Add the address first: `prepare` has usually configured BIRD already.
     await os.addAddress(LOOPBACK, ip, signal);
     await configure(context);
-    log.info(`${ip} is announced over BGP to ${(await announced(context)).join(", ")}`);
+    log.info(`${ip} is announced over BGP to ${(await waitUntilAnnounced(context)).join(", ")}`);
   },
 
   deactivate: removeLocalAddress,
@@ -66,7 +66,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
 export default bgp;
 
 /** Waits until the route is exported to at least one peer, and returns all such peers. */
-async function announced(context: PluginContext<BgpOptions>): Promise<string[]> {
+async function waitUntilAnnounced(context: PluginContext<BgpOptions>): Promise<string[]> {
   let sessions = await sessionsOf(context);
   try {
     for (let intervalMs = FIRST_POLL_INTERVAL_MS;; intervalMs = Math.min(MAX_POLL_INTERVAL_MS, 2 * intervalMs)) {
@@ -76,8 +76,8 @@ async function announced(context: PluginContext<BgpOptions>): Promise<string[]> 
       sessions = await sessionsOf(context);
     }
   } catch (thrown) {
-    const isLate = !(thrown instanceof Fault) && context.signal.reason?.name === "TimeoutError";
-    throw isLate && sessions.every(({ isUp }) => !isUp) ? sessionsDown(sessions) : thrown;
+    const timedOut = !(thrown instanceof Fault) && context.signal.reason?.name === "TimeoutError";
+    throw timedOut && sessions.every(({ isUp }) => !isUp) ? sessionsDown(sessions) : thrown;
   }
 }
 

@@ -47,7 +47,7 @@ export async function routeServerFindings(context: Context, id: string): Promise
     vpcId = eni.vpcId;
     const groups = await inspection.securityGroups(eni.securityGroupIds, { signal });
     const acls = await inspection.networkAcls([...new Set([eni.subnetId, endpoint.subnetId])], { signal });
-    findings.push(...wayFindings(context, { ip: peer.ip, eni }, endpoint, { groups, acls }));
+    findings.push(...connectivityFindings(context, { ip: peer.ip, eni }, endpoint, { groups, acls }));
   }
   if (vpcId !== undefined) findings.push(...tableFindings(context, server, await inspection.tables(vpcId, { signal })));
   // Remove duplicates: several endpoints yield the same findings about this server's interface.
@@ -140,7 +140,7 @@ function peerFindings(context: Context, { id, asn, bfd }: RouteServer["peers"][n
   ].filter((finding) => finding !== false);
 }
 
-function wayFindings(
+function connectivityFindings(
   context: Context,
   { ip, eni }: { ip: string; eni: InspectedInterface },
   endpoint: Endpoint,

@@ -7,8 +7,8 @@
 import { defined } from "../../core/base/defined.ts";
 import type * as z from "zod/mini";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { base64, fromBase64, rangeAnswer, tokenAnswer, txnAnswer } from "./answers.ts";
-import { EtcdFault, noAnswer, notSent, refusal, strange } from "./fault.ts";
+import { base64, fromBase64, rangeResponse, tokenResponse, txnResponse } from "./answers.ts";
+import { EtcdFault, invalidResponseFault, noResponseFault, notSent, refusalFault } from "./fault.ts";
 import { type EtcdRequest, postJson, type TlsFiles } from "./request.ts";
 import { hostOf, resolver } from "../../core/base/resolver.ts";
 
@@ -24,7 +24,7 @@ export interface EtcdSettings {
   keyFile?: string;
 }
 
-interface Ask<Shape extends z.ZodMiniType> {
+interface Call<Shape extends z.ZodMiniType> {
   /** A description for messages: `the read of /baton/c/g`. */
   what: string;
   path: string;
@@ -37,7 +37,7 @@ interface Ask<Shape extends z.ZodMiniType> {
 /** The time that a member gets to respond to a read before the next member is tried. */
 const MEMBER_TIMEOUT_MS = 500;
 /** The time limit of a request, even if its signal allows more. */
-const REQUEST_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 
 /** The client of one etcd cluster. */
 export class EtcdClient {
@@ -57,7 +57,10 @@ export class EtcdClient {
   async get(key: string, signal: AbortSignal): Promise<{ version: string; text: string } | null> {
     const what = `the read of ${key}`;
     const body = { key: base64(key) };
-    const { kvs = [] } = await this.#ask({ what, path: "/v3/kv/range", body, answer: rangeAnswer, read: true }, signal);
+    const { kvs = [] } = await this.#send(
+      { what, path: "/v3/kv/range", body, answer: rangeResponse, read: true },
+      signal,
+    );
     const [found] = kvs;
     return found ? { version: found.mod_revision, text: fromBase64(found.value ?? "") } : null;
   }
@@ -74,22 +77,22 @@ export class EtcdClient {
       success: [{ request_put: { key: base64(key), value: base64(text) } }],
     };
     const what = `the write of ${key}`;
-    const { succeeded, header } = await this.#ask(
-      { what, path: "/v3/kv/txn", body, answer: txnAnswer, read: false },
+    const { succeeded, header } = await this.#send(
+      { what, path: "/v3/kv/txn", body, answer: txnResponse, read: false },
       signal,
     );
     return succeeded === true ? header.revision : "conflict";
   }
 
   /** Sends a request. If the token has expired, the request did nothing, and is retried with a new token. */
-  async #ask<Shape extends z.ZodMiniType>(ask: Ask<Shape>, signal: AbortSignal): Promise<z.output<Shape>> {
+  async #send<Shape extends z.ZodMiniType>(call: Call<Shape>, signal: AbortSignal): Promise<z.output<Shape>> {
     const known = this.#token;
     try {
-      return await this.#askAny(ask, known ?? await this.#authenticate(signal), signal);
+      return await this.#sendToAnyMember(call, known ?? await this.#authenticate(signal), signal);
     } catch (error) {
       if (!(error instanceof EtcdFault && error.token) || known === undefined) throw error;
       this.#token = undefined;
-      return await this.#askAny(ask, await this.#authenticate(signal), signal);
+      return await this.#sendToAnyMember(call, await this.#authenticate(signal), signal);
     }
   }
 
@@ -97,12 +100,12 @@ export class EtcdClient {
     const { user, passwordFile } = this.settings;
     if (user === undefined || passwordFile === undefined) return undefined;
     const password = (await fileText(passwordFile)).replace(/\r?\n$/, "");
-    const { token } = await this.#askAny(
+    const { token } = await this.#sendToAnyMember(
       {
         what: `the login of the etcd user "${user}"`,
         path: "/v3/auth/authenticate",
         body: { name: user, password },
-        answer: tokenAnswer,
+        answer: tokenResponse,
         read: true,
       },
       undefined,
@@ -112,8 +115,8 @@ export class EtcdClient {
   }
 
   /** Tries the members in turn. A write goes to the next member only if it certainly did not reach the previous one. */
-  async #askAny<Shape extends z.ZodMiniType>(
-    ask: Ask<Shape>,
+  async #sendToAnyMember<Shape extends z.ZodMiniType>(
+    call: Call<Shape>,
     token: string | undefined,
     signal: AbortSignal,
   ): Promise<z.output<Shape>> {
@@ -121,24 +124,32 @@ export class EtcdClient {
     const tls = await this.#tls();
     for (let tried = 1;; tried++) {
       const at = this.#first;
-      const where = endpoints[at]!;
+      const endpoint = endpoints[at]!;
       const last = tried === endpoints.length;
       try {
-        const request = { url: where + ask.path, body: ask.body, tls, ...defined({ token }) };
-        return await exchange(ask, where, request, ask.read && !last ? MEMBER_TIMEOUT_MS : REQUEST_MS, signal);
+        const request = { url: endpoint + call.path, body: call.body, tls, ...defined({ token }) };
+        return await exchange(
+          call,
+          endpoint,
+          request,
+          call.read && !last ? MEMBER_TIMEOUT_MS : REQUEST_TIMEOUT_MS,
+          signal,
+        );
       } catch (error) {
         if (signal.aborted) {
-          this.#turnFrom(at);
-          throw noAnswer(where, ask.what, signal.reason);
+          this.#skipMember(at);
+          throw noResponseFault(endpoint, call.what, signal.reason);
         }
-        const mute = !(error instanceof EtcdFault) || error.elsewhere;
-        if (mute) this.#turnFrom(at);
-        if (last || !mute || !(ask.read || notSent(error))) throw noAnswer(where, ask.what, error);
+        const isMemberUnavailable = !(error instanceof EtcdFault) || error.elsewhere;
+        if (isMemberUnavailable) this.#skipMember(at);
+        if (last || !isMemberUnavailable || !(call.read || notSent(error))) {
+          throw noResponseFault(endpoint, call.what, error);
+        }
       }
     }
   }
 
-  #turnFrom(at: number): void {
+  #skipMember(at: number): void {
     // Another call may have changed it already.
     if (this.#first === at) this.#first = (at + 1) % this.settings.endpoints.length;
   }
@@ -154,18 +165,18 @@ export class EtcdClient {
 }
 
 async function exchange<Shape extends z.ZodMiniType>(
-  ask: Ask<Shape>,
-  where: string,
+  call: Call<Shape>,
+  endpoint: string,
   request: EtcdRequest,
   ms: number,
   signal: AbortSignal,
 ): Promise<z.output<Shape>> {
   const answer = await postJson(request, ms, signal);
-  if (answer.status !== 200) throw refusal(where, ask.what, answer);
+  if (answer.status !== 200) throw refusalFault(endpoint, call.what, answer);
   try {
-    return ask.answer.parse(JSON.parse(answer.text)) as z.output<Shape>;
+    return call.answer.parse(JSON.parse(answer.text)) as z.output<Shape>;
   } catch {
-    throw strange(where, ask.what);
+    throw invalidResponseFault(endpoint, call.what);
   }
 }
 

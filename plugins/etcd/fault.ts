@@ -8,11 +8,19 @@ import { isTimeout } from "../../core/base/deadline.ts";
 import { DeadlineExceeded } from "../../core/aws/aws_call.ts";
 import { classify } from "../../core/aws/failure.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { errorAnswer } from "./answers.ts";
-import type { EtcdAnswer } from "./request.ts";
+import { errorResponse } from "./answers.ts";
+import type { EtcdResponse } from "./request.ts";
 
 /** The gRPC status codes in etcd's responses. 16 is UNAUTHENTICATED. */
-const GRPC = { invalid: 3, deadline: 4, denied: 7, exhausted: 8, failedPrecondition: 9, unavailable: 14, stranger: 16 };
+const GRPC = {
+  invalid: 3,
+  deadline: 4,
+  denied: 7,
+  exhausted: 8,
+  failedPrecondition: 9,
+  unavailable: 14,
+  unauthenticated: 16,
+};
 
 /** A failure of one endpoint. */
 export class EtcdFault extends Fault {
@@ -32,7 +40,7 @@ export class EtcdFault extends Fault {
 }
 
 /** Returns the fault for an error response. */
-export function refusal(where: string, what: string, { status, text }: EtcdAnswer): EtcdFault {
+export function refusalFault(where: string, what: string, { status, text }: EtcdResponse): EtcdFault {
   const { message, code } = parseError(text);
   const description = `${what} was refused by ${where}: ${message ?? "no reason given"} (HTTP ${status}` +
     `${code === undefined ? "" : `, gRPC ${code}`})`;
@@ -56,7 +64,7 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
       false,
     );
   }
-  const stale = code === GRPC.stranger || /revision of auth store is old/.test(message ?? "");
+  const stale = code === GRPC.unauthenticated || /revision of auth store is old/.test(message ?? "");
   if (stale) return fault("check the options user and passwordFile", true, { token: true });
   if (/user name is empty|authentication failed/.test(message ?? "")) {
     return fault("set the options user and passwordFile to valid credentials for this etcd cluster", true);
@@ -82,7 +90,7 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
 }
 
 /** Returns the fault for a request that got no response. */
-export function noAnswer(where: string, what: string, error: unknown): Fault {
+export function noResponseFault(where: string, what: string, error: unknown): Fault {
   if (error instanceof Fault) return error;
   const detail = error instanceof Error ? error.message : String(error);
   const timedOut = error instanceof DeadlineExceeded ||
@@ -106,7 +114,7 @@ export function notSent(error: unknown): boolean {
 }
 
 /** Returns the fault for a response that is not a valid etcd response. */
-export function strange(where: string, what: string): Fault {
+export function invalidResponseFault(where: string, what: string): Fault {
   return new Fault(
     FAULT_CODES.requestFailed,
     `${where} sent a response to ${what} that is not a valid etcd 3.4 response`,
@@ -120,7 +128,7 @@ export function strange(where: string, what: string): Fault {
 
 function parseError(text: string): { message?: string; code?: number } {
   try {
-    const { message, error, code } = errorAnswer.parse(JSON.parse(text));
+    const { message, error, code } = errorResponse.parse(JSON.parse(text));
     const description = message ?? error;
     return { ...defined({ message: description, code }) };
   } catch {

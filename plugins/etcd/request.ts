@@ -28,7 +28,7 @@ export interface EtcdRequest {
 }
 
 /** A response. */
-export interface EtcdAnswer {
+export interface EtcdResponse {
   status: number;
   text: string;
 }
@@ -37,11 +37,11 @@ export interface EtcdAnswer {
 const MAX_BYTES = 65_536;
 
 /** Sends a request. Rejects with the error of the operating system, or with the reason of `signal` when that aborts. */
-export function postJson(request: EtcdRequest, ms: number, signal: AbortSignal): Promise<EtcdAnswer> {
+export function postJson(request: EtcdRequest, ms: number, signal: AbortSignal): Promise<EtcdResponse> {
   return answeredWithin(signal, ms, (within) => withLastGoodAddresses(() => exchange(request, within)));
 }
 
-function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): Promise<EtcdAnswer> {
+function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): Promise<EtcdResponse> {
   const content = Buffer.from(JSON.stringify(body));
   const options = {
     method: "POST",

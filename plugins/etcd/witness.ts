@@ -79,9 +79,9 @@ export default etcd;
 
 function endpointProblem(endpoint: string): string | undefined {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
-  const whole = url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "" &&
+  const isValid = url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "" &&
     url.pathname === "/" && url.search === "" && url.hash === "";
-  return whole
+  return isValid
     ? undefined
     : `endpoints contains the invalid URL '${endpoint}'; use http://host:port or https://host:port, without a path`;
 }

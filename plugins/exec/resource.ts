@@ -14,7 +14,7 @@ import type {
 } from "../../core/plugin/contract.ts";
 import { EXEC_OPTIONS, execEnvironment, type ExecFacts, type ExecOptions, execProblems, runExec } from "./program.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import { assertEndedWell } from "../lib/program_verdict.ts";
+import { assertSucceeded } from "../lib/program_verdict.ts";
 import { scriptEnvironment, type ScriptFacts } from "../script/environment.ts";
 
 const exec: ResourcePlugin<ExecOptions> = {
@@ -53,6 +53,6 @@ async function run(
   const facts: ExecFacts = { event, ...known };
   const result = await runExec(context, verb, facts, scriptEnvironment(context, event, context.options.command, known));
   const program = context.options.command[0]!;
-  assertEndedWell(verb, program, result);
+  assertSucceeded(verb, program, result);
   context.log.info(`${verb}: ${program} succeeded after ${measured(result.elapsedMs)}`);
 }

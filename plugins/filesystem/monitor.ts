@@ -10,7 +10,7 @@ import type { Mount } from "../../core/os/volumes.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { mountAt, MOUNTED_OPTIONS, type MountedOptions, volumesOf } from "../lib/mounted.ts";
-import { absent } from "./resource.ts";
+import { notMountedFault } from "./resource.ts";
 
 /** Options of the monitor. */
 export interface FilesystemMonitorOptions extends MountedOptions {
@@ -36,13 +36,13 @@ const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
 
   /** The quick local check. The mount table shows at once if the file system is gone, or was remounted read-only. */
   look: async (context) => {
-    const found = await present(context);
+    const found = await findMount(context);
     return "status" in found ? found : normal(`${found.path} is mounted`);
   },
 
   async check(context) {
     const { options: { answer, path }, signal } = context;
-    const mount = await present(context);
+    const mount = await findMount(context);
     if ("status" in mount) return mount;
     const startedAt = performance.now();
     try {
@@ -60,7 +60,7 @@ const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
 export default filesystem;
 
 /** Returns the mount, or a verdict if it is missing, is unexpectedly read-only, or can't be looked up. */
-async function present(context: PluginContext<FilesystemMonitorOptions>): Promise<Mount | Verdict> {
+async function findMount(context: PluginContext<FilesystemMonitorOptions>): Promise<Mount | Verdict> {
   const { options, signal } = context;
   let mount: Mount | undefined;
   try {
@@ -69,7 +69,7 @@ async function present(context: PluginContext<FilesystemMonitorOptions>): Promis
     signal.throwIfAborted();
     return unknownVerdict(error);
   }
-  if (mount === undefined) return faultVerdict(absent(options));
+  if (mount === undefined) return faultVerdict(notMountedFault(options));
   if (!mount.readOnly || options.mountOptions.includes("ro")) return mount;
   const message =
     `${mount.device} at ${mount.path} is read-only; the kernel remounts a file system read-only after disk errors`;

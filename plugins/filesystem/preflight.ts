@@ -10,11 +10,11 @@ import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../cor
 import { type MountedOptions, volumesOf } from "../lib/mounted.ts";
 
 /** File system types that need a mount helper from a separate package. */
-const NEEDS_PROGRAM = /^(?:nfs4?|cifs|smb3|efs|ceph|glusterfs|lustre)$/;
+const NEEDS_MOUNT_HELPER = /^(?:nfs4?|cifs|smb3|efs|ceph|glusterfs|lustre)$/;
 /** The directories in which `mount` looks for its helpers. */
-const PROGRAMS = ["/sbin", "/usr/sbin", "/sbin/fs.d", "/sbin/fs"];
+const MOUNT_HELPER_DIRECTORIES = ["/sbin", "/usr/sbin", "/sbin/fs.d", "/sbin/fs"];
 /** Resource types that may attach a disk to the server before this resource is activated. */
-const BRINGS_DISK = /^(?:aws-ebs|script|exec|service|ocf:.*)$/;
+const PROVIDES_DISK = /^(?:aws-ebs|script|exec|service|ocf:.*)$/;
 
 /** Checks the device, the mount helper for its type, /etc/fstab, and the agent's mount namespace. */
 export async function filesystemPreflight(context: PreflightContext<MountedOptions>): Promise<Finding[]> {
@@ -50,11 +50,11 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
   } catch (thrown) {
     signal.throwIfAborted();
     const finding = findingOfThrown(name, thrown);
-    const bringer = below.find(({ type }) => BRINGS_DISK.test(type));
-    if (finding.symptom !== "not-on-server" || bringer === undefined) return finding;
+    const provider = below.find(({ type }) => PROVIDES_DISK.test(type));
+    if (finding.symptom !== "not-on-server" || provider === undefined) return finding;
     return fine(
       name,
-      `the disk ${device} is not on this server yet. Baton starts the group's ${bringer.type} resource before ` +
+      `the disk ${device} is not on this server yet. Baton starts the group's ${provider.type} resource before ` +
         "mounting the file system, and that resource may provide the disk",
     );
   }
@@ -62,8 +62,8 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
 
 async function programFindings({ name, options, files }: PreflightContext<MountedOptions>): Promise<Finding[]> {
   const { fsType } = options;
-  if (fsType === undefined || !NEEDS_PROGRAM.test(fsType)) return [];
-  for (const directory of PROGRAMS) {
+  if (fsType === undefined || !NEEDS_MOUNT_HELPER.test(fsType)) return [];
+  for (const directory of MOUNT_HELPER_DIRECTORIES) {
     if (await files.stat(`${directory}/mount.${fsType}`) !== null) return [];
   }
   return [broken(

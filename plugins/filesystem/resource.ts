@@ -28,13 +28,13 @@ export interface FilesystemOptions extends MountedOptions {
   patience: number;
 }
 
-const AGAIN_MS = 200;
+const UNMOUNT_RETRY_INTERVAL_MS = 200;
 /** The time that a network file system gets to respond before an unmount is attempted. */
-const SILENT_MS = 3_000;
+const PROBE_TIMEOUT_MS = 3_000;
 /** The time that a process gets to exit after the request to terminate, before it is killed. */
-const END_MS = 3_000;
+const TERMINATE_GRACE_MS = 3_000;
 /** The time that a deactivation needs after `patience`: to terminate the processes, to kill them, and to unmount. */
-const REST_MS = END_MS + 2_000;
+const AFTER_PATIENCE_MS = TERMINATE_GRACE_MS + 2_000;
 /** The limit on `patience` in startup cleanup, where nothing is stopping the group's processes gracefully. */
 const STARTUP_CLEANUP_PATIENCE_MS = 10_000;
 /** Options of `mount` that are secrets. */
@@ -59,7 +59,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
       type: "duration",
       default: "10s",
       max: 3_600_000,
-      deactivationRestMs: REST_MS,
+      deactivationRestMs: AFTER_PATIENCE_MS,
       description: "how long a stop waits for processes that use the file system to exit, before Baton terminates them",
     },
   },
@@ -82,7 +82,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
     await volumes.online?.(device, signal);
     const block = await volumes.find(device, signal);
     const present = mountAt(await volumes.mounts(signal), path);
-    if (present !== undefined && !isWanted(present, options, block)) throw occupied(path, present);
+    if (present !== undefined && !isWanted(present, options, block)) throw mountPointTakenFault(path, present);
     if (present === undefined) {
       if (fsck === "before" && block !== null) await volumes.repair(block, fsType, signal);
       await volumes.mount(
@@ -91,8 +91,8 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
       );
     }
     const mount = mountAt(await volumes.mounts(signal), path);
-    if (mount === undefined) throw elsewhere(path);
-    if (mount.readOnly && !mountOptions.includes("ro")) throw readOnly(mount);
+    if (mount === undefined) throw mountMissingFault(path);
+    if (mount.readOnly && !mountOptions.includes("ro")) throw readOnlyFault(mount);
     log.info(`${device} is mounted at ${path} (${mount.fsType})`);
   },
 
@@ -102,9 +102,9 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
     if (reason === "emergency-stop" && volumes.unmountsByForce) return await volumes.unmount(path, signal);
     const startedAt = performance.now();
     let busy: Fault | undefined;
-    let asked: "users" | "containers" | undefined;
+    let signalled: "users" | "containers" | undefined;
     for (;;) {
-      const found = await stillUsed(volumes, context).catch((error) => {
+      const found = await tryUnmount(volumes, context).catch((error) => {
         throw signal.aborted ? busy ?? error : error;
       });
       if (found === undefined) return log.info(`${path} is not mounted`);
@@ -114,25 +114,25 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
       // resources to stop.
       const waitMs = reason === "sweep" ? Math.min(patience, STARTUP_CLEANUP_PATIENCE_MS) : patience;
       const overMs = performance.now() - startedAt - waitMs;
-      const how = overMs < END_MS ? "ask" : "force";
+      const how = overMs < TERMINATE_GRACE_MS ? "ask" : "force";
       // Request termination only once: some programs treat a second signal as an order to exit without cleaning up.
-      const whom = mountAt(await volumes.mounts(signal).catch(() => []), path) ? "users" : "containers";
-      if (reason !== "emergency-stop" && overMs >= 0 && !(how === "ask" && asked === whom)) {
-        asked = whom;
-        for (const command of await endCommands(volumes, context, how)) {
+      const targets = mountAt(await volumes.mounts(signal).catch(() => []), path) ? "users" : "containers";
+      if (reason !== "emergency-stop" && overMs >= 0 && !(how === "ask" && signalled === targets)) {
+        signalled = targets;
+        for (const command of await terminateCommands(volumes, context, how)) {
           await context.exec(command).catch((error) => {
             throw signal.aborted ? found : error;
           });
         }
       }
-      await delay(AGAIN_MS, signal).catch(() => {});
+      await delay(UNMOUNT_RETRY_INTERVAL_MS, signal).catch(() => {});
       if (signal.aborted) throw busy;
     }
   },
 
   async check(context) {
-    const { mount } = await own(volumesOf(context), context);
-    return mount === undefined ? faultVerdict(absent(context.options)) : normal(`${mount.path} is mounted`);
+    const { mount } = await findOwnMount(volumesOf(context), context);
+    return mount === undefined ? faultVerdict(notMountedFault(context.options)) : normal(`${mount.path} is mounted`);
   },
 
   stopTraits: ({ device, path }, below) => ({
@@ -143,7 +143,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
 
   stopPlan: async (context) => ({
     stop: [volumesOf(context).unmountCommand(context.options.path)],
-    kill: await endCommands(volumesOf(context), context, "force"),
+    kill: await terminateCommands(volumesOf(context), context, "force"),
   }),
 
   preflight: (context) => filesystemPreflight(context),
@@ -163,7 +163,7 @@ type MountContext = Pick<PluginContext<FilesystemOptions>, "options" | "signal">
  * Returns the mount that belongs to this resource, and its block device if it has one on this server. Ignores a
  * different file system that is mounted at the same path.
  */
-async function own(
+async function findOwnMount(
   volumes: Volumes,
   { options, signal }: MountContext,
 ): Promise<{ mount?: Mount; block?: BlockDevice }> {
@@ -194,16 +194,16 @@ async function hasLostDisk(volumes: Volumes, { device }: Mount, signal: AbortSig
 }
 
 /** Unmounts the file system. Returns the reason why it is still in use, or undefined if it no longer is. */
-async function stillUsed(volumes: Volumes, context: MountContext): Promise<Fault | undefined> {
+async function tryUnmount(volumes: Volumes, context: MountContext): Promise<Fault | undefined> {
   const { options: { path, device }, signal } = context;
   for (;;) {
-    const { mount, block } = await own(volumes, context);
+    const { mount, block } = await findOwnMount(volumes, context);
     if (mount === undefined) {
       if (block !== undefined) await volumes.offline?.(device, signal);
       return block === undefined ? undefined : await mountedElsewhere(volumes, block, context);
     }
     // Unmounting an export whose server is down would hang until the deadline, leaving no time for a forced stop.
-    if (block === undefined && await isSilent(volumes, mount, signal)) return silent(mount);
+    if (block === undefined && await isUnresponsive(volumes, mount, signal)) return unresponsiveFault(mount);
     try {
       await volumes.unmount(path, signal);
     } catch (error) {
@@ -211,7 +211,7 @@ async function stillUsed(volumes: Volumes, context: MountContext): Promise<Fault
       const inside = (await volumes.mounts(signal)).filter((one) => one.path.startsWith(`${path}/`));
       const users = [...await volumes.users(path, signal), ...inside.map((one) => `the mount ${one.path}`)];
       if (users.length === 0) return error;
-      return usedBy(
+      return inUseFault(
         `${path} can't be unmounted:`,
         users,
         "stop whatever uses the file system, or manage it with a resource listed after this one in the group, " +
@@ -235,14 +235,14 @@ async function mountedElsewhere(
   const copies = await volumes.copies(block, signal);
   const mounts = (await volumes.mountsOf(block, signal)).map((one) => `the mount ${one.path}`);
   if (mounts.length > 0) {
-    return usedBy(
+    return inUseFault(
       what,
       mounts,
       "unmount the device's other mounts, or manage them with resources listed after this one in the group, " +
         "so that Baton unmounts them first",
     );
   }
-  return copies.length === 0 ? undefined : usedBy(
+  return copies.length === 0 ? undefined : inUseFault(
     what,
     copies,
     "wait for the kernel to release the device. If the device is used by a container, add that container to the " +
@@ -251,9 +251,9 @@ async function mountedElsewhere(
 }
 
 /** Returns true if a file system does not respond in time. One that responds with errors can be unmounted. */
-async function isSilent(volumes: Volumes, mount: Mount, signal: AbortSignal): Promise<boolean> {
+async function isUnresponsive(volumes: Volumes, mount: Mount, signal: AbortSignal): Promise<boolean> {
   try {
-    await withDeadline(signal, SILENT_MS, (within) => volumes.ask(mount, within));
+    await withDeadline(signal, PROBE_TIMEOUT_MS, (within) => volumes.ask(mount, within));
   } catch (error) {
     signal.throwIfAborted();
     return isTimeout(error);
@@ -261,7 +261,7 @@ async function isSilent(volumes: Volumes, mount: Mount, signal: AbortSignal): Pr
   return false;
 }
 
-function silent({ path, device }: Mount): Fault {
+function unresponsiveFault({ path, device }: Mount): Fault {
   return new Fault(FAULT_CODES.fileSystem, `${path} can't be unmounted: ${device} is not responding`, {
     symptom: "disk-failed",
     remedy:
@@ -273,33 +273,33 @@ function silent({ path, device }: Mount): Fault {
  * Returns the commands that terminate (`ask`) or kill (`force`) the processes that use the file system, or a copy of
  * its mount in a container.
  */
-async function endCommands(volumes: Volumes, { options, signal }: MountContext, how: "ask" | "force") {
+async function terminateCommands(volumes: Volumes, { options, signal }: MountContext, how: "ask" | "force") {
   const block = await volumes.find(options.device, signal).catch(() => null);
   return [volumes.endUsersCommand(options.path, how), ...block === null ? [] : volumes.endCopiesCommands(block, how)];
 }
 
-function usedBy(what: string, users: readonly string[], remedy: string): Fault {
+function inUseFault(what: string, users: readonly string[], remedy: string): Fault {
   return new Fault(FAULT_CODES.fileSystem, `${what} it is still used by ${users.join(", ")}`, {
     symptom: "still-used",
     remedy,
   });
 }
 
-function occupied(path: string, { device, fsType }: Mount): Fault {
+function mountPointTakenFault(path: string, { device, fsType }: Mount): Fault {
   return new Fault(FAULT_CODES.fileSystem, `another file system is already mounted at ${path}: ${device} (${fsType})`, {
     symptom: "mount-failed",
     remedy: `unmount ${path}, or choose another path`,
   });
 }
 
-function elsewhere(path: string): Fault {
+function mountMissingFault(path: string): Fault {
   return new Fault(FAULT_CODES.fileSystem, `the mount succeeded, but nothing is mounted at ${path}`, {
     symptom: "mount-failed",
     remedy: `set \`path\` to the real path without symbolic links, as shown by: readlink -f ${path}`,
   });
 }
 
-function readOnly({ path, device }: Mount): Fault {
+function readOnlyFault({ path, device }: Mount): Fault {
   return new Fault(FAULT_CODES.fileSystem, `${device} is mounted read-only at ${path}`, {
     symptom: "mount-failed",
     remedy: "find out why the disk is write-protected, or add ro to mountOptions",
@@ -307,7 +307,7 @@ function readOnly({ path, device }: Mount): Fault {
 }
 
 /** Returns the fault of a file system that should be mounted. */
-export function absent({ device, path }: Pick<MountedOptions, "device" | "path">): Fault {
+export function notMountedFault({ device, path }: Pick<MountedOptions, "device" | "path">): Fault {
   return new Fault(FAULT_CODES.fileSystem, `${device} is not mounted at ${path}`, {
     symptom: "not-mounted",
     remedy: "find out what unmounted the file system",

@@ -93,7 +93,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     const { options, os, signal, log, isKept, preactivated, afterwards } = context;
     const nics = await os.nics(signal);
     const nic = chosenNic(nics, options);
-    refuseStatic(nics, options.ip);
+    assertNotStatic(nics, options.ip);
     const here = nic.addresses.some(({ ip }) => ip === options.ip);
     if (!here) {
       if (!isKept && !await preactivated) await probe(context, nic.name);
@@ -129,8 +129,8 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     try {
       const nics = await os.nics(signal);
       const nic = chosenNic(nics, options);
-      refuseStatic(nics, options.ip);
-      await refuseOnEc2(context, nic.name);
+      assertNotStatic(nics, options.ip);
+      await assertNotOnEc2(context, nic.name);
       const unlinked = linkFinding(name, nic);
       if (unlinked) return [unlinked];
       // Sending ARP needs a privilege that a user who runs the preflight by hand may lack, so this is only a warning.
@@ -154,7 +154,7 @@ export default floatingIp;
  * Throws on EC2, where the VPC ignores ARP. The address is reachable there only if another resource registers it with
  * EC2, so a group with a resource that might do so, such as a script, is accepted.
  */
-async function refuseOnEc2(context: PreflightContext<FloatingIpOptions>, nic: string): Promise<void> {
+async function assertNotOnEc2(context: PreflightContext<FloatingIpOptions>, nic: string): Promise<void> {
   const { options, os, files, imds, signal, below = [], above = [] } = context;
   if (![...below, ...above].every(({ type }) => LOCAL_TYPES.includes(type))) return;
   // Don't query the metadata service on machines that are clearly not EC2 instances.
@@ -195,7 +195,7 @@ function chosenNic(nics: readonly Nic[], { ip, nic }: FloatingIpOptions): Nic {
  * Throws if the address is in the operating system's own network configuration: it would be on every server at once,
  * and no deactivation would remove it.
  */
-function refuseStatic(nics: readonly Nic[], ip: string): void {
+function assertNotStatic(nics: readonly Nic[], ip: string): void {
   const host = ip.includes(":") ? 128 : 32;
   for (const nic of nics) {
     const fixed = nic.addresses.find((address) => address.ip === ip && address.prefix !== host);

@@ -106,7 +106,7 @@ export function httpProblems({ url, method, caFile, contains, status, statusBelo
  */
 export async function httpProbe(context: PluginContext<HttpOptions>, expected: Expectation): Promise<Verdict> {
   const { options: { url, method, status, requestTimeout, caFile, contains }, signal } = context;
-  const place = shownUrl(url);
+  const label = shownUrl(url);
   try {
     signal.throwIfAborted();
     const ca = caFile === undefined ? undefined : await readCa(caFile);
@@ -115,21 +115,21 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
       method,
       ...defined({ ca, contains }),
     };
-    const answer = await withDeadline(signal, requestTimeout, (both) => askHttp(probeRequest, both));
-    const right = status === undefined ? expected.holds(answer.status) : status.includes(answer.status);
-    if (!right) {
+    const answer = await withDeadline(signal, requestTimeout, (both) => sendProbe(probeRequest, both));
+    const isExpected = status === undefined ? expected.holds(answer.status) : status.includes(answer.status);
+    if (!isExpected) {
       const wanted = status === undefined ? expected.text : status.join(", ");
       const symptom = [401, 407].includes(answer.status) ? "login-refused" : "answer-wrong";
-      return serviceVerdict(symptom, `${place} responded with status ${answer.status}; expected ${wanted}`);
+      return serviceVerdict(symptom, `${label} responded with status ${answer.status}; expected ${wanted}`);
     }
     if (contains !== undefined && !answer.found) {
       return serviceVerdict(
         "answer-wrong",
-        `${place} responded with status ${answer.status}, but ${JSON.stringify(contains)} is not in the first ` +
+        `${label} responded with status ${answer.status}, but ${JSON.stringify(contains)} is not in the first ` +
           `${MAX_BODY_BYTES} bytes`,
       );
     }
-    return normal(`${place} responded with status ${answer.status}`, {
+    return normal(`${label} responded with status ${answer.status}`, {
       answerMs: Math.round(answer.answerMs * 10) / 10,
     });
   } catch (error) {
@@ -139,7 +139,7 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
         status: "error",
         code: FAULT_CODES.timeout,
         symptom: "silent",
-        message: `${place} did not respond within ${duration(requestTimeout)}`,
+        message: `${label} did not respond within ${duration(requestTimeout)}`,
       };
     }
     return faultVerdict(error);
@@ -165,7 +165,7 @@ interface ProbeRequest {
 }
 
 /** The response. Redirects are not followed. */
-interface HttpAnswer {
+interface ProbeResponse {
   status: number;
   /** True when the body contains `contains`; false when there was nothing to look for. */
   found: boolean;
@@ -177,7 +177,7 @@ interface HttpAnswer {
  * Sends a request. Throws a `Fault` if the server does not respond properly, and marks it `uncertain` if the request
  * could not be sent. Throws the reason of `signal` if that aborts.
  */
-export async function askHttp(probeRequest: ProbeRequest, signal: AbortSignal): Promise<HttpAnswer> {
+export async function sendProbe(probeRequest: ProbeRequest, signal: AbortSignal): Promise<ProbeResponse> {
   signal.throwIfAborted();
   try {
     return await exchange(probeRequest, signal);
@@ -187,7 +187,7 @@ export async function askHttp(probeRequest: ProbeRequest, signal: AbortSignal): 
   }
 }
 
-function exchange({ url, method, ca, contains }: ProbeRequest, signal: AbortSignal): Promise<HttpAnswer> {
+function exchange({ url, method, ca, contains }: ProbeRequest, signal: AbortSignal): Promise<ProbeResponse> {
   const startedMs = performance.now();
   const options = {
     method,

@@ -12,17 +12,17 @@ import type { TieBreakerPlugin } from "../../core/plugin/contract.ts";
 import { type Expectation, type HttpOptions, httpOptions, httpProbe, httpProblems } from "./probe.ts";
 import { withLastGoodAddresses } from "../../core/base/resolver.ts";
 
-const ANSWER: Expectation = { text: "any status below 500", holds: (status) => status < 500 };
+const REACHABLE: Expectation = { text: "any status below 500", holds: (status) => status < 500 };
 
 const http: TieBreakerPlugin<HttpOptions> = {
   kind: "quorum",
   description: "A tie-breaker that sends an HTTP request to a web server, without a proxy. Any status below 500 " +
     "counts as reachable.",
   vote: "weak",
-  options: httpOptions("the tie-breaker", { method: "HEAD", requestTimeout: "1s" }, ANSWER),
+  options: httpOptions("the tie-breaker", { method: "HEAD", requestTimeout: "1s" }, REACHABLE),
   defaults: { intervalMs: 5_000, timeoutMs: 3_000 },
   validate: httpProblems,
-  probe: (context) => withLastGoodAddresses(() => httpProbe(context, ANSWER)),
+  probe: (context) => withLastGoodAddresses(() => httpProbe(context, REACHABLE)),
 };
 
 export default http;

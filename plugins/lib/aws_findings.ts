@@ -11,7 +11,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { broken, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { nicOfEni, type NicOptions } from "./eni_waiting.ts";
 import { linkFinding } from "./link.ts";
-import { hasItsMac, whereabouts } from "./own_eni.ts";
+import { hasItsMac, ownershipOf } from "./own_eni.ts";
 
 /**
  * Returns the finding for a thrown value. Missing permissions and credentials are errors, because a preflight is meant
@@ -22,7 +22,7 @@ function thrownFinding(subject: string, thrown: unknown): Finding {
 }
 
 /** The part of the context that EC2 queries need. */
-type Inspecting = Pick<PreflightContext, "name" | "signal" | "inspect">;
+type InspectContext = Pick<PreflightContext, "name" | "signal" | "inspect">;
 
 /** Runs one check. An error that it throws becomes a finding. */
 export async function runCheck(subject: string, work: () => Promise<Finding[]>): Promise<Finding[]> {
@@ -34,7 +34,7 @@ export async function runCheck(subject: string, work: () => Promise<Finding[]>):
 }
 
 /** Checks with a dry run whether this server may make the call. */
-export async function attemptFinding(context: Inspecting, call: TrialCall): Promise<Finding> {
+export async function dryRunFinding(context: InspectContext, call: TrialCall): Promise<Finding> {
   try {
     await (await context.inspect()).attempt(call, { signal: context.signal });
     return fine(context.name, `ec2:${call.action} is allowed`);
@@ -44,7 +44,7 @@ export async function attemptFinding(context: Inspecting, call: TrialCall): Prom
 }
 
 /** Returns the current state of the ENI. */
-export async function inspectEni(context: Inspecting, eni: string): Promise<InspectedInterface> {
+export async function inspectEni(context: InspectContext, eni: string): Promise<InspectedInterface> {
   const found = await (await context.inspect()).interfaces({ ids: [eni] }, { signal: context.signal });
   const [one] = found;
   if (one !== undefined) return one;
@@ -64,7 +64,7 @@ export async function ownershipFinding(
 ): Promise<Finding> {
   const { name, options } = context;
   const nics = await context.os.nics(context.signal);
-  const found = await whereabouts(eni, nics, context);
+  const found = await ownershipOf(eni, nics, context);
   if (found.here === undefined) return thrownFinding(name, found.thrown);
   if (!found.here) {
     return broken(name, FAULT_CODES.requestFailed, found.description, found.remedy, "interface-elsewhere");
@@ -99,24 +99,28 @@ export function tableOf(tables: readonly InspectedTable[], subnetId: string): In
 }
 
 /** Checks the route from a subnet to the regional endpoint: the default route of its table. */
-export function wayOutFinding(subject: string, tables: readonly InspectedTable[], eni: InspectedInterface): Finding {
+export function defaultRouteFinding(
+  subject: string,
+  tables: readonly InspectedTable[],
+  eni: InspectedInterface,
+): Finding {
   const table = tableOf(tables, eni.subnetId);
-  const open = table?.routes.find(({ destination }) => destination === "0.0.0.0/0" || destination === "::/0");
-  if (table === undefined || open === undefined) {
+  const defaultRoute = table?.routes.find(({ destination }) => destination === "0.0.0.0/0" || destination === "::/0");
+  if (table === undefined || defaultRoute === undefined) {
     // A VPC interface endpoint for EC2 needs no route, and EC2 has just responded.
     return fine(
       subject,
       `${table?.id ?? eni.subnetId} has no default route, but the EC2 API is reachable by another path`,
     );
   }
-  if (open.state === "blackhole") {
+  if (defaultRoute.state === "blackhole") {
     return broken(
       subject,
       FAULT_CODES.wayOut,
-      `the default route of ${table.id}, which ${eni.subnetId} uses, points to ${open.target}, which no longer ` +
+      `the default route of ${table.id}, which ${eni.subnetId} uses, points to ${defaultRoute.target}, which no longer ` +
         "exists or is stopped",
       `start the NAT instance again, or point the default route of ${table.id} to a running NAT instance`,
     );
   }
-  return fine(subject, `the default route of ${table.id} points to ${open.target}`);
+  return fine(subject, `the default route of ${table.id} points to ${defaultRoute.target}`);
 }

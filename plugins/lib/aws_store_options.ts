@@ -48,14 +48,14 @@ export function storeSettings({ options, imds, way }: PluginContext<AwsStoreOpti
  * A cache for objects that are created once and shared by all calls of an agent, such as a client with its credentials.
  * Holds one object for each set of options, in the plugin's `memory`.
  */
-export class ClientCache<Thing> {
+export class ClientCache<Value> {
   /** Returns the object for these options, and creates it if there is none. */
-  of(memory: PluginMemory, options: unknown, make: () => Thing): Thing {
-    const things = (memory.get(this) ?? new Map()) as Map<string, Thing>;
-    memory.set(this, things);
+  of(memory: PluginMemory, options: unknown, make: () => Value): Value {
+    const entries = (memory.get(this) ?? new Map()) as Map<string, Value>;
+    memory.set(this, entries);
     const key = JSON.stringify(options);
-    const thing = things.get(key) ?? make();
-    things.set(key, thing);
-    return thing;
+    const value = entries.get(key) ?? make();
+    entries.set(key, value);
+    return value;
   }
 }

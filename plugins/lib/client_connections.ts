@@ -10,9 +10,9 @@
 import { elapsed, remainingMs, withDeadline } from "../../core/base/deadline.ts";
 import type { DeactivateContext } from "../../core/plugin/contract.ts";
 
-const CLOSE_MS = 2_000;
+const CLOSE_TIMEOUT_MS = 2_000;
 /** The interval between connection resets while a public address is being released. */
-const AGAIN_MS = 50;
+const RESET_INTERVAL_MS = 50;
 /** Networks whose packets can't have come through a public address. */
 const INTERNAL = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "198.18.0.0/15", "169.254.0.0/16"];
 
@@ -36,12 +36,12 @@ export async function releasePublicAddress(
   const { os, disconnects } = context;
   if (!disconnects || !os.resetClients || privateIp === undefined) return await release();
   // The /16 covers a VPC with a public CIDR block, which is at most this large.
-  const spared = [...INTERNAL, `${privateIp}/16`];
-  const reset = () => attempt(context, privateIp, (within) => os.resetClients!(privateIp, spared, within));
+  const excluded = [...INTERNAL, `${privateIp}/16`];
+  const reset = () => attempt(context, privateIp, (within) => os.resetClients!(privateIp, excluded, within));
   let works = await reset();
   const released = new AbortController();
   const resetting = (async () => {
-    while (works && await elapsed(AGAIN_MS, released.signal)) works = await reset();
+    while (works && await elapsed(RESET_INTERVAL_MS, released.signal)) works = await reset();
   })();
   try {
     await release();
@@ -57,7 +57,7 @@ async function attempt(
   close: (signal: AbortSignal) => Promise<void>,
 ): Promise<boolean> {
   try {
-    await withDeadline(signal, Math.min(CLOSE_MS, (remainingMs(signal) ?? Infinity) / 4), close);
+    await withDeadline(signal, Math.min(CLOSE_TIMEOUT_MS, (remainingMs(signal) ?? Infinity) / 4), close);
     return true;
   } catch (error) {
     const detail = error instanceof Error ? error.message : String(error);

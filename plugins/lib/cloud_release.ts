@@ -1,9 +1,9 @@
 import { withDeadline } from "../../core/base/deadline.ts";
 import type { DeactivateContext } from "../../core/plugin/contract.ts";
-import { persist } from "./retry.ts";
+import { retryUntilDeadline } from "./retry.ts";
 
 /** The time limit for a release that the next active server does not depend on. */
-const QUICK_MS = 5_000;
+const RELEASE_TIMEOUT_MS = 5_000;
 /** The time limit in self-fencing, after the lease is lost, unless the stop's own deadline is earlier. */
 const SELF_FENCING_TIMEOUT_MS = 1_000;
 
@@ -17,23 +17,27 @@ const SELF_FENCING_TIMEOUT_MS = 1_000;
  * `harmless`.
  */
 export async function releaseInCloud(
-  thing: string,
-  place: string,
+  resource: string,
+  holder: string,
   context: DeactivateContext<unknown>,
   release: (signal: AbortSignal) => Promise<void>,
   harmless = false,
 ): Promise<void> {
   const { signal, reason, log } = context;
-  const repeated = (within: AbortSignal) =>
-    persist(`the release of ${thing} from ${place}`, { signal: within, log }, () => release(within));
-  if (reason === "stop" && !harmless) return await repeated(signal);
+  const releaseWithRetries = (within: AbortSignal) =>
+    retryUntilDeadline(`the release of ${resource} from ${holder}`, { signal: within, log }, () => release(within));
+  if (reason === "stop" && !harmless) return await releaseWithRetries(signal);
   try {
-    await withDeadline(signal, reason === "emergency-stop" ? SELF_FENCING_TIMEOUT_MS : QUICK_MS, repeated);
+    await withDeadline(
+      signal,
+      reason === "emergency-stop" ? SELF_FENCING_TIMEOUT_MS : RELEASE_TIMEOUT_MS,
+      releaseWithRetries,
+    );
   } catch (error) {
     // In self-fencing, a short stop time may expire before the timeout above. That too only means that EC2 is
     // unreachable.
     if (reason !== "emergency-stop") signal.throwIfAborted();
     const detail = error instanceof Error ? error.message : String(error);
-    log.warn(`${thing} could not be released from ${place}: ${detail}; the next active server will take it over`);
+    log.warn(`${resource} could not be released from ${holder}: ${detail}; the next active server will take it over`);
   }
 }

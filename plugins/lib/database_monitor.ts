@@ -62,22 +62,22 @@ export interface Database {
   socket: string;
   defaultDatabase: string;
   /** Connects, and returns the role if the request has a login. Rejects with an error of the driver. */
-  ask(request: Request, session: Session): Promise<Role | undefined>;
+  connect(request: Request, session: Session): Promise<Role | undefined>;
   /** Returns the meaning of an error of the server or the driver. Undefined for any other error. */
-  symptomOf(error: Error): Meaning | undefined;
+  symptomOf(error: Error): ErrorClass | undefined;
 }
 
 /** `unclassified`: a well-formed error reply of the server that Baton does not know. */
-export type Meaning = Symptom | "unclassified";
+export type ErrorClass = Symptom | "unclassified";
 
 /** The delay before a rejected password is tried again, because the server logs every attempt. */
-const RETRY_LOGIN_MS = 10_000;
+const LOGIN_RETRY_DELAY_MS = 10_000;
 /** The time that is reserved for a handshake after a login attempt. */
-const HANDSHAKE_MS = 1_000;
+const HANDSHAKE_RESERVE_MS = 1_000;
 /** A server that was not seen for this long may have been rebuilt with another role. */
-const ROLE_KEPT_MS = 300_000;
+const ROLE_TTL_MS = 300_000;
 /** The symptoms that show that the server is up and responding. */
-const ANSWERS: readonly (string | undefined)[] = ["login-refused", "certificate-invalid", "answer-wrong"];
+const RESPONDING_SYMPTOMS: readonly (string | undefined)[] = ["login-refused", "certificate-invalid", "answer-wrong"];
 
 /** The state of one monitor between its checks. */
 interface State {
@@ -205,12 +205,12 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
   // can then show whether the server has failed.
   if (rejected && (verdict.symptom === "silent" || verdict.symptom === "connection-refused")) {
     const confirmed = await ifAlive(rejected.verdict);
-    if (confirmed === rejected.verdict) rejected.untilMs = performance.now() + RETRY_LOGIN_MS;
+    if (confirmed === rejected.verdict) rejected.untilMs = performance.now() + LOGIN_RETRY_DELAY_MS;
     return confirmed;
   }
   delete state.rejected;
   if (verdict.symptom === "login-refused") {
-    state.rejected = { password, verdict, untilMs: performance.now() + RETRY_LOGIN_MS };
+    state.rejected = { password, verdict, untilMs: performance.now() + LOGIN_RETRY_DELAY_MS };
     state.password?.forget();
   }
   // A query that writes fails on a replica. Log in again without it, so that the wrong role is reported as the cause.
@@ -224,17 +224,17 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
 /** Returns the time limit for retrying a rejected login, leaving time for a handshake after it. */
 function retryMs(signal: AbortSignal): number {
   const leftMs = remainingMs(signal) ?? Infinity;
-  return Math.ceil(Math.max(leftMs / 2, leftMs - HANDSHAKE_MS));
+  return Math.ceil(Math.max(leftMs / 2, leftMs - HANDSHAKE_RESERVE_MS));
 }
 
 /** Checks the required role. If the server is up but its role can't be read, the last known role is assumed. */
 function withRole(verdict: Verdict, context: PluginContext<DatabaseOptions>): Verdict {
   const { role } = context.options;
   const { status, symptom, message } = verdict;
-  if (role === undefined || (status === "error" && !ANSWERS.includes(symptom))) return verdict;
+  if (role === undefined || (status === "error" && !RESPONDING_SYMPTOMS.includes(symptom))) return verdict;
   const state = stateOf(context);
   const nowMs = performance.now();
-  if (nowMs - (state.answeredMs ?? nowMs) > ROLE_KEPT_MS) delete state.role;
+  if (nowMs - (state.answeredMs ?? nowMs) > ROLE_TTL_MS) delete state.role;
   state.answeredMs = nowMs;
   if (state.role === role) return verdict;
   if (state.role) return serviceVerdict("role-wrong", `${message}; expected a ${role}, found a ${state.role}`);
@@ -255,7 +255,7 @@ async function attempt(
   limitMs = Infinity,
 ): Promise<Verdict> {
   const { signal, options: { host, port, requestTimeout, caFile, tls: mode = caFile ? "verify" : "none" } } = context;
-  const place = `${database.name} at ${host.startsWith("/") ? host : hostAndPort(host, port)}`;
+  const label = `${database.name} at ${host.startsWith("/") ? host : hostAndPort(host, port)}`;
   const ca = caFile === undefined ? {} : { ca: await readCa(caFile) };
   const tls = mode === "none" ? undefined : { rejectUnauthorized: mode === "verify", ...ca };
   const [startedMs, monitor] = [performance.now(), stateOf(context)];
@@ -265,37 +265,37 @@ async function attempt(
       within.throwIfAborted();
       using own = session = new Session(within);
       const timeoutMs = Math.max(1, Math.ceil(remainingMs(within) ?? requestTimeout));
-      return await database.ask({ host, port, tls, login, timeoutMs, monitor }, own);
+      return await database.connect({ host, port, tls, login, timeoutMs, monitor }, own);
     });
     if (role !== undefined) Object.assign(monitor, { role, answeredMs: performance.now() });
   } catch (thrown) {
     signal.throwIfAborted();
     if (isTimeout(thrown)) {
-      return serviceVerdict("silent", `${place} did not respond within ${duration(requestTimeout)}`);
+      return serviceVerdict("silent", `${label} did not respond within ${duration(requestTimeout)}`);
     }
     if (thrown instanceof LoginDelayed) {
-      return { ...serviceVerdict("login-refused", `${place} ${thrown.message}`), status: login ? "error" : "warning" };
+      return { ...serviceVerdict("login-refused", `${label} ${thrown.message}`), status: login ? "error" : "warning" };
     }
-    const verdict = failure(database, place, thrown as Error, login?.password ?? "", session?.isLoggedIn === true);
+    const verdict = failure(database, label, thrown as Error, login?.password ?? "", session?.isLoggedIn === true);
     // A server that asks for credentials has completed the handshake.
     if (login || verdict.symptom !== "login-refused") return verdict;
   }
   const answerMs = Math.round((performance.now() - startedMs) * 10) / 10;
-  return normal(`${place} ${login ? "answers queries" : "accepts connections"}`, { answerMs });
+  return normal(`${label} ${login ? "answers queries" : "accepts connections"}`, { answerMs });
 }
 
 function failure(
   database: Database,
-  place: string,
+  label: string,
   error: Error & { code?: unknown },
   password: string,
   isLoggedIn: boolean,
 ): Verdict {
   // A server that has stopped leaves no Unix socket.
   const symptom = error.code === "ENOENT" ? "connection-refused" : database.symptomOf(error);
-  if (symptom === undefined && typeof error.code === "string") return faultVerdict(socketFault(place, error));
+  if (symptom === undefined && typeof error.code === "string") return faultVerdict(socketFault(label, error));
   const redacted = password === "" ? error.message : error.message.replaceAll(password, "(secret)");
-  if (symptom !== "unclassified") return serviceVerdict(symptom ?? "answer-wrong", `${place}: ${redacted}`);
+  if (symptom !== "unclassified") return serviceVerdict(symptom ?? "answer-wrong", `${label}: ${redacted}`);
   // The reply may concern only this user, so it is no reason to restart the database.
-  return { ...serviceVerdict("answer-wrong", `${place}: ${redacted}`), status: isLoggedIn ? "error" : "unknown" };
+  return { ...serviceVerdict("answer-wrong", `${label}: ${redacted}`), status: isLoggedIn ? "error" : "unknown" };
 }

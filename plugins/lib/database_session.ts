@@ -8,7 +8,7 @@ import { atMost, until } from "../../core/base/deadline.ts";
 import { sharedLookup } from "../../core/base/resolver.ts";
 
 /** How long the server gets to close the connection after a logout. */
-const LOGOUT_MS = 200;
+const LOGOUT_TIMEOUT_MS = 200;
 
 /** Thrown if the server has sent its greeting, and then deliberately delays its response to the login. */
 export class LoginDelayed extends Error {}
@@ -62,7 +62,7 @@ export class Session implements Disposable {
 
   /** Waits briefly for the end of a logout, because servers log connections that are cut. Never rejects. */
   async closed(): Promise<void> {
-    await atMost(LOGOUT_MS, this.wait(this.#closed.promise));
+    await atMost(LOGOUT_TIMEOUT_MS, this.wait(this.#closed.promise));
   }
 
   /** Passes the ownership of the sockets to the caller. They no longer keep the process alive. */

@@ -13,45 +13,53 @@ import { ClientCache } from "./aws_store_options.ts";
 import { standbyLinkFault } from "./link.ts";
 
 /** The cached responses. */
-interface Known {
+interface EniCache {
   enis: Map<string, NetworkInterface>;
   /** The CIDR blocks by VPC or subnet id. */
   cidrs: Map<string, string[]>;
 }
 
-const KNOWN = new ClientCache<Known>();
+const ENI_CACHE = new ClientCache<EniCache>();
 
-const known = (memory: PluginMemory) => KNOWN.of(memory, null, () => ({ enis: new Map(), cidrs: new Map() }));
+const cacheOf = (memory: PluginMemory) => ENI_CACHE.of(memory, null, () => ({ enis: new Map(), cidrs: new Map() }));
 
 /** The parts of the context that a lookup needs: the cache, and the signal of the call. */
-type Asking = Pick<PluginContext, "memory" | "signal">;
+type LookupContext = Pick<PluginContext, "memory" | "signal">;
 
 /** Returns the ENI, from the cache if possible. */
-export async function networkInterface(ec2: Ec2, eniId: string, { memory, signal }: Asking): Promise<NetworkInterface> {
-  const { enis } = known(memory);
+export async function networkInterface(
+  ec2: Ec2,
+  eniId: string,
+  { memory, signal }: LookupContext,
+): Promise<NetworkInterface> {
+  const { enis } = cacheOf(memory);
   const found = enis.get(eniId) ?? await ec2.networkInterface(eniId, { signal });
   enis.set(eniId, found);
   return found;
 }
 
 /** Reads the current state of the ENI from EC2, and updates the cache. */
-export async function freshInterface(ec2: Ec2, eniId: string, { memory, signal }: Asking): Promise<NetworkInterface> {
+export async function freshInterface(
+  ec2: Ec2,
+  eniId: string,
+  { memory, signal }: LookupContext,
+): Promise<NetworkInterface> {
   const found = await ec2.networkInterface(eniId, { signal });
-  known(memory).enis.set(eniId, found);
+  cacheOf(memory).enis.set(eniId, found);
   return found;
 }
 
 /** Returns the CIDR blocks of a subnet, from the cache if possible. */
-export async function subnetCidrs(ec2: Ec2, subnetId: string, { memory, signal }: Asking): Promise<string[]> {
-  const { cidrs } = known(memory);
+export async function subnetCidrs(ec2: Ec2, subnetId: string, { memory, signal }: LookupContext): Promise<string[]> {
+  const { cidrs } = cacheOf(memory);
   const found = cidrs.get(subnetId) ?? await ec2.subnetCidrs(subnetId, { signal });
   cidrs.set(subnetId, found);
   return found;
 }
 
 /** Returns the CIDR blocks of the VPC, from the cache if possible. */
-export async function vpcCidrs(ec2: Ec2, vpcId: string, { memory, signal }: Asking): Promise<string[]> {
-  const { cidrs } = known(memory);
+export async function vpcCidrs(ec2: Ec2, vpcId: string, { memory, signal }: LookupContext): Promise<string[]> {
+  const { cidrs } = cacheOf(memory);
   const found = cidrs.get(vpcId) ?? await ec2.vpcCidrs(vpcId, { signal });
   cidrs.set(vpcId, found);
   return found;
@@ -96,7 +104,7 @@ export function nicOfEni(nics: readonly Nic[], { nic }: NicOptions, { mac }: { m
 
 /** Returns a message if the ENI's NIC has no link, for a standby's `standbyFault`. Never calls EC2. */
 export async function eniLinkFault(context: PluginContext<NicOptions>): Promise<string | undefined> {
-  const eni = known(context.memory).enis.get(context.options.eni);
+  const eni = cacheOf(context.memory).enis.get(context.options.eni);
   return eni && await standbyLinkFault(context, (nics) => nicOfEni(nics, context.options, eni));
 }
 
@@ -107,7 +115,7 @@ export async function eniLinkFault(context: PluginContext<NicOptions>): Promise<
 export async function candidateNics(context: PluginContext<NicOptions>): Promise<string[]> {
   if (context.options.nic !== undefined) return [context.options.nic];
   const nics = (await context.os.nics(context.signal)).filter((nic) => nic.mac !== "");
-  const mac = known(context.memory).enis.get(context.options.eni)?.mac;
+  const mac = cacheOf(context.memory).enis.get(context.options.eni)?.mac;
   const own = nics.filter((nic) => nic.mac === mac);
   return (own.length > 0 ? own : nics).map((nic) => nic.name);
 }

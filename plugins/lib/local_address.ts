@@ -13,10 +13,10 @@ import { elapsed } from "../../core/base/deadline.ts";
 /**
  * After an address is lost, its interface is polled this many times, at this interval, until it is configured again.
  */
-const [SETTLE_ATTEMPTS, SETTLE_MS] = [20, 250];
+const [SETTLE_ATTEMPTS, SETTLE_INTERVAL_MS] = [20, 250];
 
 /** The address to check. */
-interface Wanted {
+interface AddressOptions {
   ip: string;
   /** Default: any NIC. */
   nic?: string;
@@ -24,7 +24,7 @@ interface Wanted {
 
 /** Checks that the address is on this server, and on the named NIC; with `link` also that the NIC has a link. */
 export async function localAddress(
-  { options, os, signal }: Pick<PluginContext<Wanted>, "options" | "os" | "signal">,
+  { options, os, signal }: Pick<PluginContext<AddressOptions>, "options" | "os" | "signal">,
   check: { link: boolean } = { link: false },
 ): Promise<Verdict> {
   let nics: Nic[];
@@ -61,13 +61,14 @@ export async function localAddress(
  * gets time to finish, because a restart of the address would fail until then.
  */
 export async function* addressLosses(
-  { options: { ip }, os, signal }: Pick<PluginContext<Wanted>, "options" | "os" | "signal">,
+  { options: { ip }, os, signal }: Pick<PluginContext<AddressOptions>, "options" | "os" | "signal">,
 ): AsyncGenerator<void> {
-  const isOwn = (other: string): boolean => other.includes(":") === ip.includes(":") && !/^fe80:/i.test(other);
+  const isSameFamilyRoutable = (other: string): boolean =>
+    other.includes(":") === ip.includes(":") && !/^fe80:/i.test(other);
   for await (const name of os.addressRemovals?.(ip, signal) ?? []) {
-    for (let attempt = 0; attempt < SETTLE_ATTEMPTS && await elapsed(SETTLE_MS, signal); attempt++) {
+    for (let attempt = 0; attempt < SETTLE_ATTEMPTS && await elapsed(SETTLE_INTERVAL_MS, signal); attempt++) {
       const nic = (await os.nics(signal).catch(() => [])).find((one) => one.name === name);
-      if (nic?.link === false || !nic?.addresses.some((address) => isOwn(address.ip))) continue;
+      if (nic?.link === false || !nic?.addresses.some((address) => isSameFamilyRoutable(address.ip))) continue;
       yield;
       break;
     }

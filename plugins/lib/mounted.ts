@@ -43,7 +43,7 @@ export const MOUNTED_OPTIONS: OptionSpecs = {
 };
 
 /** Network file systems whose export appears in the mount table exactly as it was passed to `mount`. */
-const SERVED = /^(?:nfs4?|cifs|smb3)$/;
+const NETWORK_FS_TYPES = /^(?:nfs4?|cifs|smb3)$/;
 
 /** Returns the volumes of this machine. */
 export function volumesOf({ os }: Pick<PluginContext, "os">): Volumes {
@@ -57,7 +57,7 @@ export function volumesOf({ os }: Pick<PluginContext, "os">): Volumes {
 export function isWanted(mount: Mount, options: MountedOptions, block: BlockDevice | null): boolean {
   const { device, fsType } = options;
   if (block !== null) return mount.number === block.number;
-  if (SERVED.test(mount.fsType) && (fsType === undefined || SERVED.test(fsType))) {
+  if (NETWORK_FS_TYPES.test(mount.fsType) && (fsType === undefined || NETWORK_FS_TYPES.test(fsType))) {
     return withoutSlash(mount.device) === withoutSlash(device);
   }
   // A helper such as mount.efs mounts under another name, but never from a local disk. A local directory or image file
@@ -67,11 +67,11 @@ export function isWanted(mount: Mount, options: MountedOptions, block: BlockDevi
 
 /** Returns the mount at `path`; the topmost one if there are several. */
 export function mountAt(mounts: readonly Mount[], path: string): Mount | undefined {
-  return mounts.findLast((mount) => plainPath(mount.path) === plainPath(path));
+  return mounts.findLast((mount) => normalizePath(mount.path) === normalizePath(path));
 }
 
 /** Normalizes a path: Windows ignores case and a trailing backslash. */
-function plainPath(path: string): string {
+function normalizePath(path: string): string {
   return /^[a-z]:/i.test(path) ? path.replace(/\\$/, "").toLowerCase() : path;
 }
 

@@ -18,7 +18,7 @@ import { freshInterface, networkInterface } from "./eni_waiting.ts";
 const IDENTITY_MS = 2_000;
 
 /** Whether an ENI is attached to this instance. */
-export interface Whereabouts {
+export interface EniOwnership {
   /** True if it is attached to this instance; undefined if that is unknown. */
   here: boolean | undefined;
   /** Describes where it is attached, for messages. Empty if `here` is true. */
@@ -30,29 +30,29 @@ export interface Whereabouts {
 }
 
 /** An ENI, and whether it is attached to this instance. */
-export interface Place extends Whereabouts {
+export interface LocatedEni extends EniOwnership {
   eni: NetworkInterface;
 }
 
 /** The fields that show where an ENI is attached. */
-export type Located = Pick<NetworkInterface, "id" | "mac" | "instanceId">;
+export type EniIdentity = Pick<NetworkInterface, "id" | "mac" | "instanceId">;
 
 /** The part of the context that identifying this instance needs. */
-type AskingInstance = Pick<PluginContext, "signal" | "imds" | "server">;
+type InstanceContext = Pick<PluginContext, "signal" | "imds" | "server">;
 
 /** The part of the context that locating the ENI needs. */
-export type Asking = AskingInstance & Pick<PluginContext<{ eni: string }>, "options" | "memory">;
+export type EniContext = InstanceContext & Pick<PluginContext<{ eni: string }>, "options" | "memory">;
 
 /** Locates the configured ENI. An ENI can move, so this queries EC2 again unless a local MAC address settles it. */
-export async function placeOf(ec2: Ec2, asking: Asking, nics: Promise<Nic[]>): Promise<Place> {
-  const [eni, own] = await together([networkInterface(ec2, asking.options.eni, asking), nics]);
+export async function locateEni(ec2: Ec2, context: EniContext, nics: Promise<Nic[]>): Promise<LocatedEni> {
+  const [eni, own] = await together([networkInterface(ec2, context.options.eni, context), nics]);
   let now = eni;
-  const found = await whereabouts(eni, own, asking, async () => now = await latest(ec2, eni, asking));
+  const found = await ownershipOf(eni, own, context, async () => now = await latest(ec2, eni, context));
   return { eni: now, ...found };
 }
 
 /** Returns true when a NIC has the hardware address of the ENI: EC2 gives each address to one ENI only. */
-export function hasItsMac(nics: readonly Nic[], { mac: itsMac }: Pick<Located, "mac">): boolean {
+export function hasItsMac(nics: readonly Nic[], { mac: itsMac }: Pick<EniIdentity, "mac">): boolean {
   return nics.some(({ mac }) => mac !== "" && mac === itsMac);
 }
 
@@ -61,15 +61,15 @@ export function hasItsMac(nics: readonly Nic[], { mac: itsMac }: Pick<Located, "
  * network. If there is none (a bond, a container), the instance IDs are compared. `now` reads the current state from
  * EC2.
  */
-export async function whereabouts(
-  eni: Located,
+export async function ownershipOf(
+  eni: EniIdentity,
   nics: readonly Nic[],
-  asking: AskingInstance,
-  now: () => Promise<Located> = () => Promise.resolve(eni),
-): Promise<Whereabouts> {
+  context: InstanceContext,
+  now: () => Promise<EniIdentity> = () => Promise.resolve(eni),
+): Promise<EniOwnership> {
   if (hasItsMac(nics, eni)) return { here: true, description: "", remedy: "" };
-  const [latest, instance] = await together([now(), identity(asking)]);
-  return compare(latest, instance, asking.server);
+  const [latest, instance] = await together([now(), identity(context)]);
+  return compare(latest, instance, context.server);
 }
 
 /**
@@ -78,11 +78,11 @@ export async function whereabouts(
  */
 export async function ownInterface(
   ec2: Ec2,
-  context: Asking & Pick<PluginContext, "log">,
+  context: EniContext & Pick<PluginContext, "log">,
   nics: Promise<Nic[]>,
 ): Promise<NetworkInterface> {
-  const { eni, here, description, remedy } = await placeOf(ec2, context, nics);
-  if (here === false) throw elsewhere(description, remedy);
+  const { eni, here, description, remedy } = await locateEni(ec2, context, nics);
+  if (here === false) throw elsewhereFault(description, remedy);
   if (here === undefined) context.log.warn(description);
   return eni;
 }
@@ -91,28 +91,28 @@ export async function ownInterface(
  * Returns the verdict for monitors: an error if the ENI is on another instance. If that can't be determined, the
  * verdict is normal, because the group must not fail over.
  */
-export async function placeVerdict(ec2: Ec2, asking: Asking, nics: Promise<Nic[]>): Promise<Verdict> {
-  const { eni, here, description, remedy } = await placeOf(ec2, asking, nics);
+export async function ownershipVerdict(ec2: Ec2, context: EniContext, nics: Promise<Nic[]>): Promise<Verdict> {
+  const { eni, here, description, remedy } = await locateEni(ec2, context, nics);
   if (here !== false) return normal(here ? `${eni.id} is attached to this server` : description);
-  return faultVerdict(elsewhere(description, remedy));
+  return faultVerdict(elsewhereFault(description, remedy));
 }
 
-function elsewhere(description: string, remedy: string): Fault {
+function elsewhereFault(description: string, remedy: string): Fault {
   return new Fault(FAULT_CODES.requestFailed, description, { symptom: "interface-elsewhere", remedy });
 }
 
 /** Returns the current state from EC2, or the cached one if EC2 can't be reached. */
-async function latest(ec2: Ec2, eni: NetworkInterface, asking: Asking): Promise<NetworkInterface> {
+async function latest(ec2: Ec2, eni: NetworkInterface, context: EniContext): Promise<NetworkInterface> {
   try {
-    return await freshInterface(ec2, eni.id, asking);
+    return await freshInterface(ec2, eni.id, context);
   } catch (error) {
-    if (asking.signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
+    if (context.signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
     return eni;
   }
 }
 
 /** Returns the id of this instance, or why it is not known. */
-async function identity({ imds, signal }: AskingInstance): Promise<{ id: string } | { thrown: unknown }> {
+async function identity({ imds, signal }: InstanceContext): Promise<{ id: string } | { thrown: unknown }> {
   try {
     return { id: await withDeadline(signal, IDENTITY_MS, (within) => imds.instanceId({ signal: within })) };
   } catch (thrown) {
@@ -121,7 +121,7 @@ async function identity({ imds, signal }: AskingInstance): Promise<{ id: string 
   }
 }
 
-function compare(eni: Located, instance: { id: string } | { thrown: unknown }, server: string): Whereabouts {
+function compare(eni: EniIdentity, instance: { id: string } | { thrown: unknown }, server: string): EniOwnership {
   const attached = eni.instanceId === undefined ? "not attached to any instance" : `attached to ${eni.instanceId}`;
   if ("thrown" in instance) {
     const { thrown } = instance;
@@ -140,7 +140,7 @@ function compare(eni: Located, instance: { id: string } | { thrown: unknown }, s
 }
 
 /** Returns whether an ENI is known to belong to no server of the cluster. */
-export function isStranger(
+export function isForeignEni(
   eni: string,
   { everywhere }: Pick<PreflightContext<{ eni: string }>, "everywhere">,
 ): boolean {

@@ -17,7 +17,7 @@ import { unknownVerdict } from "../../core/plugin/verdict.ts";
 const AWS = "aws:";
 const SOURCES = "file:PATH, or aws:NAME in Secrets Manager";
 /** The timeout of a read, and also the delay before a failed request to AWS is retried. */
-const READ_MS = 10_000;
+const READ_TIMEOUT_MS = 10_000;
 /** The share of its remaining time that a check waits for the password. A slow read must not look like a hang. */
 const WAIT_SHARE = 0.25;
 
@@ -53,12 +53,12 @@ export class Password {
   async read(signal: AbortSignal): Promise<Reading | undefined> {
     if (performance.now() >= this.#expiresMs) this.forget();
     const reading = this.#reading ??= this.#load();
-    await atMost(WAIT_SHARE * (remainingMs(signal) ?? READ_MS), until(reading, signal));
+    await atMost(WAIT_SHARE * (remainingMs(signal) ?? READ_TIMEOUT_MS), until(reading, signal));
     signal.throwIfAborted();
     const result = await Promise.race([reading, undefined]);
     if (result === undefined) return undefined;
     if (!this.#aws) this.forget();
-    else if ("problem" in result) this.#expiresMs = Math.min(this.#expiresMs, performance.now() + READ_MS);
+    else if ("problem" in result) this.#expiresMs = Math.min(this.#expiresMs, performance.now() + READ_TIMEOUT_MS);
     return result;
   }
 
@@ -72,7 +72,7 @@ export class Password {
     const read = (signal: AbortSignal): Promise<string> =>
       this.#aws?.read(signal) ?? readSecretFile(this.source, FAULT_CODES.internal, signal);
     try {
-      const text = (await bounded(new AbortController().signal, READ_MS, read)).trim();
+      const text = (await bounded(new AbortController().signal, READ_TIMEOUT_MS, read)).trim();
       return text === "" ? { problem: `the secret ${this.source} is empty` } : { text };
     } catch (error) {
       return { problem: unknownVerdict(error).message };

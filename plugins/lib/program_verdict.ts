@@ -71,7 +71,7 @@ export function programVerdict(
   const exit = listed ?? (result.status === 0 ? "normal" : isInconclusive(result.status) ? "unknown" : "error");
   const report = parseReport(result.stdout);
   const status = exit === "normal" ? report?.status ?? exit : exit;
-  const message = report?.message ?? lineOf(result) ?? `${program} ${howItEnded(result.status)}`;
+  const message = report?.message ?? lineOf(result) ?? `${program} ${describeExit(result.status)}`;
   if (status === "normal") return normal(message, report?.measurements);
   // A listed status is the program's own result, even if it has a special meaning to a shell.
   const symptom = listed === undefined ? symptomOfStatus(result.status) : "program-failed";
@@ -94,7 +94,7 @@ export function symptomOfStatus(status: number): Symptom {
 }
 
 /** Describes how a program has ended. */
-function howItEnded(status: number): string {
+function describeExit(status: number): string {
   return isInconclusive(status) && status > 128
     ? `was killed by signal ${status - 128} (status ${status})`
     : `exited with status ${status}`;
@@ -117,7 +117,7 @@ export function lastLine({ stdout, stderr }: ExecResult): string | undefined {
 }
 
 /** Throws when a program that starts or stops something did not end with status 0. */
-export function assertEndedWell(verb: string, program: string, result: ExecResult): void {
+export function assertSucceeded(verb: string, program: string, result: ExecResult): void {
   if (result.status === 0) return;
   const output = lastLine(result) ?? "no output";
   throw new Fault(FAULT_CODES.program, `${verb}: ${program} exited with status ${result.status}: ${output}`, {

@@ -14,7 +14,7 @@ const FIRST_DELAY_MS = 200;
 const MAX_DELAY_MS = 2_000;
 
 /** The part of the context that retries need. */
-type Trying = Pick<PluginContext, "signal" | "log">;
+type RetryContext = Pick<PluginContext, "signal" | "log">;
 
 /**
  * Waits before retry number `round` (from 1): exponential backoff with jitter (50 to 100%), so that servers don't retry
@@ -30,13 +30,17 @@ export function backoff(round: number, signal: AbortSignal): Promise<void> {
  * found, quota exceeded). At the deadline of `signal` throws a `Fault` with the latest failure. `what` names the change
  * in messages.
  */
-export async function persist<T>(what: string, { signal, log }: Trying, attempt: () => Promise<T>): Promise<T> {
+export async function retryUntilDeadline<T>(
+  what: string,
+  { signal, log }: RetryContext,
+  attempt: () => Promise<T>,
+): Promise<T> {
   let latest: Fault | undefined;
   for (let round = 1;; round++) {
     try {
       return await attempt();
     } catch (error) {
-      if (signal.aborted) throw tooLate(what, error, latest, signal);
+      if (signal.aborted) throw timeoutFault(what, error, latest, signal);
       if (isHopeless(error)) throw error;
       const fault = error as Fault;
       if (stableMessage(fault) !== stableMessage(latest)) log.warn(`retrying ${what}: ${fault.message}`);
@@ -45,7 +49,7 @@ export async function persist<T>(what: string, { signal, log }: Trying, attempt:
     try {
       await backoff(round, signal);
     } catch (error) {
-      throw tooLate(what, error, latest, signal);
+      throw timeoutFault(what, error, latest, signal);
     }
   }
 }
@@ -55,21 +59,21 @@ export async function persist<T>(what: string, { signal, log }: Trying, attempt:
  * read does not show the change, it repeats the change, because a delayed call of the former active server may have
  * undone it. A failed read is inconclusive, and is retried.
  */
-export async function persistUntilSeen(
+export async function retryUntilVisible(
   what: string,
-  trying: Trying,
+  context: RetryContext,
   change: () => Promise<void>,
   seen: () => Promise<boolean>,
 ): Promise<void> {
   let due = true;
-  await persist(what, trying, async () => {
+  await retryUntilDeadline(what, context, async () => {
     let failure: unknown;
     if (due) {
       try {
         await change();
         due = false;
       } catch (error) {
-        if (trying.signal.aborted || isHopeless(error)) throw error;
+        if (context.signal.aborted || isHopeless(error)) throw error;
         failure = error;
       }
     }
@@ -85,7 +89,7 @@ function stableMessage(fault: Fault | undefined): string | undefined {
   return fault?.message.replace(/, request [\w-]+/g, "");
 }
 
-function tooLate(what: string, error: unknown, latest: Fault | undefined, signal: AbortSignal): Fault {
+function timeoutFault(what: string, error: unknown, latest: Fault | undefined, signal: AbortSignal): Fault {
   // The error at the deadline is often only the abort itself.
   const last = latest ?? (error instanceof Fault ? error : undefined);
   const why = last?.message ?? (error instanceof Error ? error.message : String(error));

@@ -9,12 +9,12 @@ import { createHash } from "node:crypto";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { CopyLook } from "../../core/plugin/mirrored.ts";
-import { apartIn, commandFault, procText, reach, readState } from "./commands.ts";
-import { forget, homeOf, isMarked } from "./folder.ts";
-import { CREATED_FILE, DISK_FAILED_FILE, LEAVING_FILE, TWO_HISTORIES_FILE } from "./metadata.ts";
+import { commandFault, drbdadmUntil, procText, readState, splitBrainsIn } from "./commands.ts";
+import { hasMarker, mirrorSettingsOf, removeMarker } from "./folder.ts";
+import { CREATED_FILE, DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import { type MirrorDiskOptions, volumesIn } from "./options.ts";
 import { isOurs, nodeIdIn, resourceFile } from "./resource_file.ts";
-import { isTogether, type MirrorState } from "./state.ts";
+import { isInSync, type MirrorState } from "./state.ts";
 import { eachVolume, type MirrorContext } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
@@ -29,41 +29,41 @@ export async function bringUp(context: Context): Promise<void> {
 async function attachAndConnect(context: Context): Promise<void> {
   const text = await writeFiles(context);
   // A failed disk is not used again until an operator runs `baton mirror recover`.
-  if (await isMarked(context, DISK_FAILED_FILE)) return await abandon(context);
+  if (await hasMarker(context, DISK_FAILED_FILE)) return await failSuspendedWrites(context);
   const state = await readState(context);
-  if (state?.role !== "Primary") await returned(context);
-  const apart = await isMarked(context, TWO_HISTORIES_FILE);
-  const isFollowed = followedIn(context).get(context.name) === text;
-  if (state !== undefined && (apart || (isComplete(context, state) && isFollowed))) return;
+  if (state?.role !== "Primary") await clearLeavingMarker(context);
+  const isSplitBrain = await hasMarker(context, SPLIT_BRAIN_FILE);
+  const isApplied = appliedFilesIn(context).get(context.name) === text;
+  if (state !== undefined && (isSplitBrain || (isComplete(context, state) && isApplied))) return;
   // A primary without a disk is about to be demoted. The disk must not be reattached before that.
   if (state?.role === "Primary" && state.disk !== "UpToDate") return;
-  await volumeOf(context, state === undefined || state.disk === "Diskless");
+  await volumeIdentityOf(context, state === undefined || state.disk === "Diskless");
   if (disconnectedIn(context).has(context.name)) return;
   // Only the connection is missing. `adjust` would also reattach a disk that self-fencing detaches in the meantime.
-  if (state?.role === "Primary" && isFollowed && hasAllVolumes(context, state)) {
-    await reach(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
+  if (state?.role === "Primary" && isApplied && hasAllVolumes(context, state)) {
+    await drbdadmUntil(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
     return;
   }
   await adjust(context, state?.role === "Primary");
-  followedIn(context).set(context.name, text);
+  appliedFilesIn(context).set(context.name, text);
 }
 
 /**
  * After one volume has failed, fails the writes that DRBD still suspends for the healthy volumes. Only for Windows: on
  * Linux, the handler has done it.
  */
-async function abandon(context: Context): Promise<void> {
+async function failSuspendedWrites(context: Context): Promise<void> {
   const state = context.os.name === "windows" ? await readState(context) : undefined;
   if (!state?.volumes || state.role !== "Primary" || state.suspended.length === 0) return;
-  await context.exec(systemOf(context).wayOut(context, "emergency-stop"));
+  await context.exec(systemOf(context).demoteCommand(context, "emergency-stop"));
 }
 
 /** Memory key. Maps a resource to the text of the DRBD resource file that this process last applied to the kernel. */
-const FOLLOWED = {};
+const APPLIED_FILES = {};
 
-function followedIn({ memory }: Context): Map<string, string> {
-  const known = memory.get(FOLLOWED) as Map<string, string> | undefined ?? new Map<string, string>();
-  memory.set(FOLLOWED, known);
+function appliedFilesIn({ memory }: Context): Map<string, string> {
+  const known = memory.get(APPLIED_FILES) as Map<string, string> | undefined ?? new Map<string, string>();
+  memory.set(APPLIED_FILES, known);
   return known;
 }
 
@@ -96,8 +96,8 @@ const ADJUST_TRIES = 3;
 async function adjust(context: Context, inUse: boolean): Promise<void> {
   const { name, exec, log } = context;
   const args = ["adjust"];
-  const missing = async () => (await exec(["drbdadm", "--dry-run", ...args, name])).stdout.trim();
-  if (inUse && /\bdetach\b/.test(await missing())) {
+  const pendingChanges = async () => (await exec(["drbdadm", "--dry-run", ...args, name])).stdout.trim();
+  if (inUse && /\bdetach\b/.test(await pendingChanges())) {
     throw new Fault(
       FAULT_CODES.mirror,
       `the mirror "${name}" can't be moved to another disk partition while it is in use on this server`,
@@ -112,7 +112,7 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
     result = await exec(["drbdadm", ...args, name]);
   }
   const state = await readState(context);
-  if (state === undefined || !isComplete(context, state) || await missing() !== "") {
+  if (state === undefined || !isComplete(context, state) || await pendingChanges() !== "") {
     throw commandFault(args, name, result, state);
   }
   log.info(`the mirror "${name}" is running (disk ${state.disk}, connection ${state.peer.connection})`);
@@ -121,8 +121,8 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
 /**
  * Removes the marker of a demotion, which an interrupted one may have left, because this server uses its disk again.
  */
-export async function returned(context: Context): Promise<void> {
-  await forget(context, LEAVING_FILE);
+export async function clearLeavingMarker(context: Context): Promise<void> {
+  await removeMarker(context, LEAVING_FILE);
 }
 
 /** Returns whether the mirror is fully up on this server, whether or not the peer is connected. */
@@ -149,7 +149,7 @@ export async function writeFiles(context: Context): Promise<string> {
   // A replica can't change its node ID, so keep the existing one even if the order of the servers has changed.
   const nodeId = installed.version === 8 ? undefined : context.options.nodeId ??
     nodeIdIn(present ?? "", installed.hostname) ?? await systemOf(context).nodeId(eachVolume(context)[0]!);
-  const text = resourceFile({ name, server, home: homeOf(context), nodeId, ...installed });
+  const text = resourceFile({ name, server, home: mirrorSettingsOf(context), nodeId, ...installed });
   if (text !== present) await files.write(path, text);
   return text;
 }
@@ -157,13 +157,13 @@ export async function writeFiles(context: Context): Promise<string> {
 /** Reads the state of this server's replica. */
 export async function readReplicaState(context: Context): Promise<CopyLook> {
   const { options, server } = context;
-  const { servers } = homeOf(context);
-  const failed = await isMarked(context, DISK_FAILED_FILE);
+  const { servers } = mirrorSettingsOf(context);
+  const failed = await hasMarker(context, DISK_FAILED_FILE);
   // Read in this order, so that a replica that is being recreated is never reported with its old ID and new state.
   const state = await readState(context);
-  const volume = await volumeOf(context);
-  if (await areApart(context, state)) apartIn(context.memory).add(context.name);
-  else apartIn(context.memory).delete(context.name);
+  const volume = await volumeIdentityOf(context);
+  if (await checkSplitBrain(context, state)) splitBrainsIn(context.memory).add(context.name);
+  else splitBrainsIn(context.memory).delete(context.name);
   if (state === undefined || !hasAllVolumes(context, state)) {
     return { volume, state: failed ? "diskless" : "unknown", together: [], frozen: false };
   }
@@ -173,7 +173,7 @@ export async function readReplicaState(context: Context): Promise<CopyLook> {
   return {
     volume,
     state: failed ? "diskless" : replicaState(state.disk),
-    together: !failed && certain && isTogether(state)
+    together: !failed && certain && isInSync(state)
       ? servers.map(({ name }) => name).filter((name) => name !== server)
       : [],
     frozen: state.suspended.includes("fencing"),
@@ -196,10 +196,10 @@ async function isSynchronous(context: Context, { minor }: MirrorState): Promise<
 /**
  * Returns whether a split brain has left each replica with writes that the other lacks. It ends when they reconnect.
  */
-export async function areApart(context: Context, state: MirrorState | undefined): Promise<boolean> {
-  if (!await isMarked(context, TWO_HISTORIES_FILE)) return false;
+export async function checkSplitBrain(context: Context, state: MirrorState | undefined): Promise<boolean> {
+  if (!await hasMarker(context, SPLIT_BRAIN_FILE)) return false;
   if (state?.peer.connection !== "Connected") return true;
-  await forget(context, TWO_HISTORIES_FILE);
+  await removeMarker(context, SPLIT_BRAIN_FILE);
   return false;
 }
 
@@ -228,7 +228,7 @@ export async function outdate(context: Context): Promise<void> {
   if (state === undefined || state.role === "Primary" || state.peer.connection === "Connected") return;
   if (state.disk !== "UpToDate" && state.disk !== "Consistent") return;
   // The peer may connect in the meantime, and start a resynchronization.
-  await reach(context, ["outdate"], ({ disk, peer }) => disk === "Outdated" || peer.connection === "Connected");
+  await drbdadmUntil(context, ["outdate"], ({ disk, peer }) => disk === "Outdated" || peer.connection === "Connected");
 }
 
 /**
@@ -239,15 +239,15 @@ export async function outdate(context: Context): Promise<void> {
  * equal, `resume-io` would complete the suspended writes without sending them, and no resynchronization would follow.
  */
 export async function resumeWrites(context: Context): Promise<void> {
-  const flows = ({ suspended }: MirrorState) => suspended.length === 0;
+  const isResumed = ({ suspended }: MirrorState) => suspended.length === 0;
   const isAlone = ({ peer }: MirrorState) => peer.connection === "StandAlone";
   const before = await readState(context);
   // A connection resumes the writes by itself. The agent calls this again for as long as they stay suspended.
-  if (before === undefined || flows(before) || before.peer.connection === "Connected") return;
+  if (before === undefined || isResumed(before) || before.peer.connection === "Connected") return;
   await withoutReconnecting(context, async () => {
-    const from = await reach(context, ["disconnect", "--force"], isAlone, { from: before, tries: 1 });
+    const from = await drbdadmUntil(context, ["disconnect", "--force"], isAlone, { from: before, tries: 1 });
     try {
-      await reach(context, ["resume-io"], flows, { from, tries: 1 });
+      await drbdadmUntil(context, ["resume-io"], isResumed, { from, tries: 1 });
     } finally {
       // If this fails, the next `bringUp` connects.
       if (!isAlone(before)) await context.exec(["drbdadm", "connect", context.name]);
@@ -258,9 +258,9 @@ export async function resumeWrites(context: Context): Promise<void> {
 /**
  * Memory key. Maps a resource to its volume ID, and to the content of its marker file `created` when the ID was read.
  */
-const VOLUMES = {};
+const VOLUME_IDS = {};
 /** The maximum length of a volume ID. */
-const LONGEST = 200;
+const MAX_VOLUME_ID_LENGTH = 200;
 
 /**
  * Returns an ID of the volume that holds the data. It consists of the ID that `baton mirror create` gave the replica,
@@ -268,13 +268,14 @@ const LONGEST = 200;
  * restored from a snapshot or recreated. Returns `unnamed` if the system knows none of these. The ID is cached once it
  * is known, and read again after each `create` or with `refresh`.
  */
-export async function volumeOf(context: MirrorContext, anew = false): Promise<string> {
+export async function volumeIdentityOf(context: MirrorContext, refresh = false): Promise<string> {
   const { name, memory, files } = context;
-  const known = memory.get(VOLUMES) as Map<string, { volume: string; created: string | null }> | undefined ?? new Map();
-  memory.set(VOLUMES, known);
-  const created = await files.read(`${homeOf(context).folder}/${CREATED_FILE}`);
+  const known = memory.get(VOLUME_IDS) as Map<string, { volume: string; created: string | null }> | undefined ??
+    new Map();
+  memory.set(VOLUME_IDS, known);
+  const created = await files.read(`${mirrorSettingsOf(context).folder}/${CREATED_FILE}`);
   const before = known.get(name);
-  if (!anew && before?.volume && before.created === created) return before.volume;
+  if (!refresh && before?.volume && before.created === created) return before.volume;
   // Early after boot, the system may not know the disk yet.
   const volumes = eachVolume(context);
   const words: string[] = [];
@@ -287,9 +288,9 @@ export async function volumeOf(context: MirrorContext, anew = false): Promise<st
   }
   const whole = words.join(" ");
   // Hash a long ID instead of just truncating it, so that a change of the last volume changes the ID too.
-  const volume = whole.length <= LONGEST || volumes.length === 1
-    ? whole.slice(0, LONGEST)
-    : `${whole.slice(0, LONGEST - 17)} ${createHash("sha256").update(whole).digest("hex").slice(0, 16)}`;
+  const volume = whole.length <= MAX_VOLUME_ID_LENGTH || volumes.length === 1
+    ? whole.slice(0, MAX_VOLUME_ID_LENGTH)
+    : `${whole.slice(0, MAX_VOLUME_ID_LENGTH - 17)} ${createHash("sha256").update(whole).digest("hex").slice(0, 16)}`;
   if (certain) known.set(name, { volume, created });
   else known.delete(name);
   return volume || "unnamed";

@@ -9,64 +9,67 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
-import { combined, minorsOf, type MirrorState, parseState } from "./state.ts";
+import { combineVolumes, minorsOf, type MirrorState, parseState } from "./state.ts";
 
 /** The parts of a context that commands need. */
-export type Running = Pick<PluginContext, "name" | "exec" | "files" | "signal" | "memory">;
+export type CommandContext = Pick<PluginContext, "name" | "exec" | "files" | "signal" | "memory">;
 
 /** Memory key. Maps a resource to its latest state, so that a monitor need not run a program itself. */
 const LATEST = {};
 /** Memory key for the resources in split brain: each replica has writes that the other lacks. */
-const APART = {};
+const SPLIT_BRAINS = {};
 
-const AGAIN_MS = 250;
+const RETRY_DELAY_MS = 250;
 
 /** How long the device numbers that `drbdsetup` has reported for a mirror are assumed to stay valid. */
-const SAME_DEVICE_MS = 60_000;
+const DEVICE_NUMBERS_TTL_MS = 60_000;
 
 /** A state, the time when it was read, and the time when `drbdsetup` was last run. */
 interface Reading {
   state: MirrorState | undefined;
   atMs: number;
-  askedMs: number;
+  queriedMs: number;
 }
 
 /** Returns the state of the mirror, or undefined if it does not run here, or DRBD is not installed. */
-export async function readState(running: Running): Promise<MirrorState | undefined> {
-  const latest = latestIn(running.memory);
-  const before = latest.get(running.name);
-  const atRest = before && await readAtRest(running, before);
-  const state = atRest ?? await askState(running);
+export async function readState(context: CommandContext): Promise<MirrorState | undefined> {
+  const latest = latestIn(context.memory);
+  const before = latest.get(context.name);
+  const fromProc = before && await readStableState(context, before);
+  const state = fromProc ?? await queryState(context);
   const atMs = performance.now();
-  latest.set(running.name, { state, atMs, askedMs: atRest ? before.askedMs : atMs });
+  latest.set(context.name, { state, atMs, queriedMs: fromProc ? before.queriedMs : atMs });
   return state;
 }
 
-async function readAtRest(running: Running, { state, askedMs }: Reading): Promise<MirrorState | undefined> {
-  if (state?.minor === undefined || performance.now() - askedMs > SAME_DEVICE_MS) return undefined;
-  const text = await procText(running);
+async function readStableState(
+  context: CommandContext,
+  { state, queriedMs }: Reading,
+): Promise<MirrorState | undefined> {
+  if (state?.minor === undefined || performance.now() - queriedMs > DEVICE_NUMBERS_TTL_MS) return undefined;
+  const text = await procText(context);
   const volumes: MirrorState[] = [];
   for (const minor of minorsOf(state)) {
     const now = parseProcState(text, minor);
-    const sectors = now && await running.files.read(`/sys/block/drbd${minor}/size`);
+    const sectors = now && await context.files.read(`/sys/block/drbd${minor}/size`);
     if (!now || !sectors) return undefined;
     volumes.push({ ...now, sizeKiB: Number(sectors) / 2 });
   }
-  return combined(volumes);
+  return combineVolumes(volumes);
 }
 
 /** Returns the text of `/proc/drbd`. Empty on Windows, where any account could create a file at that path. */
-export async function procText({ files }: Running): Promise<string> {
+export async function procText({ files }: CommandContext): Promise<string> {
   return Deno.build.os === "windows" ? "" : await files.read("/proc/drbd") ?? "";
 }
 
-async function askState(running: Running): Promise<MirrorState | undefined> {
-  const events = await execIfInstalled(running, ["drbdsetup", "events2", "--now", "--statistics", running.name]);
+async function queryState(context: CommandContext): Promise<MirrorState | undefined> {
+  const events = await execIfInstalled(context, ["drbdsetup", "events2", "--now", "--statistics", context.name]);
   return parseState(events?.stdout ?? "");
 }
 
 /** Runs a program and returns its result, or undefined if it is not installed. */
-export async function execIfInstalled({ exec }: Running, command: [string, ...string[]]) {
+export async function execIfInstalled({ exec }: CommandContext, command: [string, ...string[]]) {
   try {
     return await exec(command);
   } catch (thrown) {
@@ -76,16 +79,16 @@ export async function execIfInstalled({ exec }: Running, command: [string, ...st
 }
 
 /** Returns the set of resources that are in split brain, as far as the agent has seen. */
-export function apartIn(memory: PluginMemory): Set<string> {
-  const known = memory.get(APART) as Set<string> | undefined ?? new Set();
-  memory.set(APART, known);
+export function splitBrainsIn(memory: PluginMemory): Set<string> {
+  const known = memory.get(SPLIT_BRAINS) as Set<string> | undefined ?? new Set();
+  memory.set(SPLIT_BRAINS, known);
   return known;
 }
 
 /** Returns a state that is at most `ageMs` old. */
-export async function recentState(running: Running, ageMs: number): Promise<MirrorState | undefined> {
-  const latest = latestIn(running.memory).get(running.name);
-  return latest && performance.now() - latest.atMs <= ageMs ? latest.state : await readState(running);
+export async function recentState(context: CommandContext, ageMs: number): Promise<MirrorState | undefined> {
+  const latest = latestIn(context.memory).get(context.name);
+  return latest && performance.now() - latest.atMs <= ageMs ? latest.state : await readState(context);
 }
 
 function latestIn(memory: PluginMemory): Map<string, Reading> {
@@ -98,20 +101,20 @@ function latestIn(memory: PluginMemory): Map<string, Reading> {
  * Runs `drbdadm` with `args` and the name of the mirror until the state satisfies `wanted`, and returns that state.
  * Throws after `tries` attempts, with DRBD's output. `from` is the current state, if the caller has just read it.
  */
-export async function reach(
-  running: Running,
+export async function drbdadmUntil(
+  context: CommandContext,
   args: readonly string[],
   wanted: (state: MirrorState) => boolean,
   { tries = 3, from }: { tries?: number; from?: MirrorState } = {},
 ): Promise<MirrorState> {
   let result: ExecResult | undefined;
-  let state = from ?? await readState(running);
-  for (let time = 0; state === undefined || !wanted(state); time++) {
-    if (time === tries) throw commandFault(args, running.name, result, state);
+  let state = from ?? await readState(context);
+  for (let attempt = 0; state === undefined || !wanted(state); attempt++) {
+    if (attempt === tries) throw commandFault(args, context.name, result, state);
     // DRBD's own waits can't be aborted by the signal, so each attempt is short.
-    if (time > 0) await delay(AGAIN_MS, running.signal);
-    result = await running.exec(["drbdadm", ...args, running.name]);
-    state = await readState(running);
+    if (attempt > 0) await delay(RETRY_DELAY_MS, context.signal);
+    result = await context.exec(["drbdadm", ...args, context.name]);
+    state = await readState(context);
   }
   return state;
 }
@@ -144,7 +147,7 @@ export function commandFault(
 // transitional states differently. So only stable states are read here, and `drbdsetup` is run for all others.
 
 /** Maps each stable state in `/proc/drbd` to the connection and replication states of `drbdsetup`. */
-const AT_REST: Readonly<Record<string, readonly [string, string]>> = {
+const STABLE_STATES: Readonly<Record<string, readonly [string, string]>> = {
   Connected: ["Connected", "Established"],
   WFConnection: ["Connecting", "Off"],
   StandAlone: ["StandAlone", "Off"],
@@ -159,8 +162,8 @@ const DEVICE = /^ *(\d+): cs:(\w+) ro:(\w+)\/(\w+) ds:(\w+)\/(\w+) . r---.*\n.* 
 export function parseProcState(text: string, minor: number): Omit<MirrorState, "sizeKiB"> | undefined {
   const found = [...text.matchAll(DEVICE)].find(([, number]) => Number(number) === minor);
   const [, , word = "", role = "", peerRole = "", disk = "", peerDisk = "", differing] = found ?? [];
-  if (!Object.hasOwn(AT_REST, word)) return undefined;
-  const [connection, replication] = AT_REST[word]!;
+  if (!Object.hasOwn(STABLE_STATES, word)) return undefined;
+  const [connection, replication] = STABLE_STATES[word]!;
   return {
     role,
     suspended: [],

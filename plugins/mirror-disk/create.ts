@@ -6,9 +6,9 @@
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { bringUp, writeFiles } from "./bring_up.ts";
-import { reach, readState } from "./commands.ts";
-import { forget, homeOf } from "./folder.ts";
-import { CREATED_FILE, DISK_FAILED_FILE, newReplicaId, TWO_HISTORIES_FILE } from "./metadata.ts";
+import { drbdadmUntil, readState } from "./commands.ts";
+import { mirrorSettingsOf, removeMarker } from "./folder.ts";
+import { CREATED_FILE, DISK_FAILED_FILE, newReplicaId, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
 import type { MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
@@ -27,7 +27,7 @@ const NO_SPACE_REMEDY =
  */
 export async function createReplica(context: Context, keepData = false): Promise<void> {
   const { name, exec, files } = context;
-  const { folder: directory } = homeOf(context);
+  const { folder: directory } = mirrorSettingsOf(context);
   const volumes = eachVolume(context);
   const drbdadm = async (args: string[], what = name, remedy = "") => {
     const { status, stderr } = await exec(["drbdadm", ...args, what]);
@@ -41,11 +41,11 @@ export async function createReplica(context: Context, keepData = false): Promise
   // data would be mistaken for a blank replica.
   await files.write(`${directory}/${DISK_FAILED_FILE}`, "");
   if (await readState(context) !== undefined) await drbdadm(["down"]);
-  const named = (index: number) => volumes.length === 1 ? name : `${name}/${index}`;
+  const targetOf = (index: number) => volumes.length === 1 ? name : `${name}/${index}`;
   for (const [index, volume] of volumes.entries()) {
     if (!keepData) await systemOf(context).erase(volume);
-    await drbdadm(["create-md", "--force"], named(index), keepData ? NO_SPACE_REMEDY : "").catch(async (fault) => {
-      if (keepData && index === 0) await forget(context, DISK_FAILED_FILE);
+    await drbdadm(["create-md", "--force"], targetOf(index), keepData ? NO_SPACE_REMEDY : "").catch(async (fault) => {
+      if (keepData && index === 0) await removeMarker(context, DISK_FAILED_FILE);
       throw fault;
     });
   }
@@ -53,10 +53,10 @@ export async function createReplica(context: Context, keepData = false): Promise
   for (const [index, volume] of volumes.entries()) {
     await systemOf(context).writeReplicaId(volume, id);
     // Sets a data generation and the flags "consistent" and "up to date", so that a blank peer gets a full resync.
-    if (keepData) await drbdadm(["--", "--force", `${id.slice(0, -1)}0:0:0:0:1:1`, "set-gi"], named(index));
+    if (keepData) await drbdadm(["--", "--force", `${id.slice(0, -1)}0:0:0:0:1:1`, "set-gi"], targetOf(index));
   }
   await files.write(`${directory}/${CREATED_FILE}`, id);
-  for (const mark of [DISK_FAILED_FILE, TWO_HISTORIES_FILE]) await forget(context, mark);
+  for (const mark of [DISK_FAILED_FILE, SPLIT_BRAIN_FILE]) await removeMarker(context, mark);
   await bringUp(context);
 }
 
@@ -84,11 +84,11 @@ export async function initializeMirror(context: Context): Promise<void> {
   for (const { options: { volume } } of initialReplica ? [] : eachVolume(context)) {
     await exec(["drbdadm", "new-current-uuid", "--clear-bitmap", `${name}/${volume}`]);
   }
-  await reach(context, initialReplica ? ["primary", "--force"] : ["primary"], ({ role }) => role === "Primary");
+  await drbdadmUntil(context, initialReplica ? ["primary", "--force"] : ["primary"], ({ role }) => role === "Primary");
   try {
     for (const volume of eachVolume(context)) await systemOf(context).format(volume);
   } finally {
-    await reach(context, ["secondary"], ({ role }) => role === "Secondary", { tries: 10 });
+    await drbdadmUntil(context, ["secondary"], ({ role }) => role === "Secondary", { tries: 10 });
   }
 }
 

@@ -16,16 +16,16 @@ export interface Consent {
   /** Whatever the partitions hold may be lost. */
   overwrite?: boolean;
   /** Returns whether the voters have recorded that the other server has every acknowledged write. */
-  otherHasAll?(): Promise<boolean>;
+  peerHasAllWrites?(): Promise<boolean>;
 }
 
 /** The file systems whose size `drbdmeta` can determine, so that it does not overwrite their end with metadata. */
-const MEASURED = /^(?:ext[234]|xfs)$/;
+const SIZE_KNOWN_TO_DRBD = /^(?:ext[234]|xfs)$/;
 
 /**
  * Returns a description of what `create` will do. Throws a {@linkcode Fault} if it would destroy data without consent.
  */
-export async function guard(context: MirrorContext, consent: Consent): Promise<string> {
+export async function guardOverwrite(context: MirrorContext, consent: Consent): Promise<string> {
   const messages: string[] = [];
   // All volumes are checked before any is changed.
   for (const volume of eachVolume(context)) messages.push(...await guardVolume(volume, consent));
@@ -45,19 +45,19 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
   const used = all.find(({ users }) => users.length > 0);
   if (used) {
     refuse(
-      `${described(used)} is ${used.users.join(", ")}`,
+      `${describePartition(used)} is ${used.users.join(", ")}`,
       "if this is the right partition, stop the service that uses it, unmount it, and remove it from /etc/fstab",
     );
   }
   if (metadata?.isUsed) await guardReplica(disks, consent);
-  if (consent.keepData) guardKept(context, disks);
+  if (consent.keepData) guardKeepData(context, disks);
   const lost = consent.keepData ? all.slice(1) : all;
   const filled = lost.find(({ signatures }) => signatures.length > 0);
   // While Windows has a file system mounted, DRBD can't reach the end of the partition. WinDRBD would also hide an old
   // NTFS boot sector behind a virtual partition table, and drop the writes to that table.
   if (filled && context.os.name === "windows") {
     refuse(
-      `${described(filled)} contains a file system, which Baton can't erase on Windows`,
+      `${describePartition(filled)} contains a file system, which Baton can't erase on Windows`,
       "check that this is the right partition. If its data may be DESTROYED, delete the partition, and create it " +
         "again without formatting it. It then has a new GUID",
     );
@@ -65,43 +65,46 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
   if (filled && !consent.overwrite) {
     const keeps = filled === data && data.signatures.join() === context.options.fileSystem;
     refuse(
-      `${described(filled)} contains data`,
+      `${describePartition(filled)} contains data`,
       "check that this is the right partition. " +
         `${keeps ? "--keep-data creates the mirror from the existing data; " : ""}--overwrite DESTROYS the data`,
     );
   }
-  const losses = lost.map((one) => `ALL DATA ON ${described(one)} WILL BE LOST.`);
+  const losses = lost.map((one) => `ALL DATA ON ${describePartition(one)} WILL BE LOST.`);
   return [
     consent.keepData
-      ? `Baton will use ${described(data)} on this server as the source of the new mirror.`
+      ? `Baton will use ${describePartition(data)} on this server as the source of the new mirror.`
       : `Baton will create a replica of the mirror on this server's ${data.path}.`,
     ...losses,
   ];
 }
 
 /** Checks before an existing replica is overwritten: it may be the only one with the latest writes. */
-async function guardReplica({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
-  const has = `${described(data)} already contains a mirror ` +
+async function guardReplica(
+  { data, metadata }: Disks,
+  { keepData, overwrite, peerHasAllWrites }: Consent,
+): Promise<void> {
+  const has = `${describePartition(data)} already contains a mirror ` +
     `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;
-  const milder = "you can keep the existing replica instead. If its disk had failed, run `baton mirror recover` " +
+  const saferRemedy = "you can keep the existing replica instead. If its disk had failed, run `baton mirror recover` " +
     "to reattach it. Otherwise, check that the installed DRBD supports the replica's format, and start the agent";
-  if (keepData) refuse(has, milder);
-  if (!await otherHasAll?.()) {
+  if (keepData) refuse(has, saferRemedy);
+  if (!await peerHasAllWrites?.()) {
     refuse(
       `${has}. This replica may hold the only copy of the latest writes, because Baton could not confirm ` +
         "that the remote server has them",
-      milder,
+      saferRemedy,
     );
   }
   if (!overwrite) {
     refuse(
       has,
-      `${milder}. If neither helps: --overwrite DESTROYS this replica and resynchronizes it from the other server`,
+      `${saferRemedy}. If neither helps: --overwrite DESTROYS this replica and resynchronizes it from the other server`,
     );
   }
 }
 
-function guardKept({ options: { fileSystem }, os }: VolumeContext, { data, cluster }: Disks): void {
+function guardKeepData({ options: { fileSystem }, os }: VolumeContext, { data, cluster }: Disks): void {
   if (os.name === "windows") {
     refuse(
       "Baton does not support --keep-data on Windows",
@@ -110,11 +113,11 @@ function guardKept({ options: { fileSystem }, os }: VolumeContext, { data, clust
   }
   if (data.signatures.join() !== fileSystem) {
     refuse(
-      `${described(data)} has no ${fileSystem} file system to keep`,
+      `${describePartition(data)} has no ${fileSystem} file system to keep`,
       "use --keep-data on the server that has the data, and set fileSystem to the type of the existing file system",
     );
   }
-  if (cluster === undefined && !MEASURED.test(fileSystem)) {
+  if (cluster === undefined && !SIZE_KNOWN_TO_DRBD.test(fileSystem)) {
     refuse(
       `DRBD can't determine where a ${fileSystem} file system ends, and might overwrite part of it with metadata`,
       "set clusterPartition to a separate partition for the metadata",
@@ -122,7 +125,7 @@ function guardKept({ options: { fileSystem }, os }: VolumeContext, { data, clust
   }
 }
 
-function described({ path, serials, sizeKiB, signatures }: Partition): string {
+function describePartition({ path, serials, sizeKiB, signatures }: Partition): string {
   const serial = serials.length === 0 ? "no serial number" : serials.join(" ");
   const size = sizeKiB < 1_048_576 ? `${Math.round(sizeKiB / 1_024)} MiB` : `${(sizeKiB / 1_048_576).toFixed(1)} GiB`;
   return `${path} (${serial}, ${size}, ${signatures.join(" and ") || "no recognized content"})`;

@@ -13,7 +13,7 @@ export type MirrorStatus = "normal" | "recovering" | "suspended" | "abnormal" | 
 export type ReplicaColour = "green" | "yellow" | "red" | "gray";
 
 /** The health of a mirror, as one server sees it. */
-export interface Judgement {
+export interface MirrorHealth {
   status: MirrorStatus;
   /** This server's replica, as far as this server knows: the other one may have newer writes. */
   own: ReplicaColour;
@@ -27,7 +27,7 @@ export interface Judgement {
 }
 
 /** Assesses a DRBD state. `state` is undefined if the mirror is not running on this server. */
-export function judge(state: MirrorState | undefined, twoHistories = false): Judgement {
+export function assessMirror(state: MirrorState | undefined, isSplitBrain = false): MirrorHealth {
   if (state === undefined) {
     const message = "the mirror is not running on this server, or was never created";
     return { status: "not constructed", own: "gray", other: "gray", message, remainingKiB: 0, samePercent: 0 };
@@ -35,7 +35,7 @@ export function judge(state: MirrorState | undefined, twoHistories = false): Jud
   const { sizeKiB, peer: { differingKiB } } = state;
   const samePercent = sizeKiB > 0 ? Math.floor(1_000 * Math.max(0, 1 - differingKiB / sizeKiB)) / 10 : 0;
   const other = colourOf(state.peer.disk, isResyncing(state));
-  const [status, message] = twoHistories ? TWO_HISTORIES : statusOf(state);
+  const [status, message] = isSplitBrain ? SPLIT_BRAIN_STATUS : statusOf(state);
   return {
     own: colourOf(state.disk, isResyncing(state)),
     other,
@@ -46,7 +46,7 @@ export function judge(state: MirrorState | undefined, twoHistories = false): Jud
   };
 }
 
-const TWO_HISTORIES: [MirrorStatus, string] = [
+const SPLIT_BRAIN_STATUS: [MirrorStatus, string] = [
   "abnormal",
   "a split brain has left each replica with writes that the other lacks. The replicas stay disconnected until you " +
   "discard one server's writes",

@@ -21,23 +21,23 @@ export interface Metadata {
 /** The magic numbers of the formats. DRBD 8.4 has a second one for a disk that was not closed cleanly. */
 const VERSIONS = new Map<number, 8 | 9>([[0x8374026b, 8], [0x8374026c, 8], [0x8374026d, 9]]);
 /** The byte offsets of the fields. */
-const AT = { generation: 8, deviceId: { 8: 40, 9: 48 }, magic: 60, nodeId: 92 } as const;
+const OFFSETS = { generation: 8, deviceId: { 8: 40, 9: 48 }, magic: 60, nodeId: 92 } as const;
 /** The data generation (UUID) of new metadata. Its lowest bit is the role. */
 const JUST_CREATED = 4n;
 /** DRBD stores a random ID for each device. Baton's replica IDs have this prefix. */
 const REPLICA_ID_PREFIX = "ba70ba";
 
 /** Parses a superblock. Returns null if the bytes are not one. */
-export function metadataIn(bytes: Uint8Array): Metadata | null {
+export function parseMetadata(bytes: Uint8Array): Metadata | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
-  const version = VERSIONS.get(view.getUint32(AT.magic));
+  const version = VERSIONS.get(view.getUint32(OFFSETS.magic));
   if (version === undefined) return null;
-  const id = view.getBigUint64(AT.deviceId[version]).toString(16);
-  const nodeId = version === 9 ? view.getInt32(AT.nodeId) : -1;
+  const id = view.getBigUint64(OFFSETS.deviceId[version]).toString(16);
+  const nodeId = version === 9 ? view.getInt32(OFFSETS.nodeId) : -1;
   return {
     ...nodeId === 0 || nodeId === 1 ? { nodeId } : {},
     version,
-    isUsed: view.getBigUint64(AT.generation) > JUST_CREATED + 1n,
+    isUsed: view.getBigUint64(OFFSETS.generation) > JUST_CREATED + 1n,
     replicaId: id.length === 16 && id.startsWith(REPLICA_ID_PREFIX) ? id : undefined,
   };
 }
@@ -50,7 +50,7 @@ export function newReplicaId(): string {
 // The marker files in a mirror's directory.
 
 /** Exists during a split brain: each replica has writes that the other lacks. */
-export const TWO_HISTORIES_FILE = "two-histories";
+export const SPLIT_BRAIN_FILE = "two-histories";
 /** Exists while this server's replica is out of use because its disk has failed. */
 export const DISK_FAILED_FILE = "disk-failed";
 
@@ -66,4 +66,4 @@ export const PARTITION_FILE = "partition";
 export const volumeFile = (volume: number): string => volume > 0 ? `volume.${volume}` : "volume";
 
 /** The markers that describe the replica itself, and so follow it when its mirror is renamed. */
-export const REPLICA_MARKERS = [CREATED_FILE, DISK_FAILED_FILE, TWO_HISTORIES_FILE] as const;
+export const REPLICA_MARKERS = [CREATED_FILE, DISK_FAILED_FILE, SPLIT_BRAIN_FILE] as const;

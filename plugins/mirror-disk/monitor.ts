@@ -13,8 +13,8 @@ import type { Symptom } from "../../core/base/symptom.ts";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { apartIn, procText, recentState } from "./commands.ts";
-import { judge, type Judgement } from "./judgement.ts";
+import { procText, recentState, splitBrainsIn } from "./commands.ts";
+import { assessMirror, type MirrorHealth } from "./judgement.ts";
 import { stalledMs } from "./progress.ts";
 import { minorsOf } from "./state.ts";
 
@@ -24,11 +24,11 @@ export interface MirrorOptions {
 }
 
 /** The maximum age of a cached state. The agent reads the state more often than that. */
-const RECENT_MS = 10_000;
+const MAX_STATE_AGE_MS = 10_000;
 /** A resynchronization without progress for this long has stalled. */
-const STALLED_MS = 30_000;
+const STALLED_AFTER_MS = 30_000;
 /** A write without progress for this long is stuck. */
-const STUCK_MS = 60_000;
+const STUCK_AFTER_MS = 60_000;
 
 /** Encodes the colour of a replica as a measurement. */
 const COLOUR_NUMBERS = { gray: 0, red: 1, yellow: 2, green: 3 } as const;
@@ -53,15 +53,15 @@ const mirror: MonitorPlugin<MirrorOptions> = {
 
   async check(context) {
     const { memory, options: { mirror: name } } = context;
-    const state = await recentState({ ...context, name }, RECENT_MS);
-    const apart = apartIn(memory).has(name);
-    const judgement = judge(state, apart);
-    const { status, message, own, other } = judgement;
+    const state = await recentState({ ...context, name }, MAX_STATE_AGE_MS);
+    const isSplitBrain = splitBrainsIn(memory).has(name);
+    const health = assessMirror(state, isSplitBrain);
+    const { status, message, own, other } = health;
     const replicas = `DRBD disk states: local ${COLOUR_WORDS[own]}, peer ${COLOUR_WORDS[other]}`;
-    const stalled = stalledMs(memory, name, state, performance.now()) >= STALLED_MS;
+    const stalled = stalledMs(memory, name, state, performance.now()) >= STALLED_AFTER_MS;
     const measurements = {
-      remainingKiB: judgement.remainingKiB,
-      samePercent: judgement.samePercent,
+      remainingKiB: health.remainingKiB,
+      samePercent: health.samePercent,
       connected: state?.peer.connection === "Connected" ? 1 : 0,
       stalled: stalled ? 1 : 0,
       here: COLOUR_NUMBERS[own],
@@ -70,20 +70,20 @@ const mirror: MonitorPlugin<MirrorOptions> = {
     if (state?.role === "Primary" && state.minor !== undefined) {
       const text = await procText({ ...context, name });
       const waitedMs = Math.max(...minorsOf(state).map((minor) => stuckMs(memory, minor, text, performance.now())));
-      if (waitedMs >= STUCK_MS) {
+      if (waitedMs >= STUCK_AFTER_MS) {
         const message = `the mirror has the status "abnormal" (${replicas}): a write has been stuck in DRBD ` +
-          `for more than ${duration(STUCK_MS)}, so the process that issued it hangs; reboot this server`;
+          `for more than ${duration(STUCK_AFTER_MS)}, so the process that issued it hangs; reboot this server`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "write-stuck", message, measurements };
       }
     }
     const summary = `the mirror has the status "${status}" (${replicas}): ${message}` +
       (stalled
-        ? `; the resynchronization has made no progress for more than ${duration(STALLED_MS)}; check both ` +
+        ? `; the resynchronization has made no progress for more than ${duration(STALLED_AFTER_MS)}; check both ` +
           "disks and the network"
         : "");
     if (status === "normal") return normal(summary, measurements);
     const withoutDisk = state?.role === "Primary" && own === "red";
-    const symptom = withoutDisk ? "disk-failed" : apart ? "two-histories" : SYMPTOMS[status];
+    const symptom = withoutDisk ? "disk-failed" : isSplitBrain ? "two-histories" : SYMPTOMS[status];
     const verdict: Verdict["status"] = withoutDisk ? "error" : status === "unknown" ? "unknown" : "warning";
     return { status: verdict, code: FAULT_CODES.mirror, symptom, message: summary, measurements };
   },
@@ -91,7 +91,7 @@ const mirror: MonitorPlugin<MirrorOptions> = {
 
 export default mirror;
 
-const SYMPTOMS: Readonly<Record<Exclude<Judgement["status"], "normal">, Symptom>> = {
+const SYMPTOMS: Readonly<Record<Exclude<MirrorHealth["status"], "normal">, Symptom>> = {
   recovering: "copying",
   suspended: "copying",
   abnormal: "one-copy",
@@ -106,16 +106,16 @@ const SYMPTOMS: Readonly<Record<Exclude<Judgement["status"], "normal">, Symptom>
 // released, and only a reboot helps. No acknowledged write is lost.
 
 /** A pending request: the disk's I/O counters at the latest check, and the times of the first and the latest check. */
-interface Waiting {
-  moved: string;
+interface PendingRequest {
+  ioCounters: string;
   sinceMs: number;
   seenMs: number;
 }
 
 /** Memory key. Maps a device to its {@linkcode PendingRequest}. */
-const WAITING = {};
+const PENDING_REQUESTS = {};
 /** After a longer gap between two checks, the pending request may be a different one. */
-const GAP_MS = 30_000;
+const MAX_CHECK_GAP_MS = 30_000;
 
 /** Matches a device whose writes are not suspended. The DRBD 8.4 User's Guide describes the counters ("/proc/drbd"). */
 const DEVICE = /^ *(\d+): cs:.* r\S+\n.* (dw:\d+ dr:\d+) .* lo:(\d+) pe:(\d+) ua:\d+ ap:(\d+) /gm;
@@ -125,17 +125,18 @@ const DEVICE = /^ *(\d+): cs:.* r\S+\n.* (dw:\d+ dr:\d+) .* lo:(\d+) pe:(\d+) ua
  * the content of `/proc/drbd`.
  */
 export function stuckMs(memory: PluginMemory, minor: number, text: string, nowMs: number): number {
-  const waiting = memory.get(WAITING) as Map<number, Waiting> | undefined ?? new Map<number, Waiting>();
-  memory.set(WAITING, waiting);
+  const pending = memory.get(PENDING_REQUESTS) as Map<number, PendingRequest> | undefined ??
+    new Map<number, PendingRequest>();
+  memory.set(PENDING_REQUESTS, pending);
   const found = [...text.matchAll(DEVICE)].find(([, number]) => Number(number) === minor);
-  const [, , moved = "", atDisk, atPeer, requests = "0"] = found ?? [];
+  const [, , ioCounters = "", atDisk, atPeer, requests = "0"] = found ?? [];
   if (requests === "0") {
-    waiting.delete(minor);
+    pending.delete(minor);
     return 0;
   }
-  const before = waiting.get(minor);
-  const idle = (atDisk === "0" && atPeer === "0") || before?.moved === moved;
-  const sinceMs = before !== undefined && idle && nowMs - before.seenMs <= GAP_MS ? before.sinceMs : nowMs;
-  waiting.set(minor, { moved, sinceMs, seenMs: nowMs });
+  const before = pending.get(minor);
+  const idle = (atDisk === "0" && atPeer === "0") || before?.ioCounters === ioCounters;
+  const sinceMs = before !== undefined && idle && nowMs - before.seenMs <= MAX_CHECK_GAP_MS ? before.sinceMs : nowMs;
+  pending.set(minor, { ioCounters, sinceMs, seenMs: nowMs });
   return nowMs - sinceMs;
 }

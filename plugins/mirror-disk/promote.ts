@@ -11,10 +11,10 @@
 import type { ActivateContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { delay } from "../../core/base/deadline.ts";
-import { hasAllVolumes, returned, withoutReconnecting } from "./bring_up.ts";
-import { reach, readState } from "./commands.ts";
-import { isMarked } from "./folder.ts";
-import { TWO_HISTORIES_FILE } from "./metadata.ts";
+import { clearLeavingMarker, hasAllVolumes, withoutReconnecting } from "./bring_up.ts";
+import { drbdadmUntil, readState } from "./commands.ts";
+import { hasMarker } from "./folder.ts";
+import { SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
 import { isResyncing, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
@@ -37,11 +37,11 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
   const state = before.role === "Primary"
     ? before
     : await withoutReconnecting(context, () => becomePrimary(context, before));
-  if (!inUse(state)) refuseBad(state, name);
+  if (!isUsablePrimary(state)) assertUsable(state, name);
   // DRBD 8 promotes one volume at a time, and an earlier attempt may have been interrupted between two.
   if (before.role === "Primary" && before.volumes) await context.exec(["drbdadm", "primary", name]);
   for (const volume of eachVolume(context)) await systemOf(context).mount(volume);
-  if (state.peer.connection !== "StandAlone" || await isMarked(context, TWO_HISTORIES_FILE)) return;
+  if (state.peer.connection !== "StandAlone" || await hasMarker(context, SPLIT_BRAIN_FILE)) return;
   // The connection was cut for the promotion. Clients are waiting, so the agent's next `bringUp` verifies the result.
   const { status, stderr } = await context.exec(["drbdadm", "connect", name]);
   if (status !== 0) {
@@ -54,16 +54,16 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
 
 async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before: MirrorState): Promise<MirrorState> {
   const { discards = [], name, log } = context;
-  const free = await released(context, before);
-  if (!mayForce(free, discards)) refuseBad(free, name);
-  await returned(context);
-  const from = await cutOff(context, free);
+  const free = await waitForPeerDemotion(context, before);
+  if (!mayForce(free, discards)) assertUsable(free, name);
+  await clearLeavingMarker(context);
+  const from = await stopConnecting(context, free);
   const force = mayForce(from, discards);
-  if (!force) refuseBad(from, name);
+  if (!force) assertUsable(from, name);
   // Force applies only to the state that was just checked, so it is not retried.
   const up = force
-    ? await reach(context, ["primary", "--force"], inUse, { from, tries: 1 })
-    : await reach(context, ["primary"], inUse, { from });
+    ? await drbdadmUntil(context, ["primary", "--force"], isUsablePrimary, { from, tries: 1 })
+    : await drbdadmUntil(context, ["primary"], isUsablePrimary, { from });
   log.info(
     `this server is now primary for the mirror "${name}" (local replica ${up.disk}, peer replica ${up.peer.disk})`,
   );
@@ -75,14 +75,14 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
  * then discard this replica's writes on connecting, even after the replica was used again. A new attempt does not have
  * that flag.
  */
-async function cutOff(context: ActivateContext<MirrorDiskOptions>, state: MirrorState): Promise<MirrorState> {
+async function stopConnecting(context: ActivateContext<MirrorDiskOptions>, state: MirrorState): Promise<MirrorState> {
   if (state.peer.connection === "Connected") return state;
-  return await reach(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone", {
+  return await drbdadmUntil(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone", {
     from: state,
   });
 }
 
-function inUse({ role, disk }: MirrorState): boolean {
+function isUsablePrimary({ role, disk }: MirrorState): boolean {
   return role === "Primary" && disk === "UpToDate";
 }
 
@@ -91,11 +91,14 @@ function inUse({ role, disk }: MirrorState): boolean {
  * connection is cut; DRBD's handler then consults the voters (`linux/handler.ts`). A dead server is no longer
  * connected, because DRBD notices its loss within the detection time (`times.ts`).
  */
-async function released(context: ActivateContext<MirrorDiskOptions>, before: MirrorState): Promise<MirrorState> {
+async function waitForPeerDemotion(
+  context: ActivateContext<MirrorDiskOptions>,
+  before: MirrorState,
+): Promise<MirrorState> {
   let state = before;
   while (state.peer.connection === "Connected" && state.peer.role === "Primary") {
     if (context.lostServer !== undefined) {
-      return await reach(context, ["disconnect", "--force"], ({ peer }) => peer.connection !== "Connected");
+      return await drbdadmUntil(context, ["disconnect", "--force"], ({ peer }) => peer.connection !== "Connected");
     }
     await delay(POLL_INTERVAL_MS, context.signal);
     state = await readState(context) ?? before;
@@ -111,7 +114,7 @@ function mayForce({ disk, peer }: MirrorState, discards: readonly string[]): boo
   return discards.length > 0 && disk === "Outdated" && peer.connection !== "Connected";
 }
 
-function refuseBad(state: MirrorState, name: string): void {
+function assertUsable(state: MirrorState, name: string): void {
   const { disk, peer } = state;
   if (disk === "UpToDate" || disk === "Consistent") return;
   const missing = `it is missing ${peer.differingKiB} KiB`;

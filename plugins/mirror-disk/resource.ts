@@ -12,7 +12,7 @@ import { normal } from "../../core/plugin/verdict.ts";
 import { bringUp, outdate, readReplicaState, resumeWrites } from "./bring_up.ts";
 import { readState } from "./commands.ts";
 import { excludesSecondWriter } from "./exclusive.ts";
-import { judge } from "./judgement.ts";
+import { assessMirror } from "./judgement.ts";
 import { isRaw, MIRROR_DISK_OPTIONS, type MirrorDiskOptions, optionProblems, volumesIn } from "./options.ts";
 import { promote } from "./promote.ts";
 import { eachVolume } from "./system.ts";
@@ -36,7 +36,7 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
 
   activate: promote,
 
-  deactivate: takeDown,
+  deactivate: demote,
 
   async check(context) {
     const state = await readState(context);
@@ -68,7 +68,10 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
 
   stopPlan(context) {
     const system = systemOf(context);
-    return Promise.resolve({ stop: [system.wayOut(context, "emergency-stop")], kill: system.killUsers(context) });
+    return Promise.resolve({
+      stop: [system.demoteCommand(context, "emergency-stop")],
+      kill: system.killUsers(context),
+    });
   },
 
   // A server that has lost its disk can't use the data again, so its group fails over without local restarts.
@@ -96,7 +99,7 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
     findings.push(broken(name, FAULT_CODES.mirror, message, remedy, "not-on-server"));
   const system = systemOf(context);
   try {
-    for (const lack of await system.lacks(context)) wrong(...lack);
+    for (const missing of await system.missingPrerequisites(context)) wrong(...missing);
     for (const each of context.mirror?.servers ?? []) {
       if (each.addresses[options.interconnect - 1] !== undefined) continue;
       wrong(
@@ -107,7 +110,7 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
     }
     if (findings.length > 0) return findings;
     const state = await readState(context);
-    const { status, message } = judge(state);
+    const { status, message } = assessMirror(state);
     const found = status === "normal" ? fine(name, message) : doubtful(
       name,
       FAULT_CODES.mirror,
@@ -126,17 +129,17 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
 /**
  * Unmounts and demotes the mirror. DRBD keeps running, so that this replica receives the next active server's writes.
  */
-export async function takeDown(context: DeactivateContext<MirrorDiskOptions>): Promise<void> {
+export async function demote(context: DeactivateContext<MirrorDiskOptions>): Promise<void> {
   const { name, reason, exec, log } = context;
   const system = systemOf(context);
-  const { status, stderr } = await exec(system.wayOut(context, reason));
+  const { status, stderr } = await exec(system.demoteCommand(context, reason));
   if (status === 0) return log.info(`the mirror "${name}" is no longer in use on this server`);
   throw new Fault(
     FAULT_CODES.mirror,
     `Baton could not release the mirror "${name}": ${stderr.trim().split("\n").at(-1) ?? ""}`,
     {
       symptom: "command-failed",
-      remedy: `to find the processes that use the mirror, ${system.findUsers(context)}`,
+      remedy: `to find the processes that use the mirror, ${system.findUsersHint(context)}`,
     },
   );
 }

@@ -52,7 +52,7 @@ export function resourceFile(parts: ResourceFileParts): string {
     `    ping-int ${times.pingIntervalS};`,
     `    ping-timeout ${times.pingTimeoutTenths};`,
     `    timeout ${times.timeoutTenths};`,
-    `    ko-count ${times.silentWrites};`,
+    `    ko-count ${times.koCount};`,
     `    connect-int ${times.connectIntervalS};`,
     // No automatic split brain recovery: an operator must decide, even if one replica is in use.
     "    after-sb-0pri disconnect;",
@@ -74,7 +74,7 @@ export function resourceFile(parts: ResourceFileParts): string {
     "    c-min-rate 10M;",
     "  }",
     "  handlers {",
-    `    fence-peer "${handler} fence-peer ${times.answerS}";`,
+    `    fence-peer "${handler} fence-peer ${times.fencePeerTimeoutS}";`,
     `    local-io-error "${handler} local-io-error";`,
     `    split-brain "${handler} split-brain";`,
     `    unfence-peer "${handler} unfence-peer";`,

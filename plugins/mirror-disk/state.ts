@@ -37,7 +37,7 @@ export interface PeerState {
   differingKiB: number;
 }
 
-const NOBODY: PeerState = {
+const NO_PEER: PeerState = {
   connection: "StandAlone",
   role: "Unknown",
   disk: "DUnknown",
@@ -55,7 +55,7 @@ export function parseState(events: string): MirrorState | undefined {
   const volumeOf = (line: string) => / volume:(\d+)/.exec(line)?.[1];
   const volumes = [...new Set(lines.flatMap((line) => volumeOf(line) ?? []))];
   if (volumes.length <= 1) return parseVolume(lines);
-  return combined(volumes.map((one) => parseVolume(lines.filter((line) => (volumeOf(line) ?? one) === one))!));
+  return combineVolumes(volumes.map((one) => parseVolume(lines.filter((line) => (volumeOf(line) ?? one) === one))!));
 }
 
 /** The disk states, from worst to best. An unlisted state ranks worst. */
@@ -69,7 +69,7 @@ const DISKS = [
 const REPLICATIONS = ["Off", "VerifyS", "VerifyT", "Established"];
 
 /** Returns the state of a mirror from those of its volumes. */
-export function combined(volumes: readonly MirrorState[]): MirrorState {
+export function combineVolumes(volumes: readonly MirrorState[]): MirrorState {
   const first = volumes[0]!;
   if (volumes.length === 1) return first;
   const least = (order: readonly string[], states: string[]) =>
@@ -104,7 +104,7 @@ export function minorsOf(state: MirrorState | undefined): number[] {
 function parseVolume(lines: readonly string[]): MirrorState | undefined {
   let state: MirrorState | undefined;
   const known = () =>
-    state ??= { role: "Unknown", suspended: [], disk: "Diskless", sizeKiB: 0, minor: undefined, peer: NOBODY };
+    state ??= { role: "Unknown", suspended: [], disk: "Diskless", sizeKiB: 0, minor: undefined, peer: NO_PEER };
   for (const line of lines) {
     const [verb, kind, ...words] = line.trim().split(/\s+/);
     if (verb !== "exists" || kind === undefined || kind === "-") continue;
@@ -148,7 +148,7 @@ export function isResyncing({ peer: { replication } }: MirrorState): boolean {
 }
 
 /** Returns whether both replicas are connected and have every write. */
-export function isTogether(state: MirrorState): boolean {
+export function isInSync(state: MirrorState): boolean {
   const { disk, peer } = state;
   return disk === "UpToDate" && peer.connection === "Connected" && peer.disk === "UpToDate" &&
     peer.differingKiB === 0 &&

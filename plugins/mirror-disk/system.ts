@@ -90,15 +90,15 @@ export interface DrbdSystem {
   /** Mounts the promoted mirror, unless it is mounted. */
   mount(context: VolumeContext): Promise<void>;
   /** Returns the command that unmounts and demotes the mirror. It works without the agent. */
-  wayOut(context: MirrorContext, reason: DeactivationReason): [string, ...string[]];
+  demoteCommand(context: MirrorContext, reason: DeactivationReason): [string, ...string[]];
   /**
    * Returns the commands that kill the users of the data, and fail the suspended writes that keep them from exiting.
    */
   killUsers(context: MirrorContext): [string, ...string[]][];
   /** Returns a hint for operators on how to find these users. */
-  findUsers(context: MirrorContext): string;
+  findUsersHint(context: MirrorContext): string;
   /** Returns the prerequisites that this server lacks, each with its remedy. */
-  lacks(context: MirrorContext): Promise<[message: string, remedy: string][]>;
+  missingPrerequisites(context: MirrorContext): Promise<[message: string, remedy: string][]>;
   /** Returns warnings about this server's setup, such as programs that would claim the devices before Baton. */
   otherUsers(context: MirrorContext): Promise<Finding[]>;
 }

@@ -7,13 +7,13 @@
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { bringUp, writeFiles } from "./bring_up.ts";
-import { procText, reach, readState } from "./commands.ts";
+import { drbdadmUntil, procText, readState } from "./commands.ts";
 import { createReplica, initializeMirror, isNew } from "./create.ts";
-import { forget, homeOf } from "./folder.ts";
-import { type Consent, guard } from "./guard.ts";
-import { DISK_FAILED_FILE, TWO_HISTORIES_FILE } from "./metadata.ts";
+import { mirrorSettingsOf, removeMarker } from "./folder.ts";
+import { type Consent, guardOverwrite } from "./guard.ts";
+import { DISK_FAILED_FILE, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
-import { connectedState, isTurnedAway } from "./progress.ts";
+import { connectedState, isConnectionRejected } from "./progress.ts";
 import { isResyncing, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
@@ -33,13 +33,13 @@ export const MIRROR_TASKS: Readonly<
 > = {
   create: {
     async will(context, consent) {
-      if (await mustCreateReplica(context, consent)) return await guard(context, consent);
+      if (await mustCreateReplica(context, consent)) return await guardOverwrite(context, consent);
       return "Baton keeps this server's existing replica. Baton creates an empty file system " +
         `(${context.options.fileSystem}) on the mirror only if neither server's replica holds usable data.`;
     },
     async run(context, consent = {}) {
       if (await mustCreateReplica(context, consent)) {
-        await guard(context, consent);
+        await guardOverwrite(context, consent);
         // Detect a missing program before any data is erased.
         if (!consent.keepData) await systemOf(context).checkFormat(context);
         await createReplica(context, consent.keepData);
@@ -57,11 +57,11 @@ export const MIRROR_TASKS: Readonly<
       if (!state || !isNew(state)) return "this replica is ready; now run the same command on the other server";
       await assertNoPartialReplica(context);
       // This marker keeps the agent away from the replica, which it could otherwise mount before it has a file system.
-      await context.files.write(`${homeOf(context).folder}/${DISK_FAILED_FILE}`, "");
+      await context.files.write(`${mirrorSettingsOf(context).folder}/${DISK_FAILED_FILE}`, "");
       try {
         await initializeMirror(context);
       } finally {
-        await forget(context, DISK_FAILED_FILE);
+        await removeMarker(context, DISK_FAILED_FILE);
       }
       return "the mirror is created; the agent can now start the group";
     },
@@ -72,10 +72,10 @@ export const MIRROR_TASKS: Readonly<
       "missing writes. If a verification found differing blocks, they will be copied too. This does not resolve a " +
       "split brain. For that, use --discard with the server whose writes you want to discard.",
     async run(context) {
-      await forget(context, DISK_FAILED_FILE);
-      await forget(context, TWO_HISTORIES_FILE);
+      await removeMarker(context, DISK_FAILED_FILE);
+      await removeMarker(context, SPLIT_BRAIN_FILE);
       const before = await readState(context);
-      if (before !== undefined && differs(before)) await meetAnew(context, before);
+      if (before !== undefined && differs(before)) await resyncDifferingBlocks(context, before);
       await bringUp(context);
       return "the mirror will connect as soon as the other server is reachable";
     },
@@ -85,21 +85,21 @@ export const MIRROR_TASKS: Readonly<
       "Baton will compare both replicas block by block while they are in use. This takes a long time, and puts load " +
       "on the disks and the network.",
     async run(context) {
-      await reach(context, ["verify"], ({ peer }) => /^Verify/.test(peer.replication));
+      await drbdadmUntil(context, ["verify"], ({ peer }) => /^Verify/.test(peer.replication));
       return "the verification is running; the mirror's monitor will report any differences";
     },
   },
   pause: {
     will: () => "Baton will pause resynchronizing the mirror. New writes will still go to both servers.",
     async run(context) {
-      const state = await reach(context, ["pause-sync"], ({ peer }) => peer.paused);
+      const state = await drbdadmUntil(context, ["pause-sync"], ({ peer }) => peer.paused);
       return isResyncing(state) ? "the resynchronization is paused" : "future resynchronizations are paused";
     },
   },
   resume: {
     will: () => "Baton will resume resynchronizing the mirror, from the current replica to the outdated one.",
     async run(context) {
-      await reach(context, ["resume-sync"], ({ peer }) => !peer.paused);
+      await drbdadmUntil(context, ["resume-sync"], ({ peer }) => !peer.paused);
       return "resynchronization is no longer paused";
     },
   },
@@ -110,7 +110,7 @@ export const MIRROR_TASKS: Readonly<
     async run(context) {
       const before = await readState(context);
       // DRBD reports success when one of the partitions is still small.
-      const { sizeKiB } = await reach(context, ["resize"], (state) => state.sizeKiB > (before?.sizeKiB ?? 0));
+      const { sizeKiB } = await drbdadmUntil(context, ["resize"], (state) => state.sizeKiB > (before?.sizeKiB ?? 0));
       return `the mirror is now ${sizeKiB} KiB; when both replicas are in sync, grow the file system`;
     },
   },
@@ -123,9 +123,9 @@ export const MIRROR_TASKS: Readonly<
 export async function discard(context: Context, victim: string): Promise<string> {
   const state = await readState(context);
   if (context.server !== victim) {
-    await forget(context, TWO_HISTORIES_FILE);
+    await removeMarker(context, SPLIT_BRAIN_FILE);
     await bringUp(context);
-    if (await isTurnedAway(context)) {
+    if (await isConnectionRejected(context)) {
       throw new Fault(
         FAULT_CODES.mirror,
         `DRBD refuses to connect to the replica on ${victim}, so the data on ${victim} can't be discarded and replaced`,
@@ -152,11 +152,11 @@ export async function discard(context: Context, victim: string): Promise<string>
     );
   }
   if (state.peer.connection !== "StandAlone") {
-    await reach(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone");
+    await drbdadmUntil(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone");
   }
-  await reach(context, ["connect", "--discard-my-data"], ({ peer }) => peer.connection !== "StandAlone");
+  await drbdadmUntil(context, ["connect", "--discard-my-data"], ({ peer }) => peer.connection !== "StandAlone");
   // The agent does not reconnect the mirror for as long as this marker exists.
-  await forget(context, TWO_HISTORIES_FILE);
+  await removeMarker(context, SPLIT_BRAIN_FILE);
   const peer = context.mirror?.servers.find(({ name }) => name !== victim)?.name ?? `the mirror peer of ${victim}`;
   return `the writes that only ${victim} had will be discarded; now run the same command on ${peer}`;
 }
@@ -166,7 +166,7 @@ function differs(state: MirrorState): boolean {
   return state.peer.connection === "Connected" && state.peer.differingKiB > 0 && !isResyncing(state);
 }
 
-async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<void> {
+async function resyncDifferingBlocks(context: Context, { role, peer }: MirrorState): Promise<void> {
   if (role !== "Primary" && peer.role !== "Primary") {
     throw new Fault(
       FAULT_CODES.mirror,
@@ -183,7 +183,7 @@ async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<
     const command = role === "Primary" ? "invalidate-remote" : "invalidate";
     if ((await context.exec(["drbdadm", command, "--reset-bitmap=no", context.name])).status === 0) return;
   }
-  await reach(context, ["disconnect"], (state) => state.peer.connection === "StandAlone");
+  await drbdadmUntil(context, ["disconnect"], (state) => state.peer.connection === "StandAlone");
 }
 
 /** Returns whether `create` has to create this server's replica. Throws if it may not, because the data is in use. */

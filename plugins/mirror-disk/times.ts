@@ -29,12 +29,12 @@ export interface DrbdTimes {
   /** The longest time after which the loss of the other server is noticed, in milliseconds. */
   noticedMs: number;
   /** The time within which the voters must allow writes to resume. On Linux, a primary keeps waiting after that. */
-  answerS: number;
+  fencePeerTimeoutS: number;
   /**
    * DRBD's `ko-count`: the number of consecutive timeouts after which a connected peer that acknowledges no write is
    * dropped.
    */
-  silentWrites: number;
+  koCount: number;
   /** The time after which an unresponsive local disk counts as failed. */
   diskTimeoutTenths: number;
 }
@@ -44,7 +44,7 @@ const MAX_PING_S = 10;
 /** The shortest ping timeout, in tenths of a second: with less, a busy CPU would be mistaken for a lost server. */
 const MIN_PING_TIMEOUT = 4;
 /** DRBD's default. */
-const SILENT_WRITES = 7;
+const KO_COUNT = 7;
 /** The range of the disk timeout, in tenths of a second: from Linux's own disk timeout to DRBD's maximum. */
 const DISK_TIMEOUT = { min: 300, max: 6_000 } as const;
 
@@ -59,43 +59,45 @@ export function drbdTimes({ detectionMs, pauseMs }: MirrorTiming): DrbdTimes {
     timeoutTenths: 10 * pingIntervalS - 1,
     connectIntervalS: pingIntervalS,
     noticedMs: 1_000 * pingIntervalS + 100 * pingTimeoutTenths,
-    answerS: Math.ceil(detectionMs / 1_000),
-    silentWrites: SILENT_WRITES,
+    fencePeerTimeoutS: Math.ceil(detectionMs / 1_000),
+    koCount: KO_COUNT,
     diskTimeoutTenths: Math.min(DISK_TIMEOUT.max, Math.max(DISK_TIMEOUT.min, Math.ceil(3 * detectionMs / 100))),
   };
 }
 
 /** Returns the descriptions of the timeouts that `baton check` prints. */
 export function describeTimes(timing: MirrorTiming): string[] {
-  const { pingIntervalS, pingTimeoutTenths, noticedMs, answerS, ...times } = drbdTimes(timing);
+  const { pingIntervalS, pingTimeoutTenths, noticedMs, fencePeerTimeoutS, ...times } = drbdTimes(timing);
   return [
     `DRBD detects an unreachable peer within ${duration(noticedMs)} (ping interval ` +
     `${duration(1_000 * pingIntervalS)} + ping timeout ${duration(100 * pingTimeoutTenths)}); the cluster's ` +
     `detection time is ${duration(timing.detectionMs)}`,
     `if the peer fails, writes block for at most ${duration(noticedMs)}, plus the time until a majority of the ` +
-    `cluster has recorded the failure (normally less than ${duration(1_000 * answerS)})`,
+    `cluster has recorded the failure (normally less than ${duration(1_000 * fencePeerTimeoutS)})`,
     `an unresponsive local disk counts as failed after ${duration(100 * times.diskTimeoutTenths)}; an unresponsive ` +
-    `disk on the peer blocks writes for at most ${duration(100 * times.silentWrites * times.timeoutTenths)}`,
+    `disk on the peer blocks writes for at most ${duration(100 * times.koCount * times.timeoutTenths)}`,
   ];
 }
 
 /** How long a graceful stop waits for suspended writes. */
-const PATIENCE_MS = 60_000;
+const GRACEFUL_WAIT_MS = 60_000;
 /** The range of that wait on a server without a lease. */
-const HURRY_MS = { min: 100, max: 500 } as const;
+const UNLEASED_WAIT_MS = { min: 100, max: 500 } as const;
 /** The longest wait for DRBD to close a disk. DRBD runs two programs before it does. */
-const CLOSING_MS = 10_000;
+const DISK_CLOSE_TIMEOUT_MS = 10_000;
 
 /**
  * Returns how long a stop waits for writes before it uses force (`patienceMs`), and then for DRBD to close the disk
  * (`closingMs`). Only self-fencing (`emergency`) also fails writes that DRBD has not suspended.
  */
-export function leavingTimes({ detectionMs }: MirrorTiming, reason: DeactivationReason) {
+export function demotionTimes({ detectionMs }: MirrorTiming, reason: DeactivationReason) {
   const emergency = reason === "emergency-stop";
   // In startup cleanup (`sweep`) the server has no lease either, so the voters will never let its writes resume.
-  const hopeless = emergency || reason === "sweep";
-  const patienceMs = hopeless ? Math.min(HURRY_MS.max, Math.max(HURRY_MS.min, detectionMs / 50)) : PATIENCE_MS;
+  const hasNoLease = emergency || reason === "sweep";
+  const patienceMs = hasNoLease
+    ? Math.min(UNLEASED_WAIT_MS.max, Math.max(UNLEASED_WAIT_MS.min, detectionMs / 50))
+    : GRACEFUL_WAIT_MS;
   // In self-fencing, half of its time limit.
-  const closingMs = emergency ? Math.min(CLOSING_MS, detectionMs / 5) : CLOSING_MS;
+  const closingMs = emergency ? Math.min(DISK_CLOSE_TIMEOUT_MS, detectionMs / 5) : DISK_CLOSE_TIMEOUT_MS;
   return { patienceMs, closingMs, emergency };
 }

@@ -13,7 +13,7 @@ import { atMost, until } from "../../core/base/deadline.ts";
 import { LoginDelayed } from "../lib/database_session.ts";
 
 /** A slower response counts as delayed. Connection control can't be set to a delay below 1 s. */
-const PROMPT_ANSWER_MS = 700;
+const DELAY_THRESHOLD_MS = 700;
 /** A connection is held for twice as long as the previous one, plus this. A hang is noticed only afterwards. */
 const HOLD_MARGIN_MS = 2_000;
 
@@ -35,7 +35,7 @@ export class Account {
   /** Waits briefly for the response after the greeting. A slow login that was never rejected is a hang, not a delay. */
   async isDelaying(answered: Promise<void>): Promise<boolean> {
     if (this.isLogin && !this.wasRejected) return false;
-    if (!await atMost(PROMPT_ANSWER_MS, answered)) return true;
+    if (!await atMost(DELAY_THRESHOLD_MS, answered)) return true;
     this.#lastHeldMs = 0;
     return false;
   }

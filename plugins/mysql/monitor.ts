@@ -9,7 +9,7 @@ import mysql from "mysql2";
 import { defined } from "../../core/base/defined.ts";
 import { isLoopback } from "../../core/base/ip_address.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
-import { databaseMonitor, type Meaning, type Request, type Role } from "../lib/database_monitor.ts";
+import { databaseMonitor, type ErrorClass, type Request, type Role } from "../lib/database_monitor.ts";
 import type { Session } from "../lib/database_session.ts";
 import { accountOf } from "./connection_control.ts";
 
@@ -22,7 +22,7 @@ const HANDSHAKE_USER = { mariadb: "mariadb.sys", mysql: "mysql.sys" };
 
 const NEEDS_TLS = "PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED";
 
-async function ask(request: Request, session: Session): Promise<Role | undefined> {
+async function connect(request: Request, session: Session): Promise<Role | undefined> {
   const { host, port, tls, login, timeoutMs, monitor } = request;
   const account = accountOf(monitor, login !== undefined);
   account.throwIfDelayed();
@@ -66,7 +66,7 @@ async function ask(request: Request, session: Session): Promise<Role | undefined
     await session.wait(answered);
   } catch (error) {
     if (symptomOf(error as Error) === "login-refused") account.wasRejected = true;
-    throw explained(error as Error);
+    throw withBatonAdvice(error as Error);
   } finally {
     if (!account.isHeld) adopt();
   }
@@ -96,7 +96,7 @@ async function ask(request: Request, session: Session): Promise<Role | undefined
 }
 
 /** Replaces the driver's advice, which names options that Baton does not have. */
-function explained(error: Error & { code?: string }): Error {
+function withBatonAdvice(error: Error & { code?: string }): Error {
   if (error.code !== NEEDS_TLS) return error;
   const message = "the account's authentication method needs TLS for a login from another host; set `tls` or `caFile`";
   return Object.assign(new Error(message), { code: NEEDS_TLS });
@@ -135,7 +135,7 @@ const BY_DRIVER_CODE: Readonly<Record<string, Symptom>> = {
   PROTOCOL_CONNECTION_LOST: "connection-refused",
 };
 
-function symptomOf(error: Error & { code?: string; errno?: number }): Meaning | undefined {
+function symptomOf(error: Error & { code?: string; errno?: number }): ErrorClass | undefined {
   const { code = "", errno = 0, message } = error;
   if ("sqlState" in error) return BY_NUMBER.find(([, numbers]) => numbers.includes(errno))?.[0] ?? "unclassified";
   // The driver gives this code also to a server that dies during the TLS handshake.
@@ -149,6 +149,6 @@ export default databaseMonitor({
   port: 3306,
   socket: "the path of a Unix socket",
   defaultDatabase: "none",
-  ask,
+  connect,
   symptomOf,
 });

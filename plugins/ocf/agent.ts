@@ -8,7 +8,7 @@ import { remainingMs } from "../../core/base/deadline.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { OcfMetaData } from "./meta_data.ts";
-import { parameterOf } from "./options.ts";
+import { optionNameOf } from "./options.ts";
 
 /** The location of an agent, and its meta-data. */
 export interface OcfAgent {
@@ -52,7 +52,7 @@ export function actionEnvironment(
 ): Record<string, string> {
   const timeoutMs = limitMs ?? agent.metaData.actions.get(action)?.timeoutMs;
   const parameters = agent.metaData.parameters.flatMap((parameter) => {
-    const value = options[parameterOf(parameter.name)];
+    const value = options[optionNameOf(parameter.name)];
     return value === undefined ? [] : [[`OCF_RESKEY_${parameter.name}`, String(value)]];
   });
   return {

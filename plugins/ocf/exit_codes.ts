@@ -23,7 +23,7 @@ export const OCF = {
   degradedPromoted: 191,
 } as const;
 
-const WORDS: Readonly<Record<number, string>> = {
+const STATUS_NAMES: Readonly<Record<number, string>> = {
   0: "success",
   1: "generic error",
   2: "invalid argument",
@@ -39,8 +39,8 @@ const WORDS: Readonly<Record<number, string>> = {
 };
 
 /** Returns the meaning of a status in words. */
-export function ocfWords(status: number): string {
-  return WORDS[status] ?? `status ${status}, which the OCF standard does not define`;
+export function ocfStatusName(status: number): string {
+  return STATUS_NAMES[status] ?? `status ${status}, which the OCF standard does not define`;
 }
 
 /** Returns true when an action has done its work. To Pacemaker, a degraded resource is one that runs. */

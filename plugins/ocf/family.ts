@@ -18,7 +18,7 @@ const TYPE = /^ocf:([A-Za-z0-9][A-Za-z0-9_.-]{0,62}):([A-Za-z0-9][A-Za-z0-9_.-]{
 /** The standard directory of OCF agents. */
 const OCF_ROOT = "/usr/lib/ocf";
 /** The time limit for printing the meta-data, in milliseconds. */
-const META_DATA_MS = 10_000;
+const META_DATA_TIMEOUT_MS = 10_000;
 
 /**
  * Returns the family of the agents below `root`. The default is `OCF_ROOT` in the environment, or the standard
@@ -76,17 +76,17 @@ async function findAgent(
   const directory = join(root, "resource.d", provider);
   const file = join(directory, name);
   if (!await Deno.stat(file).then(({ isFile }) => isFile, () => false)) {
-    const meant = nearest(name, await namesIn(directory));
-    const right = meant === undefined
+    const suggestion = nearest(name, await namesIn(directory));
+    const advice = suggestion === undefined
       ? "install the package that contains it (resource-agents)"
-      : `did you mean ${meant}?`;
-    throw new PluginError(type, `there is no OCF agent ${file}: ${right}`, { file });
+      : `did you mean ${suggestion}?`;
+    throw new PluginError(type, `there is no OCF agent ${file}: ${advice}`, { file });
   }
   const agent = { provider, name, file, root };
   try {
     const result = await os.exec([file, "meta-data"], {
       env: agentEnvironment(agent),
-      signal: AbortSignal.timeout(META_DATA_MS),
+      signal: AbortSignal.timeout(META_DATA_TIMEOUT_MS),
     });
     if (result.truncated) throw new Error("the meta-data action printed more than 64 KiB");
     if (result.status !== 0) {

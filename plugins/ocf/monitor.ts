@@ -5,7 +5,7 @@ import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { isInconclusive } from "../lib/program_verdict.ts";
 import { type OcfAgent, runAction } from "./agent.ts";
-import { OCF, ocfReason, ocfSymptom, ocfWords } from "./exit_codes.ts";
+import { OCF, ocfReason, ocfStatusName, ocfSymptom } from "./exit_codes.ts";
 import { optionsOf } from "./options.ts";
 
 /** Returns the monitor type for an OCF resource agent, which runs the agent's `monitor` action. */
@@ -40,7 +40,7 @@ export function ocfVerdict(name: string, result: ExecResult): Verdict {
   const { status } = result;
   const reason = ocfReason(result);
   const symptom = ocfSymptom(status);
-  const message = `${name}: ${ocfWords(status)}${reason === undefined ? "" : `: ${reason}`}`;
+  const message = `${name}: ${ocfStatusName(status)}${reason === undefined ? "" : `: ${reason}`}`;
   if (status === OCF.success || status === OCF.runningPromoted) return normal(message);
   if (status === OCF.degraded || status === OCF.degradedPromoted) {
     return { status: "warning", code: FAULT_CODES.program, symptom, message };

@@ -30,7 +30,7 @@ const SECRET = /passw|passwd|secret|token|credential|(?:^|_)(?:pass|key)$/i;
 const TYPES: Readonly<Record<string, OptionSpec["type"]>> = { integer: "integer", boolean: "boolean" };
 
 /** Returns the name of the option for an OCF parameter. */
-export function parameterOf(name: string): string {
+export function optionNameOf(name: string): string {
   return TAKEN_KEYS.includes(name) ? `ocf_${name}` : name;
 }
 
@@ -51,6 +51,6 @@ export function optionsOf(parameters: readonly OcfParameter[]): OptionSpecs {
       ...(required ? { required } : {}),
       ...(isSecret(name) ? { secret: true } : {}),
     };
-    return [parameterOf(name), spec];
+    return [optionNameOf(name), spec];
   }));
 }

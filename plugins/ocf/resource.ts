@@ -12,8 +12,8 @@ import { broken, type Finding, fine, unclear } from "../../core/plugin/finding.t
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { isInconclusive } from "../lib/program_verdict.ts";
 import { actionEnvironment, type OcfAgent, runAction } from "./agent.ts";
-import { OCF, ocfReason, ocfSucceeded, ocfSymptom, ocfUnable, ocfWords } from "./exit_codes.ts";
-import { isSecret, optionsOf, parameterOf } from "./options.ts";
+import { OCF, ocfReason, ocfStatusName, ocfSucceeded, ocfSymptom, ocfUnable } from "./exit_codes.ts";
+import { isSecret, optionNameOf, optionsOf } from "./options.ts";
 
 /** A monitor action without an interval is a probe, which expects nothing to run. */
 const PROBE = { OCF_RESKEY_CRM_meta_interval: "0" };
@@ -26,12 +26,12 @@ const PATH = /(?<![\w/])\/[\w./-]*\w/;
 /** Returns the resource type for an OCF resource agent, which runs the agent's `start` and `stop` actions. */
 export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
   const { parameters, actions, description } = agent.metaData;
-  const secrets = parameters.filter(({ name }) => isSecret(name)).map(({ name }) => parameterOf(name));
+  const secrets = parameters.filter(({ name }) => isSecret(name)).map(({ name }) => optionNameOf(name));
   const sealed = new SealedEnvironment();
   /**
    * Returns the command line of an action for the dead man's switch, which stops the resource if Baton's agent dies.
    */
-  const alone = async (action: "stop" | "monitor", context: PluginContext, limitMs?: number) => {
+  const standaloneCommand = async (action: "stop" | "monitor", context: PluginContext, limitMs?: number) => {
     const env = { ...actionEnvironment(agent, action, context, limitMs), ...action === "monitor" ? PROBE : {} };
     const command = [agent.file, action];
     return secrets.some((name) => context.options[name] !== undefined)
@@ -63,7 +63,7 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
     async preflight(context) {
       const program = await programFinding(context.name, "type", [agent.file]);
       if (program.status !== "ok" || !actions.has("validate-all")) return [program];
-      return [program, validated(context.name, agent, await runAction(agent, "validate-all", context))];
+      return [program, validationFinding(context.name, agent, await runAction(agent, "validate-all", context))];
     },
 
     async activate(context) {
@@ -86,14 +86,14 @@ export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
     stopTraits: () => ({ fencedBy: "stop", programs: true, probed: true, monitorsItself: true }),
 
     stopPlan: async (context) => ({
-      stop: [await alone("stop", context, context.deactivation?.timeoutMs)],
-      probe: [["sh", "-c", IS_NOT_RUNNING_SCRIPT, "is-down", ...await alone("monitor", context)]],
+      stop: [await standaloneCommand("stop", context, context.deactivation?.timeoutMs)],
+      probe: [["sh", "-c", IS_NOT_RUNNING_SCRIPT, "is-down", ...await standaloneCommand("monitor", context)]],
     }),
   };
 }
 
-function validated(subject: PluginContext["name"], { name }: OcfAgent, result: ExecResult): Finding {
-  const reason = ocfReason(result) ?? ocfWords(result.status);
+function validationFinding(subject: PluginContext["name"], { name }: OcfAgent, result: ExecResult): Finding {
+  const reason = ocfReason(result) ?? ocfStatusName(result.status);
   // Before the activation the resource normally does not run.
   if (result.status === OCF.success || result.status === OCF.notRunning) {
     return fine(subject, `the OCF agent ${name} accepts its parameters`);
@@ -110,7 +110,7 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
   const finding = broken(
     subject,
     FAULT_CODES.program,
-    `the OCF agent ${name} rejects its parameters (OCF result: ${ocfWords(result.status)}): ${reason}`,
+    `the OCF agent ${name} rejects its parameters (OCF result: ${ocfStatusName(result.status)}): ${reason}`,
     remedy,
     "program-failed",
   );
@@ -124,7 +124,7 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
 function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fault {
   const reason = ocfReason(result) ?? "no output";
   const code = ocfUnable(result.status) ? FAULT_CODES.internal : FAULT_CODES.program;
-  return new Fault(code, `${action}: the OCF agent ${name} failed with ${ocfWords(result.status)}: ${reason}`, {
+  return new Fault(code, `${action}: the OCF agent ${name} failed with ${ocfStatusName(result.status)}: ${reason}`, {
     symptom: ocfSymptom(result.status),
     remedy: "run baton check --here, which asks the OCF agent to validate its parameters",
   });
@@ -134,7 +134,7 @@ function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fa
 // not say what kind of thing it is. This table supplies that for agents that can conflict with other types.
 
 /** Claims by agent. IPaddr2 configures the address that awsvip assigns to the interface, so their claims differ. */
-const KNOWN: Readonly<Record<string, readonly Claim[]>> = {
+const KNOWN_CLAIMS: Readonly<Record<string, readonly Claim[]>> = {
   "heartbeat:IPaddr": [{ what: "IP address", options: ["ip"], within: "cluster" }],
   "heartbeat:IPaddr2": [{ what: "IP address", options: ["ip"], within: "cluster" }],
   "heartbeat:IPv6addr": [{ what: "IP address", options: ["ipv6addr"], within: "cluster" }],
@@ -151,9 +151,13 @@ const KNOWN: Readonly<Record<string, readonly Claim[]>> = {
 /** Returns the claims of an agent: those in the table, and each parameter that its meta-data calls unique. */
 function ocfClaims({ provider, name, metaData: { parameters } }: OcfAgent): Claim[] {
   const has = (option: string) => parameters.some((parameter) => parameter.name === option);
-  const known = (KNOWN[`${provider}:${name}`] ?? []).filter(({ options }) => options.every(has));
+  const known = (KNOWN_CLAIMS[`${provider}:${name}`] ?? []).filter(({ options }) => options.every(has));
   const declared = parameters.filter((each) => each.unique && !known.some(({ options }) => options.includes(each.name)))
-    .map((each) => ({ what: `${each.name} of ${name}`, options: [parameterOf(each.name)], within: "server" as const }));
+    .map((each) => ({
+      what: `${each.name} of ${name}`,
+      options: [optionNameOf(each.name)],
+      within: "server" as const,
+    }));
   return [...known, ...declared];
 }
 

@@ -6,7 +6,7 @@
  */
 import pg from "pg";
 import type { Symptom } from "../../core/base/symptom.ts";
-import { databaseMonitor, type Meaning, type Request, type Role } from "../lib/database_monitor.ts";
+import { databaseMonitor, type ErrorClass, type Request, type Role } from "../lib/database_monitor.ts";
 import type { Session } from "../lib/database_session.ts";
 
 /** The user and the database that a standard installation has. */
@@ -15,7 +15,7 @@ const DEFAULT = "postgres";
 /** Ends a connection at the password prompt. PostgreSQL does not log that, because psql does the same. */
 class PasswordNeeded extends Error {}
 
-async function ask({ host, port, tls, login, timeoutMs }: Request, session: Session): Promise<Role | undefined> {
+async function connect({ host, port, tls, login, timeoutMs }: Request, session: Session): Promise<Role | undefined> {
   const client = new pg.Client({
     host,
     port,
@@ -84,7 +84,7 @@ const BY_POOLER_MESSAGE: readonly (readonly [Symptom, RegExp])[] = [
   ["answer-wrong", /^no such database|^database .* (?:is disabled|does not exist)/],
 ];
 
-function symptomOf(error: Error & { code?: string }): Meaning | undefined {
+function symptomOf(error: Error & { code?: string }): ErrorClass | undefined {
   const { code = "", message } = error;
   if (error instanceof PasswordNeeded) return "login-refused";
   if (error instanceof pg.DatabaseError) {
@@ -105,6 +105,6 @@ export default databaseMonitor({
   port: 5432,
   socket: "the directory of a Unix socket",
   defaultDatabase: DEFAULT,
-  ask,
+  connect,
   symptomOf,
 });

@@ -53,9 +53,13 @@ function typeWith(versions: ScriptFile, source: string, own: readonly string[]):
     origin: { file },
 
     withOptions(names, keys = []) {
-      const isMeant = (name: string) => nearest(name, keys) === undefined || source.includes(optionVariable(name));
+      const isIntended = (name: string) => nearest(name, keys) === undefined || source.includes(optionVariable(name));
       const free = names.filter((name) => !Object.hasOwn(STATUS_OPTIONS, name) && !keys.includes(name));
-      return typeWith(versions, source, [...new Set(free)].filter((name) => OPTION_NAME.test(name) && isMeant(name)));
+      return typeWith(
+        versions,
+        source,
+        [...new Set(free)].filter((name) => OPTION_NAME.test(name) && isIntended(name)),
+      );
     },
 
     validate: (options) => [...statusProblems(options), ...variableProblems(own)],
@@ -69,8 +73,8 @@ function typeWith(versions: ScriptFile, source: string, own: readonly string[]):
       const used = await versions.usable(context).catch(unknownVerdict);
       if (!("command" in used)) return used;
       const verdict = await checkWith(context, used.command, { variables, program: file, lineOf: firstLine });
-      const isTorn = verdict.status === "error" && await readScript(file).catch(() => "") !== used.found;
-      return isTorn ? unknownVerdict(unusable(`${file} was edited while it ran`, "")) : verdict;
+      const wasEditedMeanwhile = verdict.status === "error" && await readScript(file).catch(() => "") !== used.found;
+      return wasEditedMeanwhile ? unknownVerdict(unusable(`${file} was edited while it ran`, "")) : verdict;
     },
 
     syntaxError: (run) => versions.syntaxError(run),

@@ -52,7 +52,7 @@ const script: MonitorPlugin<ScriptOptions> = {
 };
 
 /** The settings by which a drop-in script (`drop_in.ts`) customizes the check. */
-export interface CheckManner {
+export interface CheckSettings {
   variables?: Readonly<Record<string, string>>;
   /** The program's name in messages. Default: the first word of the command. */
   program?: string;
@@ -63,7 +63,7 @@ export interface CheckManner {
 export async function checkWith(
   { options, signal, exec, name, server, group = "" }: PluginContext<StatusLists>,
   command: readonly string[],
-  { variables, program = command[0]!, lineOf }: CheckManner = {},
+  { variables, program = command[0]!, lineOf }: CheckSettings = {},
 ): Promise<Verdict> {
   const env = { ...variables, BATON_MONITOR: name, BATON_SERVER: server, BATON_GROUP: group };
   try {

@@ -6,7 +6,7 @@
 import { measured } from "../../core/base/durations.ts";
 import type { PluginContext, ResourcePlugin, StopCommands } from "../../core/plugin/contract.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import { assertEndedWell } from "../lib/program_verdict.ts";
+import { assertSucceeded } from "../lib/program_verdict.ts";
 import { scriptEnvironment } from "./environment.ts";
 import { isRelativePath } from "../../core/base/relative_path.ts";
 
@@ -80,6 +80,6 @@ async function runScript(
 ): Promise<void> {
   const command = context.options[which] as [string, ...string[]];
   const result = await context.exec(command, { env });
-  assertEndedWell(which, command[0], result);
+  assertSucceeded(which, command[0], result);
   context.log.info(`${which}: ${command[0]} succeeded after ${measured(result.elapsedMs)}`);
 }

@@ -19,7 +19,7 @@ export interface ServiceMonitorOptions extends ServiceOptions {
 }
 
 /** The window in which restarts by the service manager are counted. */
-const REMEMBERED_MS = 300_000;
+const RESTART_WINDOW_MS = 300_000;
 
 const service: MonitorPlugin<ServiceMonitorOptions> = {
   kind: "monitor",
@@ -52,19 +52,19 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
     const restarts = await recentRestarts(context.state, health.restarts);
     if (health.state === "down") {
       const log = health.work === undefined && await os.serviceLog?.(health.unit ?? options.service, signal);
-      return unwell("error", "service-down", withLogQuote(text, log || ""));
+      return unhealthy("error", "service-down", withLogQuote(text, log || ""));
     }
     if (restarts > options.restarts) {
-      const often = `${restarts} times within ${duration(REMEMBERED_MS)}`;
-      return unwell("error", "service-restarts", `${text}, and was restarted ${often}`);
+      const often = `${restarts} times within ${duration(RESTART_WINDOW_MS)}`;
+      return unhealthy("error", "service-restarts", `${text}, and was restarted ${often}`);
     }
-    return health.state === "changing" ? unwell("warning", "service-down", text) : normal(text);
+    return health.state === "changing" ? unhealthy("warning", "service-down", text) : normal(text);
   },
 };
 
 export default service;
 
-function unwell(status: "error" | "warning", symptom: Symptom, message: string): Verdict {
+function unhealthy(status: "error" | "warning", symptom: Symptom, message: string): Verdict {
   return { status, code: FAULT_CODES.service, symptom, message };
 }
 
@@ -76,7 +76,7 @@ async function recentRestarts(state: PluginState, total: number): Promise<number
   const nowMs = performance.now();
   const known = await state.get() as { total: number; seenMs: number[] } | null;
   const seenMs = known === null || total < known.total ? [] : [
-    ...known.seenMs.filter((atMs) => nowMs - atMs < REMEMBERED_MS),
+    ...known.seenMs.filter((atMs) => nowMs - atMs < RESTART_WINDOW_MS),
     ...Array<number>(Math.min(total - known.total, 100)).fill(nowMs),
   ].slice(-100);
   if (total !== known?.total) await state.set({ total, seenMs });

@@ -101,7 +101,7 @@ function maskedText(unit: string): string {
 
 async function servicePreflight(context: PreflightContext<ServiceOptions>): Promise<Finding[]> {
   const { name, options: { service: unit }, os, signal } = context;
-  const startsAlone = (when: string, command: string) =>
+  const autostartWarning = (when: string, command: string) =>
     doubtful(
       name,
       FAULT_CODES.autostart,
@@ -138,9 +138,9 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
       const others = by.filter((one) => one !== unit && one !== `${unit}.service`);
       const all = [...isEnabled || others.length < by.length || by.length === 0 ? [unit] : [], ...others];
       const command = os.name === "linux" ? `systemctl disable ${all.join(" ")}` : manualStartCommand(all);
-      found.push(startsAlone(others.length > 0 ? `at boot (through ${others.join(", ")})` : "at boot", command));
+      found.push(autostartWarning(others.length > 0 ? `at boot (through ${others.join(", ")})` : "at boot", command));
     }
-    if (afterFailure) found.push(startsAlone("after a failure", noRecoveryCommand(unit)));
+    if (afterFailure) found.push(autostartWarning("after a failure", noRecoveryCommand(unit)));
     const later = (context.above ?? []).map(({ type, options }) =>
       type === "service" && String(options.service).toLowerCase()
     );

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { metadataIn, newReplicaId } from "../../plugins/mirror-disk/metadata.ts";
+import { newReplicaId, parseMetadata } from "../../plugins/mirror-disk/metadata.ts";
 import { resourceFile } from "../../plugins/mirror-disk/resource_file.ts";
 import { lacks, succeeds } from "../needs.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
@@ -41,7 +41,7 @@ Deno.test(
 
       const id = newReplicaId();
       await Deno.writeFile(disks[1]!, new Uint8Array(8 * 2 ** 20));
-      const read = async () => metadataIn((await Deno.readFile(disks[1]!)).slice(-4_096));
+      const read = async () => parseMetadata((await Deno.readFile(disks[1]!)).slice(-4_096));
       const meta = (...args: string[]) => run("drbdmeta", "--force", "-", "v09", disks[1]!, "internal", ...args);
       await meta("create-md", "1");
       await meta("write-dev-uuid", id);

@@ -144,7 +144,7 @@ async function execute(task: MirrorTask, context: SelectedMirror["context"], opt
     keepData: options.boolean("keep-data"),
     overwrite: options.boolean("overwrite"),
     // Without an agent, this is unknown.
-    otherHasAll: () =>
+    peerHasAllWrites: () =>
       AgentClient.find(options).then((agent) => hasAllData(agent, context.group!, other)).catch(() => false),
   };
   announce(await task.will(context, consent), options);

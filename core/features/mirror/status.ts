@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { areApart } from "../../../plugins/mirror-disk/bring_up.ts";
+import { checkSplitBrain } from "../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../plugins/mirror-disk/commands.ts";
-import { judge } from "../../../plugins/mirror-disk/judgement.ts";
+import { assessMirror } from "../../../plugins/mirror-disk/judgement.ts";
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
-import { follow } from "../../../plugins/mirror-disk/progress.ts";
+import { followProgress } from "../../../plugins/mirror-disk/progress.ts";
 import { isResyncing } from "../../../plugins/mirror-disk/state.ts";
 import { localTime } from "../../base/local_time.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
@@ -31,10 +31,10 @@ const PROGRESS_INTERVAL_MS = 5_000;
  */
 export async function showProgress(context: Context, report: (line: string) => void): Promise<string> {
   let reportedMs = -Infinity;
-  await follow(context, (state) => {
+  await followProgress(context, (state) => {
     if (performance.now() - reportedMs < PROGRESS_INTERVAL_MS) return;
     reportedMs = performance.now();
-    const { samePercent, remainingKiB } = judge(state);
+    const { samePercent, remainingKiB } = assessMirror(state);
     report(
       isResyncing(state)
         ? `Synchronizing: ${samePercent} % in sync, ${remainingKiB} KiB remaining.`
@@ -42,13 +42,13 @@ export async function showProgress(context: Context, report: (line: string) => v
     );
   });
   const state = await readState(context);
-  return judge(state, await areApart(context, state)).message;
+  return assessMirror(state, await checkSplitBrain(context, state)).message;
 }
 
 /** Prints the state. `fetchSides` is called only if the replicas are not connected. */
 export async function showStatus(context: Context, options: Options, fetchSides: () => Promise<Side[]>): Promise<void> {
   const state = await readState(context);
-  const judgement = judge(state, await areApart(context, state));
+  const judgement = assessMirror(state, await checkSplitBrain(context, state));
   const { status, own, other, message, remainingKiB, samePercent } = judgement;
   const { name, server, mirror } = context;
   const peer = mirror!.servers.find((each) => each.name !== server)!.name;

@@ -5,7 +5,7 @@
  * @module
  */
 import { basename } from "node:path";
-import { help, type HelperParts } from "../../../plugins/mirror-disk/windows/helper.ts";
+import { type HelperParts, runHelper } from "../../../plugins/mirror-disk/windows/helper.ts";
 import { commonEnvironment } from "../../os/environment.ts";
 import { exec } from "../../os/exec.ts";
 import { programOf } from "../../os/windows/processes.ts";
@@ -27,10 +27,10 @@ export async function main([directory = "", event = "", argument]: readonly stri
     memory: new Map(),
     exec: (command) => exec(command, { signal }),
     isRunning: (pid) => programOf(pid) !== undefined,
-    startApart: async (command) => void await spawn(command, { env: commonEnvironment(), detached: true }),
+    spawnDetached: async (command) => void await spawn(command, { env: commonEnvironment(), detached: true }),
   };
   try {
-    return await help(parts, event, argument);
+    return await runHelper(parts, event, argument);
   } catch (error) {
     printToStderr((error as Error).message);
     return 1;

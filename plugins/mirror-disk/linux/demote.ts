@@ -16,7 +16,7 @@ import type { MirrorHome } from "../../../core/plugin/mirrored.ts";
 import { LEAVING_FILE } from "../metadata.ts";
 import { excludesSecondWriter } from "../exclusive.ts";
 import { isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
-import { leavingTimes } from "../times.ts";
+import { demotionTimes } from "../times.ts";
 import SCRIPT from "./demote.sh" with { type: "text" };
 
 /** When the script uses force, that is, kills the users and fails the suspended writes. */
@@ -35,10 +35,10 @@ type Mode =
 type Mirror = [name: string, options: MirrorDiskOptions, home: Pick<MirrorHome, "folder" | "timing">];
 
 /** The time for the unmount and the demotion, in addition to `patienceMs`. */
-const REST_MS = 6_000;
+const DEMOTE_TIMEOUT_MS = 6_000;
 
 /** Returns the command that unmounts and demotes the mirror. It succeeds if the mirror is not in use. */
-export function wayOut(mirror: Mirror, reason: DeactivationReason): [string, ...string[]] {
+export function demoteCommand(mirror: Mirror, reason: DeactivationReason): [string, ...string[]] {
   const [, options] = mirror;
   const mode = reason !== "emergency-stop" ? "patient" : excludesSecondWriter(options) ? "fenced" : "deadline";
   return ["/bin/sh", "-c", SCRIPT, "baton-mirror", ...argumentsOf(mirror, reason, mode)];
@@ -63,9 +63,9 @@ function argumentsOf(
   reason: DeactivationReason,
   mode: Mode,
 ): string[] {
-  const own = leavingTimes(timing, reason);
-  const { patienceMs, closingMs } = mode === "fenced" ? leavingTimes(timing, "stop") : own;
-  const tenths = [own.patienceMs, closingMs, patienceMs + REST_MS].map((ms) => String(Math.ceil(ms / 100)));
+  const own = demotionTimes(timing, reason);
+  const { patienceMs, closingMs } = mode === "fenced" ? demotionTimes(timing, "stop") : own;
+  const tenths = [own.patienceMs, closingMs, patienceMs + DEMOTE_TIMEOUT_MS].map((ms) => String(Math.ceil(ms / 100)));
   const devices = volumesIn(options).map(({ device }) => device).join(" ");
   return [name, devices, `${directory}/${LEAVING_FILE}`, ...tenths, mode, ...isRaw(options) ? ["raw"] : []];
 }

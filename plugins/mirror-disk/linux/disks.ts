@@ -7,7 +7,7 @@
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { execIfInstalled } from "../commands.ts";
-import { type Metadata, metadataIn } from "../metadata.ts";
+import { type Metadata, parseMetadata } from "../metadata.ts";
 import { isRaw, minorOf } from "../options.ts";
 import { eachVolume, type MirrorContext, type Partition, type VolumeContext } from "../system.ts";
 
@@ -24,7 +24,7 @@ dd if="$1" bs=4096 skip="$block" count=1 iflag=direct 2>/dev/null | od -An -v -t
 export async function readMetadata({ exec, options }: VolumeContext): Promise<Metadata | null | undefined> {
   const where = options.clusterPartition ? [options.clusterPartition, "own"] : [options.dataPartition, "internal"];
   const hex = (await exec(["/bin/sh", "-c", SUPERBLOCK, "baton-metadata", ...where])).stdout.replace(/\s/g, "");
-  return /^[0-9a-f]{192}$/.test(hex) ? metadataIn(Uint8Array.fromHex(hex)) : undefined;
+  return /^[0-9a-f]{192}$/.test(hex) ? parseMetadata(Uint8Array.fromHex(hex)) : undefined;
 }
 
 /** Returns the serial numbers of a partition's underlying disks, and its partition UUID. */
@@ -48,7 +48,7 @@ export async function inspect(context: VolumeContext, path: string): Promise<Par
   const found = await exec(["wipefs", "--no-act", "--noheadings", "--output", "TYPE", path]);
   const tree = await exec(["lsblk", "--noheadings", "--raw", "--output", "NAME,TYPE,MOUNTPOINT", path]);
   const failed = [found, tree].find(({ status }) => status !== 0);
-  if (failed) throw unreadable(path, failed.stderr);
+  if (failed) throw unreadableFault(path, failed.stderr);
   const users = tree.stdout.trim().split("\n").flatMap((line, index) => {
     const [name, type, mountPoint] = line.split(" ");
     if (mountPoint) return [`mounted on ${mountPoint}`];
@@ -66,7 +66,7 @@ export async function inspect(context: VolumeContext, path: string): Promise<Par
 /** Removes all signatures, including DRBD's own. Fails for a partition that is in use. */
 export async function erase(context: VolumeContext): Promise<void> {
   const { dataPartition, clusterPartition } = context.options;
-  await change(context, ["wipefs", "--all", dataPartition, ...clusterPartition ? [clusterPartition] : []]);
+  await execOrThrow(context, ["wipefs", "--all", dataPartition, ...clusterPartition ? [clusterPartition] : []]);
 }
 
 /** Writes the replica ID into new metadata. `create-md` would keep the ID of the previous replica. */
@@ -74,10 +74,10 @@ export async function writeReplicaId(context: VolumeContext, id: string): Promis
   const { options, options: { dataPartition, clusterPartition } } = context;
   const where = clusterPartition ? [clusterPartition, "flex-external"] : [dataPartition, "internal"];
   const format = `v0${(await readMetadata(context))?.version}`;
-  await change(context, ["drbdmeta", String(minorOf(options)), format, ...where, "write-dev-uuid", id]);
+  await execOrThrow(context, ["drbdmeta", String(minorOf(options)), format, ...where, "write-dev-uuid", id]);
 }
 
-async function change({ exec }: VolumeContext, command: [string, ...string[]]): Promise<void> {
+async function execOrThrow({ exec }: VolumeContext, command: [string, ...string[]]): Promise<void> {
   const { status, stderr } = await exec(command);
   if (status === 0) return;
   const message = `${command[0]} exited with status ${status}: ${stderr.trim().slice(0, 300)}`;
@@ -85,7 +85,7 @@ async function change({ exec }: VolumeContext, command: [string, ...string[]]): 
 }
 
 /** Returns the fault for a partition whose content can't be determined. */
-export function unreadable(path: string, stderr = ""): Fault {
+export function unreadableFault(path: string, stderr = ""): Fault {
   const why = stderr.trim().slice(0, 300) || "it can't be read";
   return new Fault(
     FAULT_CODES.mirror,

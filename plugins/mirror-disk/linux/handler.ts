@@ -10,7 +10,7 @@
  *
  * @module
  */
-import { DISK_FAILED_FILE, LEAVING_FILE, TWO_HISTORIES_FILE } from "../metadata.ts";
+import { DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "../metadata.ts";
 
 /** The name of the script in the mirror's directory. */
 export const HANDLER_FILE = "handler";
@@ -33,7 +33,7 @@ folder=\${0%/*}
 case $1 in
   fence-peer) ;;
   split-brain)
-    : >"$folder/${TWO_HISTORIES_FILE}"
+    : >"$folder/${SPLIT_BRAIN_FILE}"
     exit 0
     ;;
   local-io-error)

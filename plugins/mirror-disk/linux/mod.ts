@@ -9,12 +9,12 @@ import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_FILE } from "../../../core/plugin/mirrored.ts";
 import { execIfInstalled } from "../commands.ts";
-import { homeOf, keepFile } from "../folder.ts";
+import { ensureFile, mirrorSettingsOf } from "../folder.ts";
 import { PARTITION_FILE, REPLICA_MARKERS } from "../metadata.ts";
 import { isInside, isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { WRITTEN_BY_BATON } from "../resource_file.ts";
 import { type DrbdSystem, eachVolume, type Installation, type MirrorContext } from "../system.ts";
-import { abandonScript, killUsers, wayOut } from "./demote.ts";
+import { abandonScript, demoteCommand, killUsers } from "./demote.ts";
 import {
   erase,
   format,
@@ -25,7 +25,7 @@ import {
   readMetadata,
   serialsOf,
   sizeKiB,
-  unreadable,
+  unreadableFault,
   writeReplicaId,
 } from "./disks.ts";
 import { ABANDON_FILE, HANDLER, HANDLER_FILE, handlerIn } from "./handler.ts";
@@ -46,7 +46,7 @@ export const LINUX: DrbdSystem = {
     const data = await inspect(context, dataPartition);
     const cluster = clusterPartition === undefined ? undefined : await inspect(context, clusterPartition);
     const metadata = await readMetadata(context);
-    if (metadata === undefined) throw unreadable(clusterPartition ?? dataPartition);
+    if (metadata === undefined) throw unreadableFault(clusterPartition ?? dataPartition);
     return { data, cluster, metadata };
   },
   identify: (context) => serialsOf(context, context.options.dataPartition),
@@ -62,23 +62,23 @@ export const LINUX: DrbdSystem = {
   format,
   mountedAt,
   mount,
-  wayOut: (context, reason) => wayOut([context.name, context.options, homeOf(context)], reason),
-  killUsers: (context) => [killUsers([context.name, context.options, homeOf(context)])],
-  findUsers: ({ options }) =>
+  demoteCommand: (context, reason) => demoteCommand([context.name, context.options, mirrorSettingsOf(context)], reason),
+  killUsers: (context) => [killUsers([context.name, context.options, mirrorSettingsOf(context)])],
+  findUsersHint: ({ options }) =>
     `run fuser -vm ${volumesIn(options).map(({ device }) => device).join(" ")}; also check that multipathd ignores ` +
     "DRBD's devices",
-  lacks,
-  otherUsers: async (context) => [...await otherUsers(context), ...await doubts(context)],
+  missingPrerequisites,
+  otherUsers: async (context) => [...await otherUsers(context), ...await configurationWarnings(context)],
 };
 
-async function doubts({ name, options, files }: MirrorContext): Promise<Finding[]> {
-  const doubt = (message: string, remedy: string) =>
+async function configurationWarnings({ name, options, files }: MirrorContext): Promise<Finding[]> {
+  const warning = (message: string, remedy: string) =>
     doubtful(name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
   const found = [options.dataPartition, options.clusterPartition ?? ""].flat().filter((path) =>
     /^\/dev\/nvme\d/.test(path)
   )
     .map((path) =>
-      doubt(
+      warning(
         `the mirror "${name}" uses ${path}, which may refer to a different volume after the next boot`,
         "use the volume's path under /dev/disk/by-id instead",
       )
@@ -88,17 +88,17 @@ async function doubts({ name, options, files }: MirrorContext): Promise<Finding[
     "every failover fail";
   return [
     ...found,
-    doubt(denied, "run semanage permissive -a drbd_t, or test a failover with: baton drill GROUP --how isolation"),
+    warning(denied, "run semanage permissive -a drbd_t, or test a failover with: baton drill GROUP --how isolation"),
   ];
 }
 
 async function install(context: MirrorContext): Promise<Installation> {
   const { files, exec, name } = context;
   if (await files.stat("/proc/drbd") === null) await exec(["modprobe", "drbd"]);
-  await keepFile(context, HANDLER_FILE, HANDLER);
+  await ensureFile(context, HANDLER_FILE, HANDLER);
   const volumes = volumesIn(context.options);
   if (volumes.length > 1) {
-    await keepFile(context, ABANDON_FILE, abandonScript([name, context.options, homeOf(context)]));
+    await ensureFile(context, ABANDON_FILE, abandonScript([name, context.options, mirrorSettingsOf(context)]));
   }
   await writeRemoval(context);
   const version = /^version: (\d+)/.exec(await files.read("/proc/drbd") ?? "")?.[1];
@@ -112,12 +112,12 @@ async function install(context: MirrorContext): Promise<Installation> {
     path: `${RESOURCE_DIRECTORY}/baton-${name}.res`,
     hostname: (await files.read("/proc/sys/kernel/hostname") ?? (await exec(["uname", "-n"])).stdout).trim(),
     version: Number(version) >= 9 ? 9 : 8,
-    handler: handlerIn(homeOf(context).folder),
+    handler: handlerIn(mirrorSettingsOf(context).folder),
     authenticates: true,
   };
 }
 
-async function lacks(context: MirrorContext): Promise<[string, string][]> {
+async function missingPrerequisites(context: MirrorContext): Promise<[string, string][]> {
   const { options, files, exec } = context;
   const found: [string, string][] = [];
   for (const [program, from] of Object.entries(PROGRAMS)) {
@@ -211,7 +211,7 @@ rm -f "$0"
  * A script that moves marker files over from a removed mirror on the same partition. Its arguments are the new mirror's
  * directory and the names of the markers.
  */
-const TAKE_OVER = `folder=$1
+const ADOPT_MARKERS = `folder=$1
 shift
 for other in "\${folder%/*}"/*; do
   # One that still has its program is not removed.
@@ -229,9 +229,16 @@ done
  * the same partition, so that renaming a mirror does not make a failed disk trusted again.
  */
 export async function writeRemoval(context: PluginContext<MirrorDiskOptions>): Promise<void> {
-  const isNew = await keepFile(context, PARTITION_FILE, String(context.options.dataPartition)) === null;
+  const isNew = await ensureFile(context, PARTITION_FILE, String(context.options.dataPartition)) === null;
   if (isNew) {
-    await context.exec(["/bin/sh", "-c", TAKE_OVER, "baton-marks", homeOf(context).folder, ...REPLICA_MARKERS]);
+    await context.exec([
+      "/bin/sh",
+      "-c",
+      ADOPT_MARKERS,
+      "baton-marks",
+      mirrorSettingsOf(context).folder,
+      ...REPLICA_MARKERS,
+    ]);
   }
-  await keepFile(context, REMOVAL_FILE, REMOVAL);
+  await ensureFile(context, REMOVAL_FILE, REMOVAL);
 }

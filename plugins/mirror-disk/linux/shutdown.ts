@@ -16,7 +16,7 @@
  * @module
  */
 import { execIfInstalled } from "../commands.ts";
-import { homeOf, keepFile } from "../folder.ts";
+import { ensureFile, mirrorSettingsOf } from "../folder.ts";
 import type { MirrorContext } from "../system.ts";
 
 const SCRIPT_FILE = "shutdown";
@@ -49,7 +49,7 @@ export async function installShutdownUnit(context: MirrorContext): Promise<void>
   const { name, options, files, memory, log } = context;
   // An asynchronous mirror delays no write, and should replicate for as long as it can.
   if (options.mode !== "sync" || await files.stat("/run/systemd/system") === null) return;
-  await keepFile(context, SCRIPT_FILE, SHUTDOWN_SCRIPT);
+  await ensureFile(context, SCRIPT_FILE, SHUTDOWN_SCRIPT);
   const unit = `baton-mirror-${name}.service`;
   if (await files.stat(`/run/systemd/transient/${unit}`) !== null) return;
   const properties = [
@@ -60,7 +60,7 @@ export async function installShutdownUnit(context: MirrorContext): Promise<void>
     "After=network.target network-online.target",
     "Before=baton.service",
     "TimeoutStopSec=15",
-    `WorkingDirectory=${homeOf(context).folder}`,
+    `WorkingDirectory=${mirrorSettingsOf(context).folder}`,
     `ExecStop=/bin/sh ./${SCRIPT_FILE} ${name}`,
   ].map((property) => `--property=${property}`);
   const result = await execIfInstalled(context, [

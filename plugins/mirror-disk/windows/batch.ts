@@ -13,7 +13,7 @@ export const HANDLER_BATCH = "handler.cmd";
  * for "path not found" and "access denied". So the helper uses a status that can't occur by accident, and the batch
  * file translates it to 4.
  */
-export const GO_ON = 204;
+export const RESUME_WRITES_STATUS = 204;
 
 /**
  * Returns the handler command for DRBD's resource file. Throws a `RangeError` if the path would not survive Cygwin and
@@ -29,7 +29,11 @@ export function handlerIn(directory: string): string {
 
 /** Returns the text of the handler, which adds its arguments to `command`. */
 export function handlerBatch(command: readonly string[]): string {
-  return batch(`${line(command)} %1 %2`, `if %errorlevel%==${GO_ON} exit 4`, "if %errorlevel%==0 exit 0");
+  return batch(
+    `${line(command)} %1 %2`,
+    `if %errorlevel%==${RESUME_WRITES_STATUS} exit 4`,
+    "if %errorlevel%==0 exit 0",
+  );
 }
 
 /** Returns the text of the script that tears the mirror down on this server, and then deletes itself. */

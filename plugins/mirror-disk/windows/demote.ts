@@ -6,11 +6,11 @@
  */
 import { join } from "node:path";
 import { atMost, delay } from "../../../core/base/deadline.ts";
-import { readState, type Running } from "../commands.ts";
+import { type CommandContext, readState } from "../commands.ts";
 import { LEAVING_FILE, volumeFile } from "../metadata.ts";
 
 /** A mirror and its directory. */
-export interface Mirror extends Running {
+export interface Mirror extends CommandContext {
   directory: string;
 }
 
@@ -20,7 +20,7 @@ interface Volume {
 }
 
 /** The first volume, the other volumes (`more`), and the result of `demotionTimes`. */
-interface LeavingPlan extends Volume {
+interface DemotionPlan extends Volume {
   more?: Volume[];
   patienceMs: number;
   closingMs: number;
@@ -29,13 +29,13 @@ interface LeavingPlan extends Volume {
 
 const POLL_INTERVAL_MS = 100;
 /** The time for the demotion, in addition to `patienceMs`. Windows has to eject the disk. */
-const REST_MS = 30_000;
+const DEMOTE_TIMEOUT_MS = 30_000;
 
 /** The states of a disk that gets no more writes, and is not closed yet. */
 const CLOSING: readonly (string | undefined)[] = ["Failed", "Detaching"];
 
 /** Unmounts and demotes. Succeeds if the mirror is not in use, and throws if the data is still in use. */
-export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
+export async function unmountAndDemote(mirror: Mirror, plan: DemotionPlan): Promise<void> {
   const { directory, signal } = mirror;
   const startedMs = performance.now();
   for (const { name } of await Array.fromAsync(Deno.readDir(directory)).catch(() => [])) {
@@ -43,19 +43,19 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
     if (name.startsWith("asked.")) await Deno.writeTextFile(join(directory, `no.${name.slice(6)}`), "").catch(() => {});
   }
   let demoting: Promise<string> | undefined;
-  let [gaveUp, refusal] = [false, "the command did not finish"];
+  let [isForced, refusal] = [false, "the command did not finish"];
   let state = await readState(mirror);
   for (; state?.role === "Primary"; state = await readState(mirror)) {
     const overMs = performance.now() - startedMs - plan.patienceMs;
-    if (overMs > REST_MS) throw new Error(`DRBD could not switch to the secondary role (${refusal})`);
-    const held = state.suspended.length > 0;
+    if (overMs > DEMOTE_TIMEOUT_MS) throw new Error(`DRBD could not switch to the secondary role (${refusal})`);
+    const isSuspended = state.suspended.length > 0;
     // DRBD may not have noticed yet that the peer is lost. A graceful stop waits for a slow disk.
-    if (held ? plan.emergency || overMs >= 0 : plan.emergency && overMs >= 0 && demoting && !gaveUp) {
-      await giveUp(mirror, plan);
-      gaveUp = true;
+    if (isSuspended ? plan.emergency || overMs >= 0 : plan.emergency && overMs >= 0 && demoting && !isForced) {
+      await failPendingWrites(mirror, plan);
+      isForced = true;
     }
     // Runs concurrently with this loop, because it can't be interrupted while it waits for a write.
-    demoting ??= demote(mirror, plan);
+    demoting ??= tryDemote(mirror, plan);
     if (!await atMost(POLL_INTERVAL_MS, demoting)) continue;
     [refusal, demoting] = [await demoting, undefined];
     if (refusal !== "") await delay(POLL_INTERVAL_MS, signal);
@@ -67,7 +67,7 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
 }
 
 /** Makes one attempt to unmount and demote. Returns the error message of Windows or DRBD, or an empty string. */
-async function demote(mirror: Mirror, plan: LeavingPlan): Promise<string> {
+async function tryDemote(mirror: Mirror, plan: DemotionPlan): Promise<string> {
   const { name, exec } = mirror;
   for (const mountPoint of await mounted(mirror, plan)) {
     const { status, stdout } = await exec(["mountvol.exe", mountPoint, "/P"]);
@@ -81,7 +81,7 @@ async function demote(mirror: Mirror, plan: LeavingPlan): Promise<string> {
  * Returns the mount points at which the mirror is mounted, in reverse order. A drive letter may belong to another
  * volume, if that is why the mount failed.
  */
-async function mounted({ directory, files, exec }: Mirror, plan: LeavingPlan): Promise<string[]> {
+async function mounted({ directory, files, exec }: Mirror, plan: DemotionPlan): Promise<string[]> {
   const found: string[] = [];
   for (const [volume, { mountPoint }] of [plan, ...plan.more ?? []].entries()) {
     const there = (await exec(["mountvol.exe", mountPoint, "/L"])).stdout.trim();
@@ -91,7 +91,7 @@ async function mounted({ directory, files, exec }: Mirror, plan: LeavingPlan): P
 }
 
 /** Fails the pending writes. They are resumed only once they can reach neither disk. */
-async function giveUp(mirror: Mirror, { minor, more = [], closingMs }: LeavingPlan): Promise<void> {
+async function failPendingWrites(mirror: Mirror, { minor, more = [], closingMs }: DemotionPlan): Promise<void> {
   const { name, directory, exec, signal } = mirror;
   await Deno.writeTextFile(join(directory, LEAVING_FILE), "").catch(() => {});
   const minors = [minor, ...more.map(({ minor }) => minor)].map(String);

@@ -9,35 +9,38 @@ import { dirname, join } from "node:path";
 import { delay } from "../../../core/base/deadline.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { readState } from "../commands.ts";
-import { DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, REPLICA_MARKERS, TWO_HISTORIES_FILE } from "../metadata.ts";
+import { DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, REPLICA_MARKERS, SPLIT_BRAIN_FILE } from "../metadata.ts";
 import { isOurs } from "../resource_file.ts";
-import { GO_ON, HANDLER_BATCH } from "./batch.ts";
-import { leave, type Mirror } from "./demote.ts";
+import { HANDLER_BATCH, RESUME_WRITES_STATUS } from "./batch.ts";
+import { type Mirror, unmountAndDemote } from "./demote.ts";
 
 /** A mirror, and access to the processes of its server. */
 export interface HelperParts extends Mirror {
   isRunning(pid: number): boolean;
   /** Starts a program that outlives this one. */
-  startApart(command: [string, ...string[]]): Promise<void>;
+  spawnDetached(command: [string, ...string[]]): Promise<void>;
 }
 
 /** The interval between polls for the agent's response. */
 const POLL_INTERVAL_MS = 20;
 
 /** Handles an event of DRBD or a task of the agent. Returns the exit status, and throws if it fails. */
-export async function help(parts: HelperParts, event: string, argument = ""): Promise<number> {
+export async function runHelper(parts: HelperParts, event: string, argument = ""): Promise<number> {
   const { files, directory } = parts;
-  if (event === "fence-peer") return await mayGoOn(parts, 1_000 * Number(argument)) ? GO_ON : 1;
-  if (event === "leave") await leave(parts, JSON.parse(argument));
+  if (event === "fence-peer") return await mayResumeWrites(parts, 1_000 * Number(argument)) ? RESUME_WRITES_STATUS : 1;
+  if (event === "leave") await unmountAndDemote(parts, JSON.parse(argument));
   else if (event === "remove") await remove(parts, argument);
-  else if (event === "adopt-marks") await adoptMarks(parts);
-  else if (event === "local-io-error") await disqualify(parts);
+  else if (event === "adopt-marks") await adoptMarkers(parts);
+  else if (event === "local-io-error") await markDiskFailed(parts);
   // The agent watches the directory, and reads the state at once when anything in it changes.
-  else await files.write(join(directory, event === "split-brain" ? TWO_HISTORIES_FILE : "news"), "");
+  else await files.write(join(directory, event === "split-brain" ? SPLIT_BRAIN_FILE : "news"), "");
   return 0;
 }
 
-async function mayGoOn({ files, directory, signal, isRunning }: HelperParts, withinMs: number): Promise<boolean> {
+async function mayResumeWrites(
+  { files, directory, signal, isRunning }: HelperParts,
+  withinMs: number,
+): Promise<boolean> {
   const id = crypto.randomUUID();
   const file = (word: string) => join(directory, `${word}.${id}`);
   await Deno.writeTextFile(file("asked"), "");
@@ -57,7 +60,7 @@ async function mayGoOn({ files, directory, signal, isRunning }: HelperParts, wit
   }
 }
 
-async function disqualify({ files, directory, name, startApart }: HelperParts): Promise<void> {
+async function markDiskFailed({ files, directory, name, spawnDetached }: HelperParts): Promise<void> {
   if (await files.stat(join(directory, LEAVING_FILE))) return;
   try {
     using mark = await Deno.create(join(directory, DISK_FAILED_FILE));
@@ -65,7 +68,7 @@ async function disqualify({ files, directory, name, startApart }: HelperParts): 
   } finally {
     // Disconnect, so that the peer suspends its writes. Detached, because DRBD can't disconnect before this handler
     // exits.
-    await startApart(["drbdadm", "disconnect", "--force", name]);
+    await spawnDetached(["drbdadm", "disconnect", "--force", name]);
   }
 }
 
@@ -87,7 +90,7 @@ async function remove(parts: HelperParts, path: string): Promise<void> {
  * Moves the marker files over from a removed mirror on the same partition, so that renaming a mirror does not make a
  * failed disk trusted again.
  */
-async function adoptMarks({ files, directory }: HelperParts): Promise<void> {
+async function adoptMarkers({ files, directory }: HelperParts): Promise<void> {
   const partition = await files.read(join(directory, PARTITION_FILE));
   for await (const { name, isDirectory } of Deno.readDir(dirname(directory))) {
     const other = join(dirname(directory), name);

@@ -17,7 +17,7 @@ import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { mountAt } from "../../lib/mounted.ts";
 import { execIfInstalled } from "../commands.ts";
-import { homeOf, keepFile } from "../folder.ts";
+import { ensureFile, mirrorSettingsOf } from "../folder.ts";
 import { PARTITION_FILE, volumeFile } from "../metadata.ts";
 import { minorOf, volumesIn } from "../options.ts";
 import {
@@ -28,7 +28,7 @@ import {
   type Partition,
   type VolumeContext,
 } from "../system.ts";
-import { leavingTimes } from "../times.ts";
+import { demotionTimes } from "../times.ts";
 import { HANDLER_BATCH, handlerBatch, handlerIn, removalBatch } from "./batch.ts";
 
 const HELPER_SERVICE = "windrbdumhelper";
@@ -74,8 +74,8 @@ export const WINDOWS: DrbdSystem = {
   format,
   mountedAt,
   mount,
-  wayOut(context, reason) {
-    const times = leavingTimes(homeOf(context).timing, reason);
+  demoteCommand(context, reason) {
+    const times = demotionTimes(mirrorSettingsOf(context).timing, reason);
     const [first, ...more] = volumesIn(context.options).map((one) => ({
       minor: minorOf(one),
       mountPoint: one.mountPoint,
@@ -85,29 +85,29 @@ export const WINDOWS: DrbdSystem = {
   },
   // An unmount closes the open handles.
   killUsers: () => [],
-  findUsers: ({ options }) => `search the open handles for "${options.mountPoint}" in Windows Resource Monitor`,
-  lacks,
-  otherUsers: (context) => Promise.resolve(doubts(context)),
+  findUsersHint: ({ options }) => `search the open handles for "${options.mountPoint}" in Windows Resource Monitor`,
+  missingPrerequisites,
+  otherUsers: (context) => Promise.resolve(configurationWarnings(context)),
 };
 
-function doubts(context: MirrorContext): Finding[] {
-  const doubt = (message: string, remedy: string) =>
+function configurationWarnings(context: MirrorContext): Finding[] {
+  const warning = (message: string, remedy: string) =>
     doubtful(context.name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
-  const untried = doubt(
+  const untested = warning(
     `the mirror "${context.name}" uses WinDRBD. Baton's support for WinDRBD is based on documentation, ` +
       "and has never been run with the real driver",
     "test each failure listed in docs/mirror.md before you store important data",
   );
-  const hurried = doubt(
+  const slowEject = warning(
     "Windows may need ten seconds to eject the mirror disk, so after a loss of quorum this server may fail to " +
       "release the disk in time, and have to power itself off",
     "set timing: { detection: 30s } or more",
   );
-  return homeOf(context).timing.detectionMs < 30_000 ? [untried, hurried] : [untried];
+  return mirrorSettingsOf(context).timing.detectionMs < 30_000 ? [untested, slowEject] : [untested];
 }
 
 function helper(context: MirrorContext, ...args: string[]): [string, ...string[]] {
-  return ownCommand([WINDRBD_COMMAND, homeOf(context).folder, ...args]);
+  return ownCommand([WINDRBD_COMMAND, mirrorSettingsOf(context).folder, ...args]);
 }
 
 async function install(context: MirrorContext): Promise<Installation> {
@@ -115,11 +115,11 @@ async function install(context: MirrorContext): Promise<Installation> {
   const root = memory.get(ROOT) ?? await rootDirectory(context);
   memory.set(ROOT, root);
   const path = `${root}\\etc\\drbd.d\\baton-${name}.res`;
-  const handler = handlerIn(homeOf(context).folder);
-  await keepFile(context, HANDLER_BATCH, handlerBatch(helper(context)));
-  const isNew = await keepFile(context, PARTITION_FILE, String(options.dataPartition)) === null;
+  const handler = handlerIn(mirrorSettingsOf(context).folder);
+  await ensureFile(context, HANDLER_BATCH, handlerBatch(helper(context)));
+  const isNew = await ensureFile(context, PARTITION_FILE, String(options.dataPartition)) === null;
   if (isNew) await exec(helper(context, "adopt-marks"));
-  await keepFile(context, REMOVAL_BATCH, removalBatch(helper(context, "remove", path)));
+  await ensureFile(context, REMOVAL_BATCH, removalBatch(helper(context, "remove", path)));
   const partitions = await Promise.all(eachVolume(context).map(backingOf));
   return { path, hostname: os.hostname(), version: 9, handler, authenticates: false, partitions };
 }
@@ -132,12 +132,12 @@ async function backingOf(context: VolumeContext): Promise<string> {
   const { options: { dataPartition, mountPoint }, files } = context;
   if (dataPartition !== mountPoint) return dataPartition;
   const file = `backing.${dataPartition[0]}`;
-  const noted = await files.read(`${homeOf(context).folder}/${file}`);
+  const noted = await files.read(`${mirrorSettingsOf(context).folder}/${file}`);
   if (noted) return noted;
   const [found, mirror] = [await volumeNamed(context, dataPartition), await volumeNamed(context, diskOf(context))];
   const guid = found?.name === mirror?.name ? undefined : /\{(.*)\}/.exec(found?.name ?? "")?.[1];
   // A preflight may run before the mirror's directory exists.
-  if (guid !== undefined && await files.stat(homeOf(context).folder)) await keepFile(context, file, guid);
+  if (guid !== undefined && await files.stat(mirrorSettingsOf(context).folder)) await ensureFile(context, file, guid);
   return guid ?? dataPartition;
 }
 
@@ -159,7 +159,7 @@ async function isInstalled(context: MirrorContext): Promise<boolean> {
   return /^WINDRBD_VERSION=.*\d/m.test((await execIfInstalled(context, ["drbdadm", "--version"]))?.stdout ?? "");
 }
 
-async function lacks(context: MirrorContext): Promise<[string, string][]> {
+async function missingPrerequisites(context: MirrorContext): Promise<[string, string][]> {
   const { os, options, signal } = context;
   if (!await isInstalled(context)) {
     return [[`the mirror "${context.name}" needs WinDRBD, which is not installed on this server`, INSTALL]];
@@ -188,7 +188,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
 // A promoted mirror appears as a disk on Windows. The functions below handle the volume on that disk.
 
 /** The number of polls, and the interval between them, within which Windows detects a new disk. */
-const APPEARS = { polls: 120, intervalMs: 250 } as const;
+const DISK_DETECTION = { polls: 120, intervalMs: 250 } as const;
 
 /** Returns a volume by any of its names, or undefined if it is not here. */
 async function volumeNamed({ os, signal }: MirrorContext, name: string): Promise<BlockDevice | undefined> {
@@ -203,7 +203,7 @@ async function volumeNamed({ os, signal }: MirrorContext, name: string): Promise
 /** Gives the disk one partition with an empty file system. */
 async function format(context: VolumeContext): Promise<void> {
   const { os, options, signal } = context;
-  await onceThere(signal, () => os.volumes!.format!(diskOf(context), options.fileSystem, signal));
+  await whenDiskAppears(signal, () => os.volumes!.format!(diskOf(context), options.fileSystem, signal));
 }
 
 /** Returns where the volume is mounted, or undefined. */
@@ -218,13 +218,13 @@ async function mountedAt(context: VolumeContext): Promise<string | undefined> {
 async function mount(context: VolumeContext): Promise<void> {
   const { options: { mountPoint, fsck, fileSystem }, signal, log } = context;
   const volumes = context.os.volumes!;
-  const volume = (await onceThere(signal, async () => {
+  const volume = (await whenDiskAppears(signal, async () => {
     const found = await volumes.find(diskOf(context), signal);
     if (!found?.offline) return found;
     await volumes.online!(diskOf(context), signal);
     return await volumes.find(diskOf(context), signal);
   }))!;
-  await keepFile(context, volumeFile(context.options.volume), volume.name);
+  await ensureFile(context, volumeFile(context.options.volume), volume.name);
   if (mountAt(await volumes.mountsOf(volume, signal), mountPoint)) return;
   if (context.options.dataPartition === mountPoint) {
     const backing = await volumeNamed(context, await backingOf(context));
@@ -245,13 +245,13 @@ function diskOf({ options }: VolumeContext): string {
   return `DISK=WinDRBD${minorOf(options)}`;
 }
 
-async function onceThere<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+async function whenDiskAppears<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   for (let polls = 1;; polls++) {
     try {
       return await work();
     } catch (thrown) {
-      if (!isAbsent(thrown) || polls === APPEARS.polls) throw thrown;
-      await delay(APPEARS.intervalMs, signal);
+      if (!isAbsent(thrown) || polls === DISK_DETECTION.polls) throw thrown;
+      await delay(DISK_DETECTION.intervalMs, signal);
     }
   }
 }

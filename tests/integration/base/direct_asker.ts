@@ -7,7 +7,7 @@ import { directFetch } from "../../../core/base/direct_request.ts";
 import { askAgent } from "../../../core/cli/agent_client.ts";
 import { requestHttp } from "../../../core/plugin/http.ts";
 import { postJson } from "../../../plugins/etcd/request.ts";
-import { askHttp } from "../../../plugins/http/probe.ts";
+import { sendProbe } from "../../../plugins/http/probe.ts";
 import { askDirectly } from "../../../sandbox/demo/ask_directly.ts";
 
 const [url = "", secure = ""] = Deno.args;
@@ -15,7 +15,7 @@ const signal = AbortSignal.timeout(20_000);
 const ways: Record<string, () => Promise<unknown>> = {
   agent: async () => (await askAgent(url, { method: "POST", body: "x", timeoutMs: 5_000 })).text,
   plugin: async () => (await requestHttp(url, {}, signal)).text,
-  tieBreaker: async () => (await askHttp({ url, method: "GET", contains: "yes" }, signal)).found,
+  tieBreaker: async () => (await sendProbe({ url, method: "GET", contains: "yes" }, signal)).found,
   etcd: async () => (await postJson({ url, body: {}, tls: {} }, 5_000, signal)).text,
   metadata: () => askImds(url, "/", { method: "GET", headers: {}, signal }),
   channel: async () => {

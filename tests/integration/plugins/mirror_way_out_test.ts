@@ -8,7 +8,7 @@ import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
 import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
-import { killUsers, wayOut } from "../../../plugins/mirror-disk/linux/demote.ts";
+import { demoteCommand, killUsers } from "../../../plugins/mirror-disk/linux/demote.ts";
 import { SHUTDOWN_SCRIPT } from "../../../plugins/mirror-disk/linux/shutdown.ts";
 
 /** A server that uses the data of a mirror. */
@@ -50,7 +50,7 @@ ${does}
     const home = { folder: this.directory, timing: TIMING_PRESETS.standard };
     const options = parseOptions(MIRROR_DISK_OPTIONS, this.options, { baseDir: "/" }).values as unknown;
     const mirror: Parameters<typeof killUsers>[0] = ["md", options as MirrorDiskOptions, home];
-    const [shell, flag, script, ...args] = reason === "kill" ? killUsers(mirror) : wayOut(mirror, reason);
+    const [shell, flag, script, ...args] = reason === "kill" ? killUsers(mirror) : demoteCommand(mirror, reason);
     const played = script!.replaceAll("/proc/self/mounts", `"${this.directory}/mounts"`)
       .replaceAll("/proc/drbd", `"${this.directory}/drbd"`);
     const { code } = await new Deno.Command(shell, {

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { persist, persistUntilSeen } from "../../../plugins/lib/retry.ts";
+import { retryUntilDeadline, retryUntilVisible } from "../../../plugins/lib/retry.ts";
 import eip from "../../../plugins/aws-eip/resource.ts";
 import secondary from "../../../plugins/aws-secondary-ip/resource.ts";
 import vip from "../../../plugins/aws-vip/resource.ts";
@@ -116,7 +116,7 @@ Deno.test("aws-eip: an operator's stop continues until EC2 has removed the addre
 Deno.test("delays between attempts grow, and end with the signal", async () => {
   const times: number[] = [];
   const { signal } = new AbortController();
-  await persist("it", { signal, log }, () => {
+  await retryUntilDeadline("it", { signal, log }, () => {
     times.push(performance.now());
     return times.length < 5 ? Promise.reject(uncertain("not yet")) : Promise.resolve();
   });
@@ -124,7 +124,11 @@ Deno.test("delays between attempts grow, and end with the signal", async () => {
   // At least half of 200, 400, 800 and 1,600 ms. The upper bound depends on the machine.
   for (const [index, ms] of gaps.entries()) assert.ok(ms >= 0.5 * 200 * 2 ** index - 2, gaps.join());
   await assert.rejects(
-    persist("the thing", { signal: AbortSignal.timeout(50), log }, () => Promise.reject(uncertain("not yet"))),
+    retryUntilDeadline(
+      "the thing",
+      { signal: AbortSignal.timeout(50), log },
+      () => Promise.reject(uncertain("not yet")),
+    ),
     /not yet \(Baton retried the thing until the timeout\)/,
   );
 });
@@ -132,9 +136,12 @@ Deno.test("delays between attempts grow, and end with the signal", async () => {
 Deno.test("a bug in Baton is never retried, and a failed read does not repeat the change", async () => {
   const { signal } = new AbortController();
   let calls = 0;
-  await assert.rejects(persist("it", { signal, log }, () => Promise.reject(new TypeError(`mistake ${++calls}`))), /1/);
+  await assert.rejects(
+    retryUntilDeadline("it", { signal, log }, () => Promise.reject(new TypeError(`mistake ${++calls}`))),
+    /1/,
+  );
   let [changes, reads] = [0, 0];
-  await persistUntilSeen(
+  await retryUntilVisible(
     "it",
     { signal, log },
     () => Promise.resolve(void changes++),

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { activateContext } from "../../../core/plugin/context.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import awsVip from "../../../plugins/aws-vip/resource.ts";
-import { readVipTables, rememberedTables } from "../../../plugins/aws-vip/tables.ts";
+import { cachedTables, readVipTables } from "../../../plugins/aws-vip/tables.ts";
 import { createBench, ENI, type TestBench, VIP, VPC } from "../../conformance/bench.ts";
 
 const OPTIONS: AwsVipOptions = { ip: VIP, vpc: VPC, eni: ENI };
@@ -47,7 +47,7 @@ Deno.test("a listed table without the route is not remembered, and nothing is wr
   const asking = { memory, signal };
   const read = await readVipTables(bench.ec2, route, asking);
   assert.deepEqual(read.map(({ id }) => id), ["rtb-1", "rtb-other", "rtb-none"]);
-  assert.deepEqual(rememberedTables(route, memory).map(({ id }) => id), ["rtb-1"]);
+  assert.deepEqual(cachedTables(route, memory).map(({ id }) => id), ["rtb-1"]);
   const written: string[] = [];
   const replaceRoute = bench.ec2.replaceRoute.bind(bench.ec2);
   bench.ec2.replaceRoute = (change, options) => {

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
-import { GO_ON } from "../../../plugins/mirror-disk/windows/batch.ts";
-import { help, type HelperParts } from "../../../plugins/mirror-disk/windows/helper.ts";
+import { RESUME_WRITES_STATUS } from "../../../plugins/mirror-disk/windows/batch.ts";
+import { type HelperParts, runHelper } from "../../../plugins/mirror-disk/windows/helper.ts";
 import { until } from "../../lab/commands.ts";
 import { Played } from "../../unit/plugins/drbd/played.ts";
 import { masked, rejectionOf } from "../messages.ts";
@@ -25,13 +25,13 @@ async function mirror() {
     ...{ name: "md", directory, signal, files: filesOf(signal), memory: new Map() },
     exec: (command) => server.context().exec(command),
     isRunning: (pid) => pid === Deno.pid,
-    startApart: (command) => Promise.resolve(void server.did.push(command.join(" "))),
+    spawnDetached: (command) => Promise.resolve(void server.did.push(command.join(" "))),
   };
   return {
     ...{ server, parts, folder: directory, root },
     marks: () => [...Deno.readDirSync(directory)].map(({ name }) => name).sort(),
     leave: (emergency: boolean, patienceMs = 60_000) =>
-      help(parts, "leave", JSON.stringify({ minor: 0, mountPoint: "D:", patienceMs, closingMs: 200, emergency })),
+      runHelper(parts, "leave", JSON.stringify({ minor: 0, mountPoint: "D:", patienceMs, closingMs: 200, emergency })),
     [Symbol.asyncDispose]: () => Deno.remove(root, { recursive: true }),
   };
 }
@@ -40,15 +40,15 @@ Deno.test("windrbd: writes resume after an approval, but not without an agent, a
   await using one = await mirror();
   const questions = new ResumeRequests(one.folder);
   const asked = async (answer: (ids: string[]) => Promise<unknown>) => {
-    const status = help(one.parts, "fence-peer", "600");
+    const status = runHelper(one.parts, "fence-peer", "600");
     await until(60_000, async () => (await questions.pending()).length > 0);
     await answer(await questions.pending());
     return await status;
   };
-  assert.equal(await help(one.parts, "fence-peer", "600"), 1);
+  assert.equal(await runHelper(one.parts, "fence-peer", "600"), 1);
   await questions.open();
-  assert.equal(await help(one.parts, "fence-peer", "0.05"), 1);
-  assert.equal(await asked((ids) => questions.allow(ids, 60_000, signal)), GO_ON);
+  assert.equal(await runHelper(one.parts, "fence-peer", "0.05"), 1);
+  assert.equal(await asked((ids) => questions.allow(ids, 60_000, signal)), RESUME_WRITES_STATUS);
   assert.equal(await asked(() => one.leave(false)), 1);
   assert.equal(await asked(() => Deno.writeTextFile(`${one.folder}/agent`, String(Deno.pid + 1))), 1);
   assert.deepEqual(one.marks(), ["agent"]);
@@ -57,10 +57,12 @@ Deno.test("windrbd: writes resume after an approval, but not without an agent, a
 Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has detached it", async () => {
   await using one = await mirror();
   await Deno.writeTextFile(`${one.folder}/leaving`, "");
-  await help(one.parts, "local-io-error");
+  await runHelper(one.parts, "local-io-error");
   await one.leave(false);
   assert.deepEqual([one.marks(), one.server.did], [[], []]);
-  for (const event of ["local-io-error", "split-brain", "unfence-peer"]) assert.equal(await help(one.parts, event), 0);
+  for (const event of ["local-io-error", "split-brain", "unfence-peer"]) {
+    assert.equal(await runHelper(one.parts, event), 0);
+  }
   assert.deepEqual([one.marks(), one.server.did], [["disk-failed", "news", "two-histories"], [
     "drbdadm disconnect --force md",
   ]]);
@@ -126,14 +128,14 @@ Deno.test("windrbd: only an unused mirror of this agent is removed, and its mark
   await using one = await mirror();
   const file = `${one.root}/baton-md.res`;
   await Deno.writeTextFile(file, `${WRITTEN_BY_BATON}\n"/elsewhere/handler.cmd fence-peer"`);
-  await help(one.parts, "remove", file);
+  await runHelper(one.parts, "remove", file);
   await Deno.writeTextFile(file, `"${one.folder}/handler.cmd fence-peer"`, { append: true });
   one.server.becomes({ role: "Primary" });
-  await wording(t, masked(await rejectionOf(help(one.parts, "remove", file))));
+  await wording(t, masked(await rejectionOf(runHelper(one.parts, "remove", file))));
   one.server.becomes({ role: "Secondary" });
-  await wording(t, masked(await rejectionOf(help(one.parts, "remove", file))));
+  await wording(t, masked(await rejectionOf(runHelper(one.parts, "remove", file))));
   one.server.does["drbdsetup down md"] = () => void (one.server.state = undefined);
-  await help(one.parts, "remove", file);
+  await runHelper(one.parts, "remove", file);
   await assert.rejects(Deno.stat(file), Deno.errors.NotFound);
   const directories = {
     md: ["F:"],
@@ -145,6 +147,6 @@ Deno.test("windrbd: only an unused mirror of this agent is removed, and its mark
     await Deno.mkdir(`${one.root}/${name}`, { recursive: true });
     for (const mark of ["partition", ...marks]) await Deno.writeTextFile(`${one.root}/${name}/${mark}`, partition!);
   }
-  await help(one.parts, "adopt-marks");
+  await runHelper(one.parts, "adopt-marks");
   assert.deepEqual(one.marks(), ["disk-failed", "partition"]);
 });

@@ -3,7 +3,7 @@ import { isDenied, MAX_PROBE_INTERVAL_MS, WriteProbe } from "../../../core/agent
 import { Fault } from "../../../core/base/fault.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import type { PluginContext, WitnessPlugin, WitnessRecordText } from "../../../core/plugin/contract.ts";
-import { refusal } from "../../../plugins/etcd/fault.ts";
+import { refusalFault } from "../../../plugins/etcd/fault.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
@@ -84,7 +84,8 @@ probeTest("a missing permission is no failure, unless votes are denied too", asy
   assert.deepEqual(await probed(), ["write-untested"]);
   store.voteDenied = true;
   assert.deepEqual(await probed(), ["write"]);
-  const etcd = (status: number, code: number) => refusal("etcd", "put", { status, text: JSON.stringify({ code }) });
+  const etcd = (status: number, code: number) =>
+    refusalFault("etcd", "put", { status, text: JSON.stringify({ code }) });
   assert.deepEqual([etcd(403, 7), etcd(429, 8)].map(isDenied), [true, false]);
 });
 

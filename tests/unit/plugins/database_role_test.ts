@@ -32,7 +32,7 @@ for (
       socket: "",
       defaultDatabase: "",
       symptomOf: ({ message }) => message === "read-only" ? undefined : message as Symptom,
-      ask({ login }) {
+      connect({ login }) {
         if (answer === "read-only" && !login?.query) return Promise.resolve("replica");
         return answer === "primary" || answer === "replica"
           ? Promise.resolve(answer)

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
-import { noAnswer, notSent, refusal } from "../../../plugins/etcd/fault.ts";
+import { noResponseFault, notSent, refusalFault } from "../../../plugins/etcd/fault.ts";
 import etcd, { type EtcdOptions } from "../../../plugins/etcd/witness.ts";
 
 const WHERE = "http://etcd1:2379";
@@ -28,7 +28,7 @@ Deno.test("each refusal is classified and has a remedy", () => {
     [{ status: 400, text: "" }, {}, /etcd 3\.4/],
   ];
   for (const [response, { uncertain = true, token = false, elsewhere = false }, remedy] of cases) {
-    const fault = refusal(WHERE, "the write of /baton/c/g", response);
+    const fault = refusalFault(WHERE, "the write of /baton/c/g", response);
     assert.deepEqual([fault.uncertain, fault.token, fault.elsewhere], [uncertain, token, elsewhere], fault.message);
     assert.match(fault.remedy, remedy);
     assert.match(fault.message, /^the write of \/baton\/c\/g was refused by http:\/\/etcd1:2379: .+ \(HTTP \d+/);
@@ -36,7 +36,7 @@ Deno.test("each refusal is classified and has a remedy", () => {
 });
 
 Deno.test("a refusal of any length is one short line", () => {
-  const fault = refusal(WHERE, "the read", { status: 500, text: `${"x".repeat(5_000)}\n${"y".repeat(5_000)}` });
+  const fault = refusalFault(WHERE, "the read", { status: 500, text: `${"x".repeat(5_000)}\n${"y".repeat(5_000)}` });
   assert.ok(fault.message.length < 400 && !fault.message.includes("\n"));
 });
 
@@ -48,9 +48,9 @@ Deno.test("a write is retried on another endpoint only if it can't have been sen
     false,
     false,
   ]);
-  assert.equal(notSent(refusal(WHERE, "the write", answer(503, 14, "etcdserver: leader changed"))), false);
+  assert.equal(notSent(refusalFault(WHERE, "the write", answer(503, 14, "etcdserver: leader changed"))), false);
   for (const error of [refused, reset, new DOMException("no answer within 5 ms", "TimeoutError")]) {
-    const fault = noAnswer(WHERE, "the write", error);
+    const fault = noResponseFault(WHERE, "the write", error);
     assert.ok(fault.uncertain && fault.message.includes(WHERE));
   }
 });

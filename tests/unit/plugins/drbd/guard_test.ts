@@ -31,10 +31,14 @@ Deno.test("guard: a used replica of either format is kept, without any marker fi
     const server = stopped({ superblock: superblock(version, USED) });
     await refuses(server, {}, new RegExp(`mirror replica.* DRBD ${version}`));
     await refuses(server, { overwrite: true }, /only copy .*latest writes/);
-    await refuses(server, { otherHasAll: known }, /already contains a mirror replica/);
-    await refuses(server, { keepData: true, overwrite: true, otherHasAll: known }, /already contains a mirror replica/);
+    await refuses(server, { peerHasAllWrites: known }, /already contains a mirror replica/);
+    await refuses(
+      server,
+      { keepData: true, overwrite: true, peerHasAllWrites: known },
+      /already contains a mirror replica/,
+    );
     assert.match(
-      await MIRROR_TASKS.create.will(server.context(), { overwrite: true, otherHasAll: known }),
+      await MIRROR_TASKS.create.will(server.context(), { overwrite: true, peerHasAllWrites: known }),
       /WILL BE LOST/,
     );
   }

@@ -3,7 +3,7 @@ import { Fault, FAULT_CODES } from "../../../../core/base/fault.ts";
 import type { PreflightContext } from "../../../../core/plugin/contract.ts";
 import type { MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.ts";
 import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
-import { volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { volumeIdentityOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { Played } from "./played.ts";
 import { wordingOf } from "../../../wording.ts";
 
@@ -34,7 +34,12 @@ Deno.test("drbd: a volume that the system does not know yet is asked for again",
       return { ...await run(command), status, stdout };
     },
   };
-  const names = [await volumeOf(played), await volumeOf(played), await volumeOf(played), await volumeOf(played)];
+  const names = [
+    await volumeIdentityOf(played),
+    await volumeIdentityOf(played),
+    await volumeIdentityOf(played),
+    await volumeIdentityOf(played),
+  ];
   assert.deepEqual(names, ["unnamed", "unnamed", "vol0123", "vol0123"]);
 });
 

@@ -69,8 +69,8 @@ Deno.test("drbd: a lost server is noticed within the detection time, whatever th
     timeoutTenths: 19,
     connectIntervalS: 2,
     noticedMs: 3_000,
-    answerS: 10,
-    silentWrites: 7,
+    fencePeerTimeoutS: 10,
+    koCount: 7,
     diskTimeoutTenths: 300,
   });
 });

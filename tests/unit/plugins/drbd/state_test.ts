@@ -1,8 +1,8 @@
 /** Tests the parsing and evaluation of output that DRBD 8.4 produced on real kernels. */
 import assert from "node:assert/strict";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
-import { judge } from "../../../../plugins/mirror-disk/judgement.ts";
-import { isTogether, parseState } from "../../../../plugins/mirror-disk/state.ts";
+import { assessMirror } from "../../../../plugins/mirror-disk/judgement.ts";
+import { isInSync, parseState } from "../../../../plugins/mirror-disk/state.ts";
 
 /** The output of `drbdsetup events2 --now --statistics` for these states. */
 function eventsOutput(
@@ -19,8 +19,8 @@ exists -
 
 function judged(...parts: Parameters<typeof eventsOutput>): string {
   const state = parseState(eventsOutput(...parts));
-  const { status, own, other, remainingKiB } = judge(state);
-  return `${status}, ${own}/${other}, ${remainingKiB} KiB, ${isTogether(state!) ? "together" : "apart"}`;
+  const { status, own, other, remainingKiB } = assessMirror(state);
+  return `${status}, ${own}/${other}, ${remainingKiB} KiB, ${isInSync(state!) ? "together" : "apart"}`;
 }
 
 Deno.test("drbd: a state is described in the terms and colours of the EXPRESSCLUSTER guide", () => {
@@ -54,7 +54,7 @@ Deno.test("drbd: a state is described in the terms and colours of the EXPRESSCLU
 
 Deno.test("drbd: a mirror that is not running has no state, and a standalone one has no peer name", () => {
   assert.equal(parseState("exists -\n"), undefined);
-  assert.equal(judge(undefined).status, "not constructed");
+  assert.equal(assessMirror(undefined).status, "not constructed");
   const state = parseState(`exists resource name:md role:Secondary suspended:no
 exists connection name:md peer-node-id:0 connection:StandAlone role:Unknown
 exists device name:md volume:0 minor:0 disk:Diskless
@@ -62,13 +62,13 @@ exists peer-device name:md peer-node-id:0 volume:0 replication:Off peer-disk:DUn
 exists -
 `)!;
   assert.deepEqual([state.disk, state.peer.connection, state.sizeKiB], ["Diskless", "StandAlone", 0]);
-  assert.equal(judge({ ...state, disk: "UpToDate" }, true).status, "abnormal");
+  assert.equal(assessMirror({ ...state, disk: "UpToDate" }, true).status, "abnormal");
 });
 
 Deno.test("drbd: version 9 suspends writes for several reasons", () => {
   const state = parseState(eventsOutput({ suspended: "fencing,quorum" }))!;
   assert.deepEqual(state.suspended, ["fencing", "quorum"]);
-  assert.equal(isTogether(state), false);
+  assert.equal(isInSync(state), false);
 });
 
 Deno.test("drbd: a mirror is new only if both replicas are connected and were never used", () => {

@@ -1,10 +1,10 @@
 /** Tests a mirror of several volumes. The mirror lab runs two volumes on real kernels. */
 import assert from "node:assert/strict";
-import { readReplicaState, volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { readReplicaState, volumeIdentityOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
-import { guard } from "../../../../plugins/mirror-disk/guard.ts";
+import { guardOverwrite } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
-import { isResyncing, isTogether, parseState } from "../../../../plugins/mirror-disk/state.ts";
+import { isInSync, isResyncing, parseState } from "../../../../plugins/mirror-disk/state.ts";
 import { Played } from "./played.ts";
 
 const TWO = { dataPartition: ["/dev/vdb", "/dev/vdc"], mountPoint: ["/data", "/data/log"] };
@@ -20,7 +20,7 @@ function stateOf(...volumes) {
 }
 
 Deno.test("volumes: a replica is as good as its worst volume, in any position", () => {
-  assert.ok(isTogether(stateOf(WELL, WELL)));
+  assert.ok(isInSync(stateOf(WELL, WELL)));
   const bad = [
     [["Diskless", "Established", "UpToDate", 0], "Diskless"],
     [["Inconsistent", "SyncTarget", "UpToDate", 8], "Inconsistent"],
@@ -31,7 +31,7 @@ Deno.test("volumes: a replica is as good as its worst volume, in any position", 
   ];
   for (const [volume, disk] of bad) {
     for (const state of [stateOf(WELL, volume), stateOf(volume, WELL)]) {
-      assert.deepEqual([state.disk, isTogether(state), state.sizeKiB], [disk, false, 200]);
+      assert.deepEqual([state.disk, isInSync(state), state.sizeKiB], [disk, false, 200]);
       assert.equal(isResyncing(state), /Sync|WF/.test(volume[1]));
     }
   }
@@ -55,11 +55,14 @@ function withLast(written, program, answer) {
 }
 
 Deno.test("volumes: the guard checks all of them, and each is part of the replica's id", async () => {
-  await assert.rejects(guard(withLast(TWO, "wipefs", { stdout: "xfs\n" }), {}), /\/dev\/vdc .*xfs\) contains data/);
+  await assert.rejects(
+    guardOverwrite(withLast(TWO, "wipefs", { stdout: "xfs\n" }), {}),
+    /\/dev\/vdc .*xfs\) contains data/,
+  );
   const letters = [..."bcdefghi"];
   const eight = { dataPartition: letters.map((one) => `/dev/vd${one}`), mountPoint: letters.map((one) => `/${one}`) };
   const [before, after] = await Promise.all(
-    ["old", "new"].map((stdout) => volumeOf(withLast(eight, "lsblk", { stdout }))),
+    ["old", "new"].map((stdout) => volumeIdentityOf(withLast(eight, "lsblk", { stdout }))),
   );
   assert.notEqual(before, after);
   assert.equal(after.length, 200);

@@ -4,7 +4,7 @@ import { Fault, FAULT_CODES } from "../../../../core/base/fault.ts";
 import type { Mount, Volumes } from "../../../../core/os/volumes.ts";
 import { activateContext } from "../../../../core/plugin/context.ts";
 import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
-import { guard } from "../../../../plugins/mirror-disk/guard.ts";
+import { guardOverwrite } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
 import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
 import { promote } from "../../../../plugins/mirror-disk/promote.ts";
@@ -78,7 +78,7 @@ Deno.test("windrbd: the volume gets its own drive letter once its disk has appea
     "format DISK=WinDRBD3 ntfs",
   ]);
   assert.equal(server.files.get(`${DIRECTORY}/volume`), "data");
-  assert.deepEqual(JSON.parse(WINDOWS.wayOut(context, "emergency-stop").at(-1)!), {
+  assert.deepEqual(JSON.parse(WINDOWS.demoteCommand(context, "emergency-stop").at(-1)!), {
     minor: 3,
     mountPoint: "D:",
     patienceMs: 200,
@@ -115,12 +115,12 @@ Deno.test("windrbd: create refuses a partition with a file system, and can't kee
   const { server, context } = windows({}, "running", "NTFS");
   server.does["drbdadm dump-md md/0"] = () => ({ status: 255, stderr: "No valid meta data found" });
   for (const consent of [{}, { overwrite: true }]) {
-    await assert.rejects(guard(context, consent), {
+    await assert.rejects(guardOverwrite(context, consent), {
       message: /ntfs\) contains a file system/,
       remedy: /delete the partition/,
     });
   }
-  await assert.rejects(guard(context, { keepData: true }), /--keep-data on Windows/);
+  await assert.rejects(guardOverwrite(context, { keepData: true }), /--keep-data on Windows/);
 });
 
 Deno.test("windrbd: as in the EXPRESSCLUSTER guide, the data partition gives its drive letter to the mirror", async () => {
