@@ -8,7 +8,7 @@ import { pythonEnv } from "../tests/independent/python_env.ts";
 import { signalTo } from "../tests/lab/commands.ts";
 import { AWS } from "../tests/lab/kinds.ts";
 import { Network, removeNamespaces } from "../tests/lab/network.ts";
-import { ensureTools, unfit } from "../tests/lab/tools.ts";
+import { ensureTools, whyUnsupported } from "../tests/lab/tools.ts";
 import { load } from "./endurance/load.ts";
 import { soak } from "./endurance/soak.ts";
 import type { Bench } from "./part.ts";
@@ -88,7 +88,7 @@ async function outside(): Promise<number> {
         ? undefined
         : "--minutes is a whole number from 6 to 9999") ??
       (options.before === undefined || existsSync(options.before) ? undefined : `there is no file ${options.before}`) ??
-      unfit();
+      whyUnsupported();
   if (wrong !== undefined) {
     console.error(wrong);
     return 2;

@@ -1,10 +1,10 @@
 /** The type `bgp` with the real BIRD, against FRR as an independent router. */
 import assert from "node:assert/strict";
-import { ensureTools, unfit } from "../lab/tools.ts";
+import { ensureTools, whyUnsupported } from "../lab/tools.ts";
 import { lacks } from "../needs.ts";
 import { RoutedLab, SERVERS, VIP } from "./routed_lab.ts";
 
-const ignore = lacks("bgp", "root on Linux", unfit() === undefined);
+const ignore = lacks("bgp", "root on Linux", whyUnsupported() === undefined);
 /** `standard` allows for a busy machine. The figures in docs/types.md were measured with `BATON_TIMING=fast`. */
 const TIMING = Deno.env.get("BATON_TIMING") ?? "standard";
 
@@ -48,19 +48,19 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
   });
 
   await test.step("the dead man's switch of a killed agent withdraws it", async () => {
-    const struckMs = performance.now();
+    const injectedAtMs = performance.now();
     lab.killAgent("server1");
     console.log(
-      `figure: kill -9 of the agent: routed to the next server after ${await routed(struckMs, "server2")} ms`,
+      `figure: kill -9 of the agent: routed to the next server after ${await routed(injectedAtMs, "server2")} ms`,
     );
     lab.startAgent("server1");
     await lab.until("the agent is back", () => isReady(SERVERS));
   });
 
   await test.step("BFD withdraws it after a loss of power, before the next server announces it", async () => {
-    const struckMs = performance.now();
+    const injectedAtMs = performance.now();
     await network.powerOff("server2");
-    const [withdrawnMs, routedMs] = [await routed(struckMs), await routed(struckMs, "server1")];
+    const [withdrawnMs, routedMs] = [await routed(injectedAtMs), await routed(injectedAtMs, "server1")];
     console.log(
       `figure: power loss: withdrawn after ${withdrawnMs} ms, routed to the next server after ${routedMs} ms`,
     );

@@ -19,7 +19,7 @@ export const ROUTE_SERVER = "rs-0123456789abcdef0";
 const AWS_VIP = "10.1.0.21";
 export const TOPOLOGY = vipTopology({ vip: `${AWS_VIP}/32`, servers: SERVERS });
 /** The timeout of every wait. It is generous, and asserts nothing about speed. */
-const PATIENCE_MS = 120_000;
+const WAIT_TIMEOUT_MS = 120_000;
 
 const ipOf = (server: string) => `10.0.0.${server.at(-1)}`;
 
@@ -183,7 +183,7 @@ export class RoutedLab implements AsyncDisposable {
 
   /** Waits until something is true. Throws with the logs if it takes too long. */
   async until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    if (await until(PATIENCE_MS, isTrue)) return;
+    if (await until(WAIT_TIMEOUT_MS, isTrue)) return;
     throw new Error(`it did not happen: ${what}\n${await run(["sh", "-c", 'tail -n 15 "$0"/*.log', this.directory])}`);
   }
 

@@ -1,10 +1,10 @@
 /** A power loss while the EC2 API does not respond, for one group with `bgp` and one with `aws-vip`. */
 import assert from "node:assert/strict";
-import { ensureTools, unfit } from "../lab/tools.ts";
+import { ensureTools, whyUnsupported } from "../lab/tools.ts";
 import { lacks } from "../needs.ts";
 import { RoutedLab, SERVERS, VIP } from "./routed_lab.ts";
 
-const ignore = lacks("bgp beside aws-vip", "root on Linux", unfit() === undefined);
+const ignore = lacks("bgp beside aws-vip", "root on Linux", whyUnsupported() === undefined);
 // The processes that hold the namespaces are killed by PID and never awaited, which the sanitizers would report.
 const options = { ignore, sanitizeOps: false, sanitizeResources: false };
 
@@ -36,8 +36,8 @@ Deno.test(
       });
     }
     const before = logs(others);
-    const news = () => logs(others).map((text, at) => text.slice(before[at]!.length)).join("");
-    const waitForLog = (text: RegExp) => lab.until(`${text}`, () => text.test(news()));
+    const newLogText = () => logs(others).map((text, at) => text.slice(before[at]!.length)).join("");
+    const waitForLog = (text: RegExp) => lab.until(`${text}`, () => text.test(newLogText()));
 
     await toggleEc2();
     let fromMs = performance.now();
@@ -47,7 +47,7 @@ Deno.test(
     await lab.network.run("router", ["ping", "-c", "1", "-w", "30", VIP]);
     await waitForLog(/awsvip1.*Describe/);
     await waitForLog(/Monitor vipw1 is normal/);
-    assert.doesNotMatch(news(), /byApi is online/);
+    assert.doesNotMatch(newLogText(), /byApi is online/);
     assert.equal((await lab.routedTo()).length, 1);
 
     await toggleEc2();

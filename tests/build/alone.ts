@@ -8,7 +8,7 @@ import { type Answer, runBare } from "./executable.ts";
 import { type Memory, memoryOf } from "./memory.ts";
 
 /** The time to wait for the agent's first heartbeat. */
-const PATIENCE_MS = 120_000;
+const WAIT_TIMEOUT_MS = 120_000;
 /** The time after which the agent has loaded all modules that a start needs. */
 const SETTLE_MS = 1_500;
 
@@ -53,7 +53,7 @@ groups:
     stderr: "null",
   }).spawn();
   try {
-    await once(peer, "message", { signal: AbortSignal.timeout(PATIENCE_MS) });
+    await once(peer, "message", { signal: AbortSignal.timeout(WAIT_TIMEOUT_MS) });
     const firstHeartbeatMs = performance.now() - startedMs;
     await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
     const memory = await memoryOf(agent.pid);

@@ -1,6 +1,6 @@
 import { HOST_COMMAND } from "../../core/drop_ins/protocol.ts";
 import { HOSTILE } from "../e2e/hostile_drop_ins.ts";
-import { costsNoHeartbeat } from "../e2e/hostile_trial.ts";
+import { assertContained } from "../e2e/hostile_trial.ts";
 import { buildExecutable, type Built } from "./executable.ts";
 
 let built: Built;
@@ -15,5 +15,5 @@ Deno.test.afterAll(async () => {
 
 for (const hostile of HOSTILE) {
   Deno.test(`in the executable, a drop-in that ${hostile.does} fails its own check and delays no heartbeat`, () =>
-    costsNoHeartbeat(hostile, [built.path, HOST_COMMAND]));
+    assertContained(hostile, [built.path, HOST_COMMAND]));
 }

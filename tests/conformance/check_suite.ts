@@ -5,14 +5,14 @@ import { register } from "./register.ts";
 export type CheckSubject = Subject & Required<Pick<Subject, "breakIt">>;
 
 /** The failures that this environment can't inject. Tests that need them are reported as ignored. */
-export type Without = readonly ("hideIt" | "hang")[];
+export type MissingCapabilities = readonly ("hideIt" | "hang")[];
 
 /** Registers the tests that every check passes. */
 export function checkSuite(
   title: string,
   question: CheckUnderTest,
   create: () => Promise<CheckSubject>,
-  without: Without = [],
+  without: MissingCapabilities = [],
 ): void {
   register<Subject>(title, checkCases(question), create, without);
 }

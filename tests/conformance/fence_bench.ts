@@ -14,7 +14,7 @@ import { createContext, fenceContext } from "../../core/plugin/context.ts";
 import type { FenceContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { type Region, type Sandbox, type SandboxOptions, startSandbox, vipTopology } from "../../sandbox/mod.ts";
-import { wayTo } from "./sandbox_way.ts";
+import { accessTo } from "./sandbox_way.ts";
 
 /** The server that fences, and its target. */
 export const FENCER = "server2";
@@ -46,7 +46,7 @@ export async function createFenceBench(
   const sandbox = await startSandbox(topology, { instanceDelayMs: 160, skipShutdownDelayMs: 40, ...options });
   const directory = await Deno.makeTempDir({ prefix: "baton-fence-bench-" });
   const keys = { accessKeyId: "AKIAGIVENTOATEST", secretAccessKey: "not-a-secret" };
-  const way = wayTo(sandbox, FENCER, options.givenKeys ? { credentials: () => Promise.resolve(keys) } : {});
+  const way = accessTo(sandbox, FENCER, options.givenKeys ? { credentials: () => Promise.resolve(keys) } : {});
   const sdk = new Ec2Sdk({ callTimeoutMs: CALL_TIMEOUT_MS, way });
   const imds = createImds({ endpoint: sandbox.imdsEndpoint(FENCER), timeoutMs: 2_000 });
   const os = new SimulatedOs(directory, () => {});

@@ -15,12 +15,12 @@ export interface OsSubject extends AsyncDisposable {
 }
 
 /** The features that this machine lacks. Tests that need them are reported as ignored. */
-export type Without = readonly ("nic" | "pings" | "service")[];
+export type MissingCapabilities = readonly ("nic" | "pings" | "service")[];
 
 /** Registers the tests that every implementation passes. */
-export function osSuite(title: string, create: () => Promise<OsSubject>, without: Without = []): void {
+export function osSuite(title: string, create: () => Promise<OsSubject>, without: MissingCapabilities = []): void {
   const signal = new AbortController().signal;
-  const run = (name: string, body: (subject: OsSubject) => Promise<void>, needs?: Without[number]) =>
+  const run = (name: string, body: (subject: OsSubject) => Promise<void>, needs?: MissingCapabilities[number]) =>
     Deno.test({
       name: `os ${title}: ${name}`,
       ignore: needs !== undefined && without.includes(needs),

@@ -1,6 +1,6 @@
 import { checkUnderTest, tieBreakerDeclaration } from "../../core/plugin/conformance/check.ts";
 import type { TieBreakerPlugin } from "../../core/plugin/contract.ts";
-import { type CheckSubject, checkSuite, type Without } from "./check_suite.ts";
+import { type CheckSubject, checkSuite, type MissingCapabilities } from "./check_suite.ts";
 
 /** Registers the tests that every tie-breaker passes. */
 export function quorumSuite(
@@ -8,7 +8,7 @@ export function quorumSuite(
   // deno-lint-ignore no-explicit-any -- option types differ from plugin to plugin
   plugin: TieBreakerPlugin<any>,
   create: () => Promise<CheckSubject>,
-  without: Without = [],
+  without: MissingCapabilities = [],
 ): void {
   checkSuite(`quorum ${type}`, checkUnderTest(plugin), create, without);
 

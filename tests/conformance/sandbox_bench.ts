@@ -15,15 +15,15 @@ import { createContext } from "../../core/plugin/context.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { type Sandbox, type SandboxOptions, startSandbox, type Topology } from "../../sandbox/mod.ts";
-import { wayTo } from "./sandbox_way.ts";
+import { accessTo } from "./sandbox_way.ts";
 
 /** Name of the server the tests run on. */
 const SELF = "server2";
 
 /** For calls that get a response. Generous, because the machine may be busy. */
-const PATIENCE_MS = 60_000;
+const CALL_TIMEOUT_MS = 60_000;
 /** For calls that never get a response. Short, because tests wait for it to expire. */
-const HANGING_MS = 400;
+const HANGING_CALL_TIMEOUT_MS = 400;
 
 /** A sandbox, a simulated machine whose NIC is the server's ENI, and contexts. */
 export interface SandboxBench extends AsyncDisposable {
@@ -51,11 +51,11 @@ export async function createSandboxBench(topology: Topology, options: SandboxOpt
   await Deno.mkdir(join(directory, "nics", "eth0", "addresses"), { recursive: true });
   await Deno.writeTextFile(join(directory, "nics", "eth0", "mac"), self.mac);
   const os = new SimulatedOs(directory, () => {});
-  const way = wayTo(sandbox, SELF);
-  const settings = { callTimeoutMs: PATIENCE_MS, way };
+  const way = accessTo(sandbox, SELF);
+  const settings = { callTimeoutMs: CALL_TIMEOUT_MS, way };
   const sdk = new Ec2Sdk(settings);
   const fail = (fault: Parameters<typeof sandbox.faults.add>[0]) => {
-    settings.callTimeoutMs = HANGING_MS;
+    settings.callTimeoutMs = HANGING_CALL_TIMEOUT_MS;
     sandbox.faults.add(fault);
   };
   const imds = createImds({ endpoint: sandbox.imdsEndpoint(SELF) });

@@ -4,7 +4,7 @@
  * @module
  */
 import { startSandbox, vipTopology } from "../../sandbox/mod.ts";
-import { givenKeys } from "./sandbox_way.ts";
+import { accessWithStaticKeys } from "./sandbox_way.ts";
 import type { WitnessSubject } from "./witness_suite.ts";
 
 const BUCKET = "baton-votes";
@@ -19,7 +19,7 @@ export async function s3InSandbox(): Promise<WitnessSubject> {
   });
   const url = sandbox.s3Endpoint("server1");
   return {
-    way: givenKeys(url, sandbox.region.name),
+    way: accessWithStaticKeys(url, sandbox.region.name),
     target: { hostname: "127.0.0.1", port: Number(new URL(url).port) },
     at: (endpoint) => ({ bucket: BUCKET, endpoint, region: sandbox.region.name }),
     missing: { bucket: "no-such-bucket", endpoint: url, region: sandbox.region.name },

@@ -10,27 +10,27 @@ import type { AwsInstead, AwsWay } from "../../core/aws/proxy_settings.ts";
 import type { Sandbox } from "../../sandbox/mod.ts";
 
 /** The error of the SDK if there are no credentials. */
-const NONE = Object.assign(new Error("Could not load credentials from any providers"), {
+const NO_CREDENTIALS = Object.assign(new Error("Could not load credentials from any providers"), {
   name: "CredentialsProviderError",
 });
-const IMDS_MS = 30_000;
+const IMDS_TIMEOUT_MS = 30_000;
 
 /** Returns the settings with which `server` reaches the sandbox, using its instance role. `change` overrides them. */
-export function wayTo(sandbox: Sandbox, server: string, change: Partial<AwsInstead> = {}): AwsWay {
+export function accessTo(sandbox: Sandbox, server: string, change: Partial<AwsInstead> = {}): AwsWay {
   const { imds, ...endpoints } = sandbox.endpoints(server);
   return {
     instead: {
       endpoints,
       imds,
       region: sandbox.region.name,
-      credentials: () => roleCredentials(imds).catch(() => Promise.reject(NONE)),
+      credentials: () => roleCredentials(imds).catch(() => Promise.reject(NO_CREDENTIALS)),
       ...change,
     },
   };
 }
 
 /** Returns the settings for a service at `url` that accepts any access key. No other service is contacted. */
-export function givenKeys(url: string, region: string): AwsWay {
+export function accessWithStaticKeys(url: string, region: string): AwsWay {
   return {
     instead: {
       endpoints: { ec2: url, sts: url, route53: url, s3: url },
@@ -44,7 +44,7 @@ export function givenKeys(url: string, region: string): AwsWay {
 /** Fetches the role's credentials from the metadata service, as the SDK does. */
 async function roleCredentials(imds: string): ReturnType<AwsInstead["credentials"]> {
   const ask = (path: string, method: "GET" | "PUT", headers: Record<string, string>) =>
-    askImds(imds, path, { method, headers, signal: AbortSignal.timeout(IMDS_MS), met: () => {} });
+    askImds(imds, path, { method, headers, signal: AbortSignal.timeout(IMDS_TIMEOUT_MS), met: () => {} });
   const token = await ask("/latest/api/token", "PUT", { "X-aws-ec2-metadata-token-ttl-seconds": "21600" });
   const headers = { "X-aws-ec2-metadata-token": token };
   const directory = "/latest/meta-data/iam/security-credentials/";

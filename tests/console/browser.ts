@@ -9,7 +9,7 @@ import { lacks, succeeds } from "../needs.ts";
 
 const CHROMIUM = "/usr/bin/chromium";
 /** The timeout of every wait. It allows for a busy machine, and asserts nothing about speed. */
-const PATIENCE_MS = 120_000;
+const WAIT_TIMEOUT_MS = 120_000;
 
 const missing = lacks("the console", "chromium", await succeeds(CHROMIUM, "--version"));
 
@@ -20,7 +20,7 @@ export type Open = (url: string, options?: BrowserContextOptions) => Promise<Pag
 export function browserTest(name: string, work: (open: Open) => Promise<void>): void {
   // Playwright keeps timers and pipes beyond the end of its browser.
   Deno.test(name, { ignore: missing, sanitizeOps: false, sanitizeResources: false }, async () => {
-    const browser = await chromium.launch({ executablePath: CHROMIUM, timeout: PATIENCE_MS });
+    const browser = await chromium.launch({ executablePath: CHROMIUM, timeout: WAIT_TIMEOUT_MS });
     const faults: string[] = [];
     try {
       await work(async (url, options = {}) => {
@@ -31,7 +31,7 @@ export function browserTest(name: string, work: (open: Open) => Promise<void>): 
           reducedMotion: "reduce" as const,
         };
         const page = await browser.newPage({ ...usual, ...options });
-        page.setDefaultTimeout(PATIENCE_MS);
+        page.setDefaultTimeout(WAIT_TIMEOUT_MS);
         page.on("pageerror", (error) => faults.push(String(error.stack)));
         // A refused request is logged too, and tests make some.
         page.on(

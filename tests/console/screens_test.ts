@@ -41,7 +41,7 @@ const withMirror = (here: number, there: number, message: string) => ({
     mdw: { ...checked(message, { here, there, samePercent: 100 }), recentMs: recentMs.map((ms) => ms % 2 + 1) },
   },
 });
-const WELL = withMirror(3, 3, "both replicas are in sync");
+const HEALTHY = withMirror(3, 3, "both replicas are in sync");
 const APART = "a split brain has left each replica with writes that the other lacks. The replicas stay disconnected " +
   "until you discard one server's writes";
 const ONE_COPY = "the other server is not responding, so writes are not replicated";
@@ -50,7 +50,7 @@ const LOSS = ["crash server2", `verdict server1 mdw warning 25 "${ONE_COPY}"`];
 
 interface Screen {
   commands: string[];
-  status?: typeof WELL;
+  status?: typeof HEALTHY;
   /** A text that the page must show. */
   shows: string;
   hash?: string;
@@ -104,7 +104,7 @@ async function difference(page: Page, pictures: readonly Uint8Array[]): Promise<
 }
 
 browserTest("console: each state is accessible, and matches its screenshot", async (open) => {
-  for (const [name, { commands, status = WELL, shows, hash = "", options }] of Object.entries(SCREENS)) {
+  for (const [name, { commands, status = HEALTHY, shows, hash = "", options }] of Object.entries(SCREENS)) {
     await using server = await serveSimulated([...UP, ...commands], status);
     const page = await open(`${server.url}/${hash}`, options);
     // The font of the system differs from machine to machine.
@@ -127,7 +127,7 @@ browserTest("console: each state is accessible, and matches its screenshot", asy
 
 browserTest("console: 32 servers and 100 groups fit, and the first problems stay visible", async (open) => {
   // Simulating so many takes minutes, so the view repeats an unreachable server and a group without a standby.
-  await using server = await serveSimulated([...UP, "crash server2", "run 20s"], WELL, (view) => {
+  await using server = await serveSimulated([...UP, "crash server2", "run 20s"], HEALTHY, (view) => {
     const copies = Array.from({ length: 31 }, (_, at) => ({ ...view.servers[1]!, name: `server${at + 2}` }));
     const groups = Array.from({ length: 100 }, (_, at) => ({ ...view.groups[0]!, name: `g${at}` }));
     return { ...view, servers: [view.servers[0]!, ...copies], groups, monitors: [] };
@@ -144,8 +144,8 @@ browserTest("console: 32 servers and 100 groups fit, and the first problems stay
 });
 
 browserTest("console: it switches to the console of another reachable server", async (open) => {
-  await using other = await serveSimulated(UP, WELL);
-  await using server = await serveSimulated(UP, WELL, undefined, { others: `${other.url}/console` });
+  await using other = await serveSimulated(UP, HEALTHY);
+  await using server = await serveSimulated(UP, HEALTHY, undefined, { others: `${other.url}/console` });
   const page = await open(`${server.url}/#journal`);
   await page.getByText("view from server1").waitFor();
   await server.close();

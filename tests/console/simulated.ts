@@ -8,7 +8,7 @@ import type { StatusSource } from "../../core/http/source.ts";
 import { type DescribedView, describeView } from "../../core/sentences/view.ts";
 import { DEFAULT_TIMES } from "../../core/features/whatif/model/question.ts";
 import { statusOf } from "../unit/cli/healthy_status.ts";
-import { BEGIN_MS, Recorded } from "../unit/history/recorded.ts";
+import { BEGIN_MS, RecordedCluster } from "../unit/history/recorded.ts";
 import { agentOf, TOKEN } from "../unit/http/endpoint.ts";
 
 /**
@@ -21,7 +21,7 @@ export async function serveSimulated(
   changed = (view: DescribedView) => view,
   { others = null as string | null, ...own }: Partial<StatusSource> & { others?: string | null } = {},
 ) {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...commands);
   const world = cluster.world!;
   const view = changed(describeView(world.machine("server1").engine!.view()));

@@ -65,9 +65,9 @@ export class SlowCluster {
   }
 
   /** Breaks or repairs the service on `server`. Its monitor checks every half second. */
-  async failService(server: string, ill: boolean): Promise<void> {
+  async failService(server: string, isBroken: boolean): Promise<void> {
     const path = join(this.directory, server, "ill");
-    if (ill) await Deno.writeTextFile(path, "");
+    if (isBroken) await Deno.writeTextFile(path, "");
     else await Deno.remove(path);
   }
 

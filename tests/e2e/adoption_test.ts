@@ -11,8 +11,8 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
   Deno.test(`adoption: a service that runs on ${running.join(" and ")} stays up on ${keeper}`, async () => {
     const pair = await Pair.open("", "{ detection: 6s }", GROUPS);
     const file = (server) => `${pair.directory}/${server}/machine/services/db`;
-    const waitForStatus = (server, words) =>
-      until(`${server} says ${words}`, async () => words.test((await pair.ask(server, "status")).text));
+    const waitForStatus = (server, pattern) =>
+      until(`${server} says ${pattern}`, async () => pattern.test((await pair.ask(server, "status")).text));
     const seen = new Set<string>();
     const watch = setInterval(() => seen.add(Deno.readTextFileSync(file(keeper)).trim()), 5);
     try {

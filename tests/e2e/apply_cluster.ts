@@ -12,7 +12,7 @@ import { loopback } from "../kit/loopback.ts";
 import { until as waitUntil } from "./waiting.ts";
 
 /** The timeout of every wait. */
-const PATIENCE_MS = 240_000;
+const WAIT_TIMEOUT_MS = 240_000;
 export const NAMES = ["server1", "server2", "server3"] as const;
 /** The addresses of reachable tie-breakers, for clusters of two. */
 export const TIE_BREAKERS = ["10.0.10.100", "10.0.20.100"] as const;
@@ -47,7 +47,7 @@ export async function startedAt(cluster: ApplyCluster): Promise<Record<string, s
 
 /** Waits for a condition, with a polling interval that suits three agents. */
 export async function until(what: string, met: () => boolean | Promise<boolean>): Promise<void> {
-  await waitUntil(what, met, { withinMs: PATIENCE_MS, everyMs: 50 });
+  await waitUntil(what, met, { withinMs: WAIT_TIMEOUT_MS, everyMs: 50 });
 }
 
 /** The cluster. */

@@ -49,10 +49,10 @@ Deno.test("baton check prints the derived times and whether the extra vote preve
   assert.match(out, /safety: .*(?:\n {2}.*)?<=\s+detection\s+10 s/);
   assert.match(out, /The tie-breaker does not prevent split brain/);
   assert.match(out, /:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
-  const sound = await baton(["check", VIP.replace("guide-", "")]);
-  assert.equal(sound.status, 0);
-  assert.match(sound.out, /witness prevents split brain/);
-  assert.doesNotMatch(sound.out, /does not prevent split brain|Fencing\s+prevents\s+split\s+brain|baton witness/);
+  const withWitness = await baton(["check", VIP.replace("guide-", "")]);
+  assert.equal(withWitness.status, 0);
+  assert.match(withWitness.out, /witness prevents split brain/);
+  assert.doesNotMatch(withWitness.out, /does not prevent split brain|Fencing\s+prevents\s+split\s+brain|baton witness/);
 });
 
 Deno.test("check, apply and run print the configuration's warnings with line numbers; check prints them right after its first line", async () => {
@@ -100,9 +100,9 @@ groups:
 
 Deno.test("a wrong option is refused before an agent starts, and before an operation is requested", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const asked: string[] = [];
+  const requests: string[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
-    asked.push(request.url);
+    requests.push(request.url);
     return Response.json({});
   });
   try {
@@ -133,9 +133,9 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
       assert.equal(moved.status, 2, moved.err);
       assert.match(moved.err, new RegExp(`--wait ${wait}: .*seconds`));
     }
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requests, []);
     assert.equal((await baton(["move", "g", "server1", "-c", path, "--url", url, "--wait", "0"])).status, 0);
-    assert.match(asked.join(), /\/api\/v1\/operations\/move$/);
+    assert.match(requests.join(), /\/api\/v1\/operations\/move$/);
   } finally {
     await server.shutdown();
     await removeDirectory(dir);

@@ -7,7 +7,7 @@ import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 
 /** An agent that still runs after this time is killed. */
-const PATIENCE_MS = 90_000;
+const KILL_AFTER_MS = 90_000;
 
 /** Runs an agent with a monitor that always fails; resolves with its exit status and its standard error. */
 async function exitOf(more: { finalAction?: string; broken?: boolean; stop?: boolean }): Promise<[number, string]> {
@@ -47,7 +47,7 @@ ${more.broken ? "nonsense: 1\n" : ""}`,
       stdout: "null",
       stderr: "piped",
     }).spawn();
-    const late = setTimeout(() => agent.kill("SIGKILL"), PATIENCE_MS);
+    const late = setTimeout(() => agent.kill("SIGKILL"), KILL_AFTER_MS);
     try {
       const output = new Response(agent.stderr).text();
       if (more.stop) {

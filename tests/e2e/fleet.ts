@@ -76,14 +76,14 @@ export class Fleet {
    */
   watch(activeServer: Machine): () => Promise<void> {
     const counts = { sent: 0, lost: 0 };
-    let asks = true;
+    let isRunning = true;
     const asking = (async () => {
-      for (; asks; counts.sent += 1) {
+      for (; isRunning; counts.sent += 1) {
         if (!await answers(activeServer)) counts.lost += 1;
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
     })();
-    const end = () => (asks = false, asking);
+    const end = () => (isRunning = false, asking);
     this.#clients.push(end);
     return async () => {
       await end();
@@ -133,9 +133,9 @@ export async function allRun(machines: readonly Machine[], text: string): Promis
 }
 
 /** Kills the active server's agent, and waits until `successor` responds in its place. Fails if both respond. */
-export async function failsOver(activeServer: Machine, heir: Machine): Promise<void> {
+export async function failsOver(activeServer: Machine, successor: Machine): Promise<void> {
   await activeServer.kill();
-  await until(`${heir.name} answers`, () => answers(heir));
+  await until(`${successor.name} answers`, () => answers(successor));
   assert.equal(await answers(activeServer), false);
 }
 

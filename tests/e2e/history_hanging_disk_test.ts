@@ -16,7 +16,7 @@ Deno.test({
       // Opening a FIFO blocks until its other end is opened.
       const path = join(dir, HISTORY_FILE);
       const hang = () => new Deno.Command("mkfifo", { args: [path] }).output();
-      const wellAgain = async () => {
+      const unblockDisk = async () => {
         const bothEnds = await Deno.open(path, { read: true, write: true });
         await Deno.remove(path);
         bothEnds.close();
@@ -27,13 +27,13 @@ Deno.test({
         await eventually("it is told", () => problems.length === 1);
         assert.deepEqual(problems, ["slow"]);
         await assert.rejects(file.select({ limit: 1 }, AbortSignal.timeout(20)), { name: "TimeoutError" });
-        await wellAgain();
+        await unblockDisk();
         await eventually("it is over", () => problems.at(-1) === null);
         assert.equal((await file.select({ limit: 100 }, new AbortController().signal)).length, 10);
       });
       await Deno.remove(path);
       await hang();
       await withFile(dir, {}, ({ file }) => Promise.resolve(file.add(line(11))));
-      await wellAgain();
+      await unblockDisk();
     }),
 });

@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { DropInAgent, eventually } from "./drop_in_agent.ts";
 import { fileOf, HOSTILE } from "./hostile_drop_ins.ts";
-import { costsNoHeartbeat } from "./hostile_trial.ts";
+import { assertContained } from "./hostile_trial.ts";
 import { ON_WINDOWS } from "./system.ts";
 
 for (const hostile of HOSTILE) {
   Deno.test(`a drop-in that ${hostile.does} fails its own check and delays no heartbeat`, () =>
-    costsNoHeartbeat(hostile));
+    assertContained(hostile));
 }
 
 Deno.test("programs that a drop-in has left running are killed with its host", async () => {

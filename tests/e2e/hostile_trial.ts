@@ -18,7 +18,7 @@ const ATTEMPTS = 3;
  * Lets a drop-in misbehave, and asserts that the check returns `unknown` in time and with a reason, that the next check
  * passes, and that no heartbeat is late. `command` starts the host, if that is not this program.
  */
-export async function costsNoHeartbeat(hostile: Hostile, command?: readonly [string, ...string[]]): Promise<void> {
+export async function assertContained(hostile: Hostile, command?: readonly [string, ...string[]]): Promise<void> {
   const timeoutMs = hostile.code === FAULT_CODES.timeout ? TIMEOUT_MS : LONG_MS;
   let latenessMs = Infinity;
   for (let attempt = 0; attempt < ATTEMPTS && latenessMs > LATE_MS; attempt++) {

@@ -5,7 +5,7 @@ import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
 import { tooWide } from "../unit/cli/too_wide.ts";
 import { BATON } from "../baton.ts";
 
-interface Bench {
+interface InitFixture {
   directory: string;
   topology: Topology;
   /** Runs `baton init` on server1, in the directory. With `typed`, it runs on a terminal and gets that input. */
@@ -14,7 +14,7 @@ interface Bench {
   calls(): string[];
 }
 
-async function withAccount(topology: Topology, work: (bench: Bench) => Promise<void>): Promise<void> {
+async function withAccount(topology: Topology, work: (fixture: InitFixture) => Promise<void>): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
   const sandbox = await startSandbox(topology);
   const run = async (command: string, args: string[], typed?: string) => {
@@ -105,10 +105,10 @@ Deno.test("init: the guide's tie-breaker can be chosen, and check ends with the 
     const [, command] = /:\n {2}baton (witness -c \S+)\n.*\n$/.exec(weak.out) ?? assert.fail(weak.out);
     const made = await baton(command!.split(" "));
     assert.equal(made.status, 0, made.err);
-    const sound = await baton(["check", "cluster.witness.yaml"]);
-    assert.equal(sound.status, 0, sound.err);
-    assert.match(sound.out, /witness prevents split brain/);
-    assert.doesNotMatch(sound.out, /baton witness/);
+    const withWitness = await baton(["check", "cluster.witness.yaml"]);
+    assert.equal(withWitness.status, 0, withWitness.err);
+    assert.match(withWitness.out, /witness prevents split brain/);
+    assert.doesNotMatch(withWitness.out, /baton witness/);
   }));
 
 Deno.test("init: the guide's EIP cluster, with custom server names, and warnings about the account", () => {
@@ -174,7 +174,7 @@ Deno.test({
       const typed = ["", "my-cluster", "", "server2 server1", "fast", "", "", "No", "", "web", "", "10.0.0.9", ""];
       const { status, out } = await init([], typed.map((line) => `${line}\n`).join(""));
       assert.equal(status, 0, out);
-      const asked = [
+      const prompts = [
         "Location of the clients",
         "Name of the cluster",
         "VPC of the servers",
@@ -192,7 +192,7 @@ Deno.test({
         "Wrote cluster.yaml",
       ];
       let at = 0;
-      for (const text of asked) {
+      for (const text of prompts) {
         const found = out.indexOf(text, at);
         assert.ok(found >= 0, `${text} does not come after ${out.slice(Math.max(0, at - 80), at)} in:\n${out}`);
         at = found + text.length;

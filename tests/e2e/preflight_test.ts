@@ -14,7 +14,7 @@ interface Found {
  * Whether a finding is about a disk that other work on this machine has slowed down, which says nothing about the
  * cluster.
  */
-const ofBusyDisk = ({ message }: { message: string }) => message.startsWith("a synced disk write took ");
+const isAboutSlowDisk = ({ message }: { message: string }) => message.startsWith("a synced disk write took ");
 
 const json = (text: string): Found => JSON.parse(text.slice(text.indexOf("{")));
 
@@ -33,7 +33,7 @@ for (const kind of ["vip", "eip"] as const) {
       const alone = await server2.baton("check", "--here", "--server", "server2", "--json");
       const found = json(alone.text);
       const bad = found.reports[0]!.findings.filter(({ status }) => status !== "ok");
-      assert.deepEqual(bad.filter((finding) => !ofBusyDisk(finding)), []);
+      assert.deepEqual(bad.filter((finding) => !isAboutSlowDisk(finding)), []);
       assert.equal(alone.status, bad.length === 0 ? 0 : 1);
       assert.deepEqual(found.readiness.map(({ server, ready }) => [server, ready]), [["server2", true]]);
 
@@ -50,7 +50,7 @@ for (const kind of ["vip", "eip"] as const) {
       // Each demo server has its own ports, so the configurations differ. The uptime of this machine is outside the
       // test's control.
       const odd = reports.flatMap(({ findings }) => findings).filter((finding) =>
-        finding.status !== "ok" && finding.code !== 45 && finding.code !== 43 && !ofBusyDisk(finding)
+        finding.status !== "ok" && finding.code !== 45 && finding.code !== 43 && !isAboutSlowDisk(finding)
       );
       assert.deepEqual(odd, []);
       assert.equal(all.status, 1, "they differ");

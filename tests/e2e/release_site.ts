@@ -15,7 +15,7 @@ import { until } from "./waiting.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /** The longest wait for an outcome. In milliseconds. */
-const PATIENCE_MS = 60_000;
+const WAIT_TIMEOUT_MS = 60_000;
 
 /** The preview blocks while it loads the AWS SDK. If a request times out meanwhile, its runtime may crash. */
 const RUNTIME_CRASH = /Uncaught \(in promise\) TypeError: Failed to fetch: request body stream errored/;
@@ -79,7 +79,7 @@ class Site {
 
   /** Returns whether the condition comes true. */
   async becomes(met) {
-    for (const untilMs = performance.now() + PATIENCE_MS; performance.now() < untilMs; await pause(100)) {
+    for (const untilMs = performance.now() + WAIT_TIMEOUT_MS; performance.now() < untilMs; await pause(100)) {
       if (await met()) return true;
     }
     return false;

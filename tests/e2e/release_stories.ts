@@ -4,7 +4,7 @@ import { pause } from "./release_site.ts";
 
 const WAIT = ["--wait", "60"];
 /** Long enough for a monitor that checks every second to begin its recovery. */
-const CALM_MS = 5_000;
+const QUIET_MS = 5_000;
 
 /**
  * `play` gets a cluster whose group runs on server1. `since`: the first release with the feature. `worse`: releases
@@ -73,7 +73,7 @@ export const SCENARIOS = [{
   async play(site) {
     const status = await site.baton("server1", "suspend", "appw", "--for", "1h");
     await Deno.remove(site.flag("server1", "up"));
-    await pause(CALM_MS);
+    await pause(QUIET_MS);
     return { status, starts: site.starts() };
   },
 }, {

@@ -9,7 +9,7 @@ import type { Machine, SeenStatus } from "../../sandbox/demo/machine.ts";
 import type { Observer } from "../../sandbox/demo/observer.ts";
 
 /** The default timeout, which is generous even for a busy machine. */
-const PATIENCE_MS = 240_000;
+const WAIT_TIMEOUT_MS = 240_000;
 /** The default polling interval. */
 const POLL_INTERVAL_MS = 25;
 
@@ -20,7 +20,7 @@ const SHOWN = { reasons: 8, logLines: 8 };
 const queriedMachines = new Set<Machine>();
 
 /** The options of a wait. */
-export interface Patience {
+export interface WaitOptions {
   /** In milliseconds. */
   withinMs?: number;
   /** The polling interval; use a shorter one for a state that lasts only a moment. */
@@ -33,7 +33,7 @@ export interface Patience {
 export async function until(
   what: string,
   met: () => boolean | Promise<boolean>,
-  { withinMs = PATIENCE_MS, everyMs = POLL_INTERVAL_MS, describeFailure }: Patience = {},
+  { withinMs = WAIT_TIMEOUT_MS, everyMs = POLL_INTERVAL_MS, describeFailure }: WaitOptions = {},
 ): Promise<number> {
   const startedMs = performance.now();
   while (performance.now() - startedMs < withinMs) {

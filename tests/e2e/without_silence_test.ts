@@ -21,12 +21,12 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
   const cluster = await DemoCluster.make("witness", directory, undefined, { ...SHORTEST, timing: "standard" });
   const { observer } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
-  const moves = async (what: string, to: Machine, strike: () => unknown) => {
+  const moves = async (what: string, to: Machine, injectFault: () => unknown) => {
     observer.takeLongest();
-    const struckMs = performance.now();
-    await strike();
+    const injectedAtMs = performance.now();
+    await injectFault();
     await until(`${to.name} serves`, () => observer.answering() === to.name, { everyMs: 5 });
-    const servedMs = Math.round(performance.now() - struckMs);
+    const servedMs = Math.round(performance.now() - injectedAtMs);
     await until(`${to.name} is online`, () => online(to));
     const { fromMs, toMs } = observer.takeLongest()!;
     console.log(`figure ${what}: served elsewhere after ${servedMs} ms, outage ${Math.round(toMs - fromMs)} ms`);

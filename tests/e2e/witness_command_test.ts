@@ -42,9 +42,9 @@ Deno.test("baton witness: writes two configurations to apply one after the other
     await Deno.writeTextFile(join(directory, "cluster.yaml"), WEAK);
     const { status, out, err } = await baton("witness", "--bucket", "votes");
     assert.equal(status, 0, err);
-    const sound = await Deno.readTextFile(join(directory, "cluster.witness.yaml"));
+    const withWitness = await Deno.readTextFile(join(directory, "cluster.witness.yaml"));
     // A group already has the default name.
-    assert.match(sound, /^ {2}witness1: \{ type: s3, bucket: votes, region: eu-west-1 \}$/m);
+    assert.match(withWitness, /^ {2}witness1: \{ type: s3, bucket: votes, region: eu-west-1 \}$/m);
     assert.doesNotMatch(await Deno.readTextFile(join(directory, "cluster.without-vote.yaml")), /quorum|nat/);
     assert.match(out, /baton cloudformation --witness -c cluster\.witness\.yaml/);
     assert.match(

@@ -12,10 +12,10 @@ import type { Timing } from "../../core/cluster/timing.ts";
  * The name of a cluster: its servers, and its additional vote or fence. `mirrored`: two servers with a replica each.
  * `service`: the group has a `stopTime` and a `check`, on two servers unless the name says `three`.
  */
-export type Small = typeof SMALL[number];
+export type ClusterName = typeof CLUSTER_NAMES[number];
 
 /** All clusters. */
-export const SMALL = [
+export const CLUSTER_NAMES = [
   "two-and-tie-breaker",
   "two-and-witness",
   "two-and-fence",
@@ -30,12 +30,12 @@ export const SMALL = [
 ] as const;
 
 /** Whether the group of a cluster has mirrored data. */
-export function isMirrored(small: Small): boolean {
+export function isMirrored(small: ClusterName): boolean {
   return small.startsWith("mirrored");
 }
 
 /** Whether the group of a cluster has a `stopTime` and a `check`. */
-export function hasService(small: Small): boolean {
+export function hasService(small: ClusterName): boolean {
   return small.startsWith("service");
 }
 
@@ -43,7 +43,7 @@ export function hasService(small: Small): boolean {
  * Whether the cluster relies on a weak vote, and so guarantees nothing if both sides of a partition reach the
  * tie-breaker.
  */
-export function isWeak(small: Small): boolean {
+export function isWeak(small: ClusterName): boolean {
   return small.endsWith("tie-breaker");
 }
 
@@ -86,7 +86,7 @@ const CHECK_SPEC: MonitorSpec = {
 };
 
 /** Returns the configuration of a cluster. */
-export function smallCluster(small: Small): ClusterSpec {
+export function smallCluster(small: ClusterName): ClusterSpec {
   const servers = small.endsWith("three") ? ["server1", "server2", "server3"] : ["server1", "server2"];
   return {
     servers,

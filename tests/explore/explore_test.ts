@@ -4,20 +4,23 @@
  */
 import { strict as assert } from "node:assert";
 import { fileURLToPath } from "node:url";
-import { SMALL } from "./clusters.ts";
-import { formatWay, parseWay, play, shorten } from "./history.ts";
-import { BEYOND, KNOWN, rediscover } from "./known.ts";
+import { CLUSTER_NAMES } from "./clusters.ts";
+import { formatPath, parsePath, play, shorten } from "./history.ts";
+import { KNOWN, OUT_OF_SCOPE, rediscover } from "./known.ts";
 import { THEMES } from "./moves.ts";
-import { beginning, explore } from "./pool.ts";
+import { explore, newExploration } from "./pool.ts";
 import { load, save } from "./saved.ts";
 import type { Bounds } from "./search.ts";
-import { Seen } from "./seen.ts";
+import { VisitedStates } from "./seen.ts";
 
 const CAPACITY = 1 << 18;
 
-for (const small of SMALL) {
+for (const small of CLUSTER_NAMES) {
   Deno.test(`after any single fault, exactly one server runs the group in the end (${small})`, async () => {
-    const exploration = beginning({ small, only: THEMES, budget: 1, haste: 1 }, Seen.withCapacity(CAPACITY));
+    const exploration = newExploration(
+      { small, only: THEMES, budget: 1, haste: 1 },
+      VisitedStates.withCapacity(CAPACITY),
+    );
     await explore(exploration, 1, () => true);
     assert.equal(exploration.found, null);
     assert.deepEqual(exploration.tasks, []);
@@ -28,16 +31,16 @@ for (const small of SMALL) {
 const BOUNDS: Bounds = { small: "three", only: ["partition"], budget: 2, haste: 99 };
 
 Deno.test("two workers visit the same states as one, and so does a search that is saved and resumed", async () => {
-  const alone = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
+  const alone = newExploration(BOUNDS, VisitedStates.withCapacity(CAPACITY));
   await explore(alone, 1, () => true);
-  const together = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
+  const together = newExploration(BOUNDS, VisitedStates.withCapacity(CAPACITY));
   await explore(together, 2, () => true);
   assert.equal(together.seen.count(), alone.seen.count());
   const directory = await Deno.makeTempDir();
   try {
     const path = `${directory}/search`;
     let turns = 0;
-    let part = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
+    let part = newExploration(BOUNDS, VisitedStates.withCapacity(CAPACITY));
     // Interrupt the search repeatedly.
     while (part.tasks.length > 0) {
       let asked = 0;
@@ -55,12 +58,15 @@ Deno.test("two workers visit the same states as one, and so does a search that i
 
 Deno.test("the split brain that a tie-breaker can't prevent is found, with the shortest history", async () => {
   const small = "two-and-tie-breaker";
-  const exploration = beginning({ small, only: ["both-sides"], budget: 1, haste: 1 }, Seen.withCapacity(CAPACITY));
+  const exploration = newExploration(
+    { small, only: ["both-sides"], budget: 1, haste: 1 },
+    VisitedStates.withCapacity(CAPACITY),
+  );
   await explore(exploration, 1, () => true);
   const way = shorten(small, exploration.found?.way ?? []);
-  const text = formatWay(small, way);
+  const text = formatPath(small, way);
   assert.match(text, /^cluster two-and-tie-breaker\n\d+ network cut=\S+ reach=server1,server2\n\d+ end\n$/);
-  assert.deepEqual(parseWay(text), { small, way });
+  assert.deepEqual(parsePath(text), { small, way });
   assert.match(play(small, way).violation ?? "", /is active on server1 and server2/);
 });
 
@@ -91,5 +97,5 @@ Deno.test("a known bug is found again in an engine without its fix", async () =>
 Deno.test("each saved history has a targeted search, or a reason why it has none", () => {
   const kept = [...Deno.readDirSync(new URL("../scenarios/histories/", import.meta.url))].map(({ name }) => name)
     .filter((name) => name.endsWith(".txt")).map((name) => name.slice(0, -".txt".length));
-  assert.deepEqual([...KNOWN.map(({ history }) => history), ...Object.keys(BEYOND)].sort(), kept.sort());
+  assert.deepEqual([...KNOWN.map(({ history }) => history), ...Object.keys(OUT_OF_SCOPE)].sort(), kept.sort());
 });

@@ -19,13 +19,13 @@ import { type Branch, BRANCHES_IGNORED, branchOf, type Rule, ruleOf, word } from
 const { intervalMs, leaseMs } = SMALL_TIMING;
 
 /** Agent runs at least this far behind the latest are all equivalent. */
-const OVER_AFTER_LIVES = 2;
+const MAX_RUN_DISTANCE = 2;
 
 /**
  * Servers can fence each other for ever, since a restart costs nothing, so gaps between counters are capped at this
  * value. Without a fence, a counter that grows by itself is a bug, which the search has to see.
  */
-const FAR = 4;
+const MAX_GAP = 4;
 
 const OLD = -1_000_001;
 const NEVER = -1_000_002;
@@ -49,9 +49,9 @@ export class Fingerprints {
   #isFenced = false;
   /** The time by which the `stopTime` of the group makes each wait longer. */
   #longerMs = 0;
-  readonly #lives = new Map<string, number>();
+  readonly #latestNumbers = new Map<string, number>();
   /** If set, collects the path of each token, to show where two states differ. */
-  words: string[] | null = null;
+  paths: string[] | null = null;
   #path = "";
 
   /** Two hashes of 32 bits. */
@@ -72,10 +72,10 @@ export class Fingerprints {
 
   /** Returns the tokens themselves, each with its path. */
   describe(world: SmallWorld): string[] {
-    this.words = [];
+    this.paths = [];
     this.#write(world);
-    const lines = this.words.map((path, i) => `${path} ${this.#tokens[i]}`);
-    this.words = null;
+    const lines = this.paths.map((path, i) => `${path} ${this.#tokens[i]}`);
+    this.paths = null;
     return lines;
   }
 
@@ -88,15 +88,15 @@ export class Fingerprints {
     this.#nowMs = world.nowMs;
     this.#isFenced = world.spec.fence !== undefined;
     this.#longerMs = groupTiming(world.spec, world.spec.groups[0]!).detectionMs - SMALL_TIMING.detectionMs;
-    for (const { name, life, boots } of world.servers) {
-      this.#lives.set(name, life);
-      this.#lives.set(bootsOf(name), boots);
-      if (world.mirror) this.#lives.set(volumesOf(name), world.mirror.replicas[name]!.volume);
+    for (const { name, runId, boots } of world.servers) {
+      this.#latestNumbers.set(name, runId);
+      this.#latestNumbers.set(bootsOf(name), boots);
+      if (world.mirror) this.#latestNumbers.set(volumesOf(name), world.mirror.replicas[name]!.volume);
     }
-    this.#lives.set(PAGE, world.page.version);
+    this.#latestNumbers.set(PAGE, world.page.version);
     for (const server of world.servers) this.#server(server, world);
     this.#path = "world";
-    for (const way of world.cut) this.#add(word(way));
+    for (const link of world.cut) this.#add(word(link));
     this.#add(1);
     for (const server of world.reach) this.#add(word(server));
     this.#add(2);
@@ -116,10 +116,10 @@ export class Fingerprints {
       if (heartbeat) this.#value(PEERS, heartbeat, undefined);
       if (heartbeat && state) this.#answers(heartbeat.acks[to]?.sentMs ?? -Infinity, state, from);
     }
-    this.#relate(this.#epochs);
-    this.#relate(this.#versions);
-    this.#relate(this.#generations);
-    for (const places of this.#pinned.values()) this.#relate(places);
+    this.#normalizeCounters(this.#epochs);
+    this.#normalizeCounters(this.#versions);
+    this.#normalizeCounters(this.#generations);
+    for (const places of this.#pinned.values()) this.#normalizeCounters(places);
   }
 
   #mirror({ cut, connected, primary, promoting, copying, discarded, replicas }: SmallMirror, world: SmallWorld): void {
@@ -213,7 +213,7 @@ export class Fingerprints {
   }
 
   #add(token: number): void {
-    this.words?.push(this.#path);
+    this.paths?.push(this.#path);
     this.#tokens[this.#length++] = token;
   }
 
@@ -223,7 +223,7 @@ export class Fingerprints {
   }
 
   /** Rewrites counters as their distance from the largest. With a fence, gaps are capped at `MAX_GAP`. */
-  #relate(places: number[]): void {
+  #normalizeCounters(places: number[]): void {
     const tokens = this.#tokens;
     let latest = 0;
     let first = Infinity;
@@ -233,14 +233,14 @@ export class Fingerprints {
       latest = Math.max(latest, tokens[place]!);
       first = Math.min(first, tokens[place]!);
     }
-    if (!this.#isFenced || latest - first <= FAR) {
+    if (!this.#isFenced || latest - first <= MAX_GAP) {
       for (const place of counts) tokens[place] = tokens[place]! - latest + 1_000_000;
       return;
     }
     const closer = new Map<number, number>();
     let [before, now] = [latest, 1_000_000];
     for (const count of [...new Set(counts.map((place) => tokens[place]!))].sort((a, b) => b - a)) {
-      now -= Math.min(FAR, before - count);
+      now -= Math.min(MAX_GAP, before - count);
       closer.set(count, now);
       before = count;
     }
@@ -283,7 +283,7 @@ export class Fingerprints {
       // The next claim has another epoch.
       const over = name === "epoch" && fields["phase"] === "offline";
       if (fields[name] !== undefined && rule.kind !== "ignored" && !over) {
-        if (this.words) this.#path = `${path}.${branch.name}.${name}`;
+        if (this.paths) this.#path = `${path}.${branch.name}.${name}`;
         this.#add(rule.name);
         if (rule.kind === "pins") this.#pins(fields[name] as GroupPins | Record<string, GroupPins>);
         else if (rule.kind === "copies") this.#copies(fields[name] as Readonly<Record<string, string>>);
@@ -327,9 +327,9 @@ export class Fingerprints {
   /** Adds a string. A numbered name, such as an incarnation, is written relative to the latest one. */
   #string(text: string): void {
     const at = text.lastIndexOf("-");
-    const life = at > 0 ? this.#lives.get(text.slice(0, at)) : undefined;
+    const life = at > 0 ? this.#latestNumbers.get(text.slice(0, at)) : undefined;
     if (life === undefined) return this.#add(word(text));
     this.#add(word(text.slice(0, at)));
-    this.#add(Math.min(OVER_AFTER_LIVES, life - Number(text.slice(at + 1))));
+    this.#add(Math.min(MAX_RUN_DISTANCE, life - Number(text.slice(at + 1))));
   }
 }

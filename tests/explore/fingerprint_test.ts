@@ -2,7 +2,7 @@
 import { strict as assert } from "node:assert";
 import { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";
-import { SMALL } from "./clusters.ts";
+import { CLUSTER_NAMES } from "./clusters.ts";
 import { Fingerprints } from "./fingerprint.ts";
 import { type Move, movesOf } from "./moves.ts";
 import { firstWorld } from "./search.ts";
@@ -15,7 +15,7 @@ const STEPS = 25;
 const BUSY = 0.25;
 
 /** Makes a move, and lets an interval pass. Returns the violation, if any. */
-function goOn(world: SmallWorld, move: Move | undefined): string | undefined {
+function advance(world: SmallWorld, move: Move | undefined): string | undefined {
   try {
     move?.act(world);
     world.pass();
@@ -26,7 +26,7 @@ function goOn(world: SmallWorld, move: Move | undefined): string | undefined {
   return undefined;
 }
 
-for (const small of SMALL) {
+for (const small of CLUSTER_NAMES) {
   Deno.test(`states with equal fingerprints behave the same (${small})`, () => {
     const random = new Random(7);
     const moves = movesOf(small).filter(({ theme }) => theme !== "both-sides");
@@ -40,7 +40,7 @@ for (const small of SMALL) {
       const possible = moves.filter((move) => move.possible(world));
       const move = random.chance(BUSY) ? random.pick(possible) : undefined;
       // So many faults at once may break a rule. That is for the search to find.
-      if (goOn(world, move) !== undefined) {
+      if (advance(world, move) !== undefined) {
         world = firstWorld(small);
         continue;
       }
@@ -60,8 +60,8 @@ for (const small of SMALL) {
         const move = random.chance(BUSY) ? random.pick(moves.filter((move) => move.possible(one))) : undefined;
         assert.ok(move?.possible(other) ?? true, `${done.join("; ")}: ${move?.text} is possible in one only`);
         done.push(...(move ? [move.text] : []), "pass");
-        const broken = goOn(one, move);
-        assert.equal(goOn(other, move), broken, done.join("; "));
+        const broken = advance(one, move);
+        assert.equal(advance(other, move), broken, done.join("; "));
         if (broken !== undefined) return;
         if (prints.of(one).join() === prints.of(other).join()) continue;
         const mine = prints.describe(one);

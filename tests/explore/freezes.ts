@@ -12,11 +12,11 @@ export class Freezes {
   /** The server on which it is frozen; null if it is not. */
   holder: string | null = null;
   /** The server whose disk was lost since the freeze; null if none. */
-  #forgetful: string | null = null;
+  #serverWithLostDisk: string | null = null;
 
   /** Starts without a freeze, or as a copy of `from`. */
   constructor(from?: Freezes) {
-    if (from) [this.holder, this.#forgetful] = [from.holder, from.#forgetful];
+    if (from) [this.holder, this.#serverWithLostDisk] = [from.holder, from.#serverWithLostDisk];
   }
 
   fork(): Freezes {
@@ -24,21 +24,21 @@ export class Freezes {
   }
 
   /** Records a freeze: the voters remember where the group is, so it needs neither its lease nor its agent. */
-  began({ name }: Server): void {
+  recordFreeze({ name }: Server): void {
     this.holder = name;
-    this.#forgetful = null;
+    this.#serverWithLostDisk = null;
   }
 
   /** A server has lost its disk. */
-  forgot({ name }: Server): void {
+  recordDiskLoss({ name }: Server): void {
     if (this.holder === null) return;
     // If two disks are lost, one of them may have held the last record of the freeze.
-    if ((this.#forgetful ?? name) !== name) this.holder = null;
-    this.#forgetful = name;
+    if ((this.#serverWithLostDisk ?? name) !== name) this.holder = null;
+    this.#serverWithLostDisk = name;
   }
 
   /** Checks what an engine reports. */
-  heard(server: Server, reasons: readonly Reason[]): void {
+  checkReasons(server: Server, reasons: readonly Reason[]): void {
     for (const { kind } of reasons) {
       if (kind === "thawed" && server.active && !server.guarded) {
         throw new Violation(`${server.name} thaws ${GROUP} without its switch`);
@@ -48,19 +48,19 @@ export class Freezes {
   }
 
   /** Checks a start. */
-  starts({ name }: Server): void {
-    if (this.holder === null || (this.holder === name && this.#forgetful === name)) return;
+  checkStart({ name }: Server): void {
+    if (this.holder === null || (this.holder === name && this.#serverWithLostDisk === name)) return;
     throw new Violation(`${name} starts ${GROUP}, which is frozen on ${this.holder}`);
   }
 
   /** Checks a stop. A server that has lost its disk is excused. */
-  stops({ name, active }: Server): void {
-    if (this.holder !== name || this.#forgetful !== null || !active) return;
+  checkStop({ name, active }: Server): void {
+    if (this.holder !== name || this.#serverWithLostDisk !== null || !active) return;
     throw new Violation(`${name} stops ${GROUP}, which is frozen there`);
   }
 
   /** The facts on which the future depends. */
   get key(): string {
-    return `${this.holder} ${this.#forgetful}`;
+    return `${this.holder} ${this.#serverWithLostDisk}`;
   }
 }

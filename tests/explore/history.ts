@@ -7,9 +7,9 @@
  *     14 kill server=server1
  *     20 end
  */
-import { SMALL, type Small } from "./clusters.ts";
+import { CLUSTER_NAMES, type ClusterName } from "./clusters.ts";
 import { movesOf } from "./moves.ts";
-import { firstWorld, PASS, type Way } from "./search.ts";
+import { firstWorld, PASS, type Path } from "./search.ts";
 import type { SmallWorld } from "./small_world.ts";
 
 /** The result of a history. */
@@ -20,7 +20,7 @@ export interface Played {
 }
 
 /** Replays a path. `withTrace`: also record all messages. */
-export function play(small: Small, way: Way, withTrace = false): Played {
+export function play(small: ClusterName, way: Path, withTrace = false): Played {
   const moves = movesOf(small);
   const world = firstWorld(small);
   if (withTrace) world.trace = [];
@@ -41,8 +41,8 @@ export function play(small: Small, way: Way, withTrace = false): Played {
 }
 
 /** Removes whatever is not needed for the violation: first moves, then time. */
-export function shorten(small: Small, way: Way): Way {
-  const breaks = (candidate: Way) => play(small, candidate).violation !== undefined;
+export function shorten(small: ClusterName, way: Path): Path {
+  const breaks = (candidate: Path) => play(small, candidate).violation !== undefined;
   let short = way;
   for (let again = true; again;) {
     again = false;
@@ -59,7 +59,7 @@ export function shorten(small: Small, way: Way): Way {
 }
 
 /** Formats a path as text. */
-export function formatWay(small: Small, way: Way): string {
+export function formatPath(small: ClusterName, way: Path): string {
   const moves = movesOf(small);
   const lines = [`cluster ${small}`];
   let now = 0;
@@ -71,10 +71,10 @@ export function formatWay(small: Small, way: Way): string {
 }
 
 /** Parses a path. Ignores empty lines and lines that begin with `#`. */
-export function parseWay(text: string): { small: Small; way: Way } {
+export function parsePath(text: string): { small: ClusterName; way: Path } {
   const lines = text.split("\n").map((line) => line.trim()).filter((line) => line !== "" && !line.startsWith("#"));
-  const small = SMALL.find((one) => lines[0] === `cluster ${one}`);
-  if (small === undefined) throw new Error(`the first line is "cluster ...", with one of ${SMALL.join(", ")}`);
+  const small = CLUSTER_NAMES.find((one) => lines[0] === `cluster ${one}`);
+  if (small === undefined) throw new Error(`the first line is "cluster ...", with one of ${CLUSTER_NAMES.join(", ")}`);
   const moves = movesOf(small);
   const way: number[] = [];
   let now = 0;

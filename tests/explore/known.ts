@@ -4,9 +4,9 @@
  */
 import type { Fault } from "../sim/mutant.ts";
 import { MUTANTS } from "../sim/mutants.ts";
-import { runBroken } from "../sim/mutate.ts";
-import type { Small } from "./clusters.ts";
-import type { Caught, Order } from "./order.ts";
+import { runMutated } from "../sim/mutate.ts";
+import type { ClusterName } from "./clusters.ts";
+import type { Caught, SearchRequest } from "./order.ts";
 import type { Bounds } from "./search.ts";
 
 /** A history, the mutation that reverts its fix, and the bounds of the search. */
@@ -22,13 +22,13 @@ const FOR_MS = 500_000;
 
 /** Searches for a known history in an engine without its fix. Returns null if it was not found. */
 export async function rediscover({ fault, bounds }: Known): Promise<Caught | null> {
-  const order: Order = { bounds, room: CAPACITY, forMs: FOR_MS };
+  const order: SearchRequest = { bounds, room: CAPACITY, forMs: FOR_MS };
   const run = ["--allow-all", "--no-check", "tests/explore/one.ts", JSON.stringify(order)];
-  return JSON.parse(await runBroken(fault, run));
+  return JSON.parse(await runMutated(fault, run));
 }
 
 /** A prohibitive cost for acting early, so that moves are only made once the cluster has settled. */
-const AT_REST = 99;
+const ONLY_WHEN_SETTLED = 99;
 
 /** Cuts the link between two servers. */
 const CUT = "network cut=server1>server2,server2>server1";
@@ -42,8 +42,8 @@ const UNREACHED = "network cut=none reach=none";
  * Returns bounds in which each fault happens once, in this order, in a settled cluster. The search varies their times
  * and the repairs in between.
  */
-function inTurn(small: Small, only: readonly string[]): Bounds {
-  return { small, only, budget: only.length, haste: AT_REST, inTurn: true };
+function inTurn(small: ClusterName, only: readonly string[]): Bounds {
+  return { small, only, budget: only.length, haste: ONLY_WHEN_SETTLED, inTurn: true };
 }
 
 function mutant(name: string): Fault {
@@ -86,17 +86,22 @@ export const KNOWN: readonly Known[] = [
   {
     history: "restarted_voter_that_heard_the_carrier",
     fault: mutant("a restarted voter forgets that it may have heard the holder just before"),
-    bounds: { small: "three", only: ["partition", "kill"], budget: 3, haste: AT_REST },
+    bounds: { small: "three", only: ["partition", "kill"], budget: 3, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "vote_given_away_and_still_used",
     fault: mutant("a vote that was given away is still used"),
-    bounds: { small: "three", only: ["partition", "leave"], budget: 3, haste: AT_REST },
+    bounds: { small: "three", only: ["partition", "leave"], budget: 3, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "vote_in_two_hands_after_the_giver_forgot",
     fault: mutant("a server that has forgotten giving its vote away uses it"),
-    bounds: { small: "three", only: ["leave", "lose-disk server=server2", WITHOUT_1], budget: 4, haste: AT_REST },
+    bounds: {
+      small: "three",
+      only: ["leave", "lose-disk server=server2", WITHOUT_1],
+      budget: 4,
+      haste: ONLY_WHEN_SETTLED,
+    },
   },
   {
     history: "votes_of_all_the_others_lost_with_a_disk",
@@ -106,7 +111,7 @@ export const KNOWN: readonly Known[] = [
       from: "(known || this.#isNowhere(heartbeat.from, ask.serial));",
       to: "known;",
     },
-    bounds: { small: "three", only: ["leave", "lose-disk"], budget: 4, haste: AT_REST },
+    bounds: { small: "three", only: ["leave", "lose-disk"], budget: 4, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "claims_from_a_voter_without_memory",
@@ -116,7 +121,7 @@ export const KNOWN: readonly Known[] = [
       from: "(holder !== this.local.me || released)",
       to: "(holder !== this.local.me || (released && false))",
     },
-    bounds: { small: "three", only: ["leave", "lose-disk"], budget: 3, haste: AT_REST },
+    bounds: { small: "three", only: ["leave", "lose-disk"], budget: 3, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "vote_in_two_hands_after_its_taker_forgot",
@@ -187,22 +192,22 @@ export const KNOWN: readonly Known[] = [
   {
     history: "link_cut_while_both_reach_the_tie_breaker_with_a_fence",
     fault: mutant("a failover does not wait until the other server is off"),
-    bounds: { small: "two-and-tie-breaker-and-fence", only: ["partition"], budget: 1, haste: AT_REST },
+    bounds: { small: "two-and-tie-breaker-and-fence", only: ["partition"], budget: 1, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "lost_disk_and_what_others_remember_of_it",
     fault: mutant("what a lost disk had of an earlier life is not released"),
-    bounds: { small: "two-and-fence", only: ["leave", "lose-disk"], budget: 2, haste: AT_REST },
+    bounds: { small: "two-and-fence", only: ["leave", "lose-disk"], budget: 2, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "old_data_never_takes_the_group",
     fault: mutant("a server does not learn from the witness which copies are current"),
-    bounds: { small: "mirrored-and-witness", only: ["crash"], budget: 2, haste: AT_REST },
+    bounds: { small: "mirrored-and-witness", only: ["crash"], budget: 2, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "old_data_waits_where_nobody_remembers",
     fault: mutant("with a tie-breaker a server takes over without knowing whether the other went on alone"),
-    bounds: { small: "mirrored-and-tie-breaker", only: ["crash"], budget: 2, haste: AT_REST },
+    bounds: { small: "mirrored-and-tie-breaker", only: ["crash"], budget: 2, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "lost_disk_that_knew_who_went_on_alone",
@@ -292,17 +297,17 @@ export const KNOWN: readonly Known[] = [
   {
     history: "slow_stop_on_a_server_that_is_cut_off",
     fault: mutant("a voter does not wait for the stop time"),
-    bounds: { small: "service-on-three", only: ["slow-stop", "partition"], budget: 2, haste: AT_REST },
+    bounds: { small: "service-on-three", only: ["slow-stop", "partition"], budget: 2, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "slow_stop_that_only_the_witness_waits_for",
     fault: mutant("the witness does not wait for the stop time in its record"),
-    bounds: { small: "service-and-witness", only: ["slow-stop", "partition"], budget: 3, haste: AT_REST },
+    bounds: { small: "service-and-witness", only: ["slow-stop", "partition"], budget: 3, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "slow_stop_when_the_tie_breaker_changes_sides",
     fault: mutant("the unbroken run of the tie-breaker does not last for the stop time"),
-    bounds: { small: "service-and-tie-breaker", only: ["slow-stop", "partition"], budget: 3, haste: AT_REST },
+    bounds: { small: "service-and-tie-breaker", only: ["slow-stop", "partition"], budget: 3, haste: ONLY_WHEN_SETTLED },
   },
   {
     history: "stop_that_outlasts_its_stop_time",
@@ -317,7 +322,7 @@ export const KNOWN: readonly Known[] = [
 ];
 
 /** The saved histories that do not fit, each with the reason. */
-export const BEYOND: Readonly<Record<string, string>> = {
+export const OUT_OF_SCOPE: Readonly<Record<string, string>> = {
   deleted_stamp_of_a_prepared_file: "no file changes there",
   blank_replica_during_a_failing_cleanup: "no cleanup fails there",
   vote_returned_before_its_holder_forgot: "it takes more stops than any budget has",

@@ -3,14 +3,14 @@
  */
 import { folded } from "../../core/base/style.ts";
 import { availableParallelism } from "node:os";
-import { SMALL, type Small } from "./clusters.ts";
-import { formatWay, parseWay, play, shorten } from "./history.ts";
+import { CLUSTER_NAMES, type ClusterName } from "./clusters.ts";
+import { formatPath, parsePath, play, shorten } from "./history.ts";
 import { KNOWN, rediscover } from "./known.ts";
 import { type Theme, THEMES } from "./moves.ts";
-import { beginning, type Exploration, explore } from "./pool.ts";
+import { type Exploration, explore, newExploration } from "./pool.ts";
 import { load, save } from "./saved.ts";
 import type { Bounds } from "./search.ts";
-import { Seen } from "./seen.ts";
+import { VisitedStates } from "./seen.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
 /** With this budget, a search that finds nothing takes minutes on one core. */
@@ -18,7 +18,7 @@ const BUDGET = 2;
 /** A table for 8 million states: 64 MB. */
 const CAPACITY = 8_000_000;
 /** A prohibitive cost for acting early, so that moves are only made once the cluster has settled. */
-const AT_REST = 99;
+const ONLY_WHEN_SETTLED = 99;
 
 const USAGE = folded(
   `deno task explore [--cluster NAME,...] [--budget N] [--at-rest]
@@ -29,7 +29,7 @@ deno task explore --play FILE | --known TEXT
 Runs the real engines of a small cluster through every history within a budget
 of faults. Prints the shortest history that breaks a rule.
 
-  --cluster NAME   ${SMALL.join(", ")}
+  --cluster NAME   ${CLUSTER_NAMES.join(", ")}
   --budget N       what all faults of a history may cost; default ${BUDGET}
   --at-rest        something happens only when the cluster is at rest
   --only THEME     ${THEMES.join(", ")}
@@ -81,7 +81,7 @@ function among<Word extends string>(name: "cluster" | "only", words: readonly Wo
 }
 
 if (args.play !== undefined) {
-  const { small, way } = parseWay(await Deno.readTextFile(args.play));
+  const { small, way } = parsePath(await Deno.readTextFile(args.play));
   const { world, violation } = play(small, way, true);
   console.log([...world.trace ?? [], violation ?? "all invariants held"].join("\n"));
   Deno.exit(violation === undefined ? 0 : 1);
@@ -102,21 +102,21 @@ if (args.known !== undefined) {
 const untilMs = performance.now() + number("for", Infinity) * 1_000;
 const most = number("budget", BUDGET);
 const needed = Math.min(most, number("complete", most));
-const clusters = among<Small>("cluster", SMALL);
+const clusters = among<ClusterName>("cluster", CLUSTER_NAMES);
 const only = among<Theme>("only", THEMES);
 let interrupted = false;
 Deno.addSignalListener("SIGINT", () => interrupted = true);
 
 /** Cluster -> the largest budget that was finished. */
-const finished = new Map<Small, number>(clusters.map((small) => [small, 0]));
+const finished = new Map<ClusterName, number>(clusters.map((small) => [small, 0]));
 for (let budget = 1; budget <= most; budget++) {
   // Time that one cluster does not need is for the others.
   const left = clusters.filter((small) => finished.get(small) === budget - 1);
   for (const [index, small] of left.entries()) {
     const nowMs = performance.now();
     const endsMs = nowMs + (untilMs - nowMs) / (left.length - index);
-    const goesOn = () => !interrupted && performance.now() < endsMs;
-    if (await runSearch({ small, only, budget, haste: args["at-rest"] ? AT_REST : 1 }, goesOn)) {
+    const shouldContinue = () => !interrupted && performance.now() < endsMs;
+    if (await runSearch({ small, only, budget, haste: args["at-rest"] ? ONLY_WHEN_SETTLED : 1 }, shouldContinue)) {
       finished.set(small, budget);
     }
   }
@@ -127,13 +127,14 @@ if (unfinished.length > 0) console.log(`NOT FINISHED within a budget of ${needed
 Deno.exit(unfinished.length > 0 ? 3 : 0);
 
 /** Runs one search and prints its results. Returns whether it finished. Exits the program on a violation. */
-async function runSearch(bounds: Bounds, goesOn: () => boolean): Promise<boolean> {
+async function runSearch(bounds: Bounds, shouldContinue: () => boolean): Promise<boolean> {
   const path = args.save === undefined ? undefined : `${args.save}.${bounds.small}.${bounds.budget}`;
-  const exploration = (path && await load(path)) || beginning(bounds, Seen.withCapacity(number("room", CAPACITY)));
+  const exploration = (path && await load(path)) ||
+    newExploration(bounds, VisitedStates.withCapacity(number("room", CAPACITY)));
   if (JSON.stringify(exploration.bounds) !== JSON.stringify(bounds)) wrong(`${path} is of a search with other bounds`);
   const startedMs = performance.now();
   const before = exploration.figures.passes;
-  await explore(exploration, Math.max(1, number("jobs", availableParallelism())), goesOn);
+  await explore(exploration, Math.max(1, number("jobs", availableParallelism())), shouldContinue);
   if (path) await save(path, exploration);
   const seconds = (performance.now() - startedMs) / 1_000;
   console.log(linesOf(exploration, (exploration.figures.passes - before) / Math.max(seconds, 0.001)));
@@ -141,7 +142,7 @@ async function runSearch(bounds: Bounds, goesOn: () => boolean): Promise<boolean
   if (!found) return tasks.length === 0;
   const way = shorten(bounds.small, found.way);
   const { world, violation } = play(bounds.small, way, true);
-  console.log([formatWay(bounds.small, way), ...world.trace ?? [], violation].join("\n"));
+  console.log([formatPath(bounds.small, way), ...world.trace ?? [], violation].join("\n"));
   Deno.exit(1);
 }
 
@@ -149,7 +150,9 @@ function linesOf({ bounds, figures, tasks, found }: Exploration, rate: number): 
   const { worlds, passes, longest, faults } = figures;
   const end = found ? "A RULE IS BROKEN" : tasks.length > 0 ? `NOT FINISHED, ${tasks.length} ways left` : "all seen";
   const covered = THEMES.filter((theme) => faults[theme]).map((theme) => `${theme} ${faults[theme]}`);
-  return `${bounds.small}, budget ${bounds.budget}${bounds.haste === AT_REST ? " at rest" : ""}: ${worlds} states, ` +
+  return `${bounds.small}, budget ${bounds.budget}${
+    bounds.haste === ONLY_WHEN_SETTLED ? " at rest" : ""
+  }: ${worlds} states, ` +
     `${passes} steps, ${longest} s deep, ${Math.round(rate)} steps/s: ${end}\n  faults: ${
       covered.join(", ") || "none"
     }`;

@@ -3,9 +3,9 @@
  * history.
  */
 import type { OperatorRequest } from "../../core/cluster/events.ts";
-import { GROUP, hasService, isMirrored, isWeak, type Small, smallCluster } from "./clusters.ts";
+import { type ClusterName, GROUP, hasService, isMirrored, isWeak, smallCluster } from "./clusters.ts";
 import type { Server } from "./server.ts";
-import { STOP_MANNERS } from "./slow_stop.ts";
+import { STOP_KINDS } from "./slow_stop.ts";
 import type { SmallWorld } from "./small_world.ts";
 
 /** The kinds of moves, by which a search is restricted. None of these may lead to a violation. */
@@ -52,15 +52,15 @@ export interface Move {
 type Possible = (server: Server, world: SmallWorld) => boolean;
 type Act = (server: Server, world: SmallWorld) => void;
 /** Creates one move for each server. */
-type Of = (theme: Move["theme"], text: string, possible: Possible, act: Act) => Move[];
+type PerServer = (theme: Move["theme"], text: string, possible: Possible, act: Act) => Move[];
 
 /** The operator. */
 const by = "operator";
 
 /** Returns all moves of a cluster, in the order in which they are made within one instant. */
-export function movesOf(small: Small): Move[] {
+export function movesOf(small: ClusterName): Move[] {
   const { servers } = smallCluster(small);
-  const of: Of = (theme, text, possible, act) =>
+  const of: PerServer = (theme, text, possible, act) =>
     servers.map((name, index) => ({
       text: `${text} server=${name}`,
       theme,
@@ -77,7 +77,7 @@ export function movesOf(small: Small): Move[] {
         world.unanswered = [...world.unanswered, name].sort();
       })
       : []),
-    ...waysBetween(servers).map(([from, to]): Move => ({
+    ...linksBetween(servers).map(([from, to]): Move => ({
       text: `late from=${from} to=${to}`,
       theme: "late",
       cost: 1,
@@ -90,7 +90,7 @@ export function movesOf(small: Small): Move[] {
       "kill",
       "kill-and-release",
       ({ engine, active, guarded, downAtMs, slow }) =>
-        active && guarded && downAtMs === Infinity && (!slow || (slow.isIdle && slow.manner === "members")) &&
+        active && guarded && downAtMs === Infinity && (!slow || (slow.isIdle && slow.stopKind === "members")) &&
         !!engine?.switchRelease(GROUP),
       killAndRelease,
     ),
@@ -98,7 +98,7 @@ export function movesOf(small: Small): Move[] {
       world.powerOff(server);
       server.disk = null;
       world.latest = null;
-      world.freezes.forgot(server);
+      world.freezes.recordDiskLoss(server);
     }),
     ...of("leave", "leave", runs, ask({ op: "leave", by })),
     ...of("ask", "stop", runs, ask({ op: "stop", group: GROUP, by })),
@@ -170,10 +170,10 @@ function isFrozen({ engine }: Server): boolean {
 }
 
 /** Any service may be slow to stop. One with a check may also be slow to start, and crash. */
-function serviceMoves(small: Small, of: Of): Move[] {
+function serviceMoves(small: ClusterName, of: PerServer): Move[] {
   const isQuick = ({ engine, waiting, stuck, slow, downAtMs }: Server) =>
     engine !== null && waiting === null && !stuck && !slow && downAtMs === Infinity;
-  const stops = STOP_MANNERS.filter((manner) => manner !== "too-long" || hasService(small)).flatMap((manner) =>
+  const stops = STOP_KINDS.filter((manner) => manner !== "too-long" || hasService(small)).flatMap((manner) =>
     of("service", `slow-stop ${manner}`, isQuick, (server, world) => world.slowDown(server, manner))
   );
   if (!hasService(small)) return stops;
@@ -191,7 +191,7 @@ function serviceMoves(small: Small, of: Of): Move[] {
   ];
 }
 
-function fenceMoves(of: Of): Move[] {
+function fenceMoves(of: PerServer): Move[] {
   const works = ({ fenceFault, fenced }: Server) => fenceFault === null && fenced === null;
   return [
     ...of("fence", "fence-lost", works, (server) => void (server.fenceFault = "lost")),
@@ -200,7 +200,7 @@ function fenceMoves(of: Of): Move[] {
   ];
 }
 
-function mirrorMoves(servers: readonly string[], of: Of): Move[] {
+function mirrorMoves(servers: readonly string[], of: PerServer): Move[] {
   const link = (text: string, cut: boolean): Move => ({
     text,
     theme: cut ? "copy" : "repair",
@@ -244,20 +244,20 @@ function mirrorMoves(servers: readonly string[], of: Of): Move[] {
   ];
 }
 
-function themeOf(small: Small, cut: readonly string[], reach: readonly string[]): Theme {
-  const both = cut.every((way) => cut.includes(way.split(">").reverse().join(">")));
+function themeOf(small: ClusterName, cut: readonly string[], reach: readonly string[]): Theme {
+  const both = cut.every((link) => cut.includes(link.split(">").reverse().join(">")));
   if (!both) return "one-way";
   return isWeak(small) && cut.length > 0 && reach.length > 1 ? "both-sides" : "partition";
 }
 
 /** Whether all servers run, and have received each other's heartbeats since they started. */
-function acquainted({ servers }: SmallWorld): boolean {
+function haveAllMet({ servers }: SmallWorld): boolean {
   return servers.every(({ engine }) =>
     engine && [...engine.state().peers.values()].every(({ heartbeat }) => heartbeat)
   );
 }
 
-function waysBetween(servers: readonly string[]): [string, string][] {
+function linksBetween(servers: readonly string[]): [string, string][] {
   return servers.flatMap((from) => servers.filter((to) => to !== from).map((to): [string, string] => [from, to]));
 }
 
@@ -266,18 +266,18 @@ function waysBetween(servers: readonly string[]): [string, string][] {
  * vote assumes. A link that lets something through in one direction is a partition as well, unless both ends run and
  * have been in contact: then both may reach it.
  */
-function networkMoves(small: Small, servers: readonly string[]): Move[] {
-  const ways = waysBetween(servers);
-  const names = (some: [string, string][]) => some.map((way) => way.join(">"));
+function networkMoves(small: ClusterName, servers: readonly string[]): Move[] {
+  const links = linksBetween(servers);
+  const names = (some: [string, string][]) => some.map((link) => link.join(">"));
   const cuts = new Map<string, string[]>();
   const add = (some: [string, string][]) => cuts.set(names(some).join(), names(some));
-  add(ways);
-  for (const way of ways) add([way]);
+  add(links);
+  for (const link of links) add([link]);
   for (const server of servers) {
-    add(ways.filter((way) => way.includes(server)));
-    add(ways.filter(([from]) => from === server));
-    add(ways.filter(([, to]) => to === server));
-    if (servers.length > 2) add(ways.filter((way) => !way.includes(server)));
+    add(links.filter((link) => link.includes(server)));
+    add(links.filter(([from]) => from === server));
+    add(links.filter(([, to]) => to === server));
+    if (servers.length > 2) add(links.filter((link) => !link.includes(server)));
   }
   const arbiter = small.includes("tie-breaker") || small.endsWith("witness");
   const sides = arbiter ? [...servers.map((server) => [server]), []] : [[...servers]];
@@ -304,7 +304,7 @@ function networkMoves(small: Small, servers: readonly string[]): Move[] {
       cost: 1,
       possible: (world) =>
         (!same(world.cut, cut) || !same(world.reach, reach)) &&
-        (!isWeak(small) || cut.length !== 1 || reach.length < 2 || acquainted(world)),
+        (!isWeak(small) || cut.length !== 1 || reach.length < 2 || haveAllMet(world)),
       act: (world) => Object.assign(world, { cut, reach }),
     })),
   ];

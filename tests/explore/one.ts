@@ -2,12 +2,12 @@
  * Explores in one thread until a violation is found; used with a mutated engine. The argument is a `SearchRequest` as
  * JSON. Prints one line of JSON: the history that was found, or null.
  */
-import { formatWay, shorten } from "./history.ts";
-import { beginning, explore } from "./pool.ts";
-import type { Caught, Order } from "./order.ts";
-import { Seen } from "./seen.ts";
+import { formatPath, shorten } from "./history.ts";
+import { explore, newExploration } from "./pool.ts";
+import type { Caught, SearchRequest } from "./order.ts";
+import { VisitedStates } from "./seen.ts";
 
-const { bounds, room, forMs }: Order = JSON.parse(Deno.args[0] ?? "");
+const { bounds, room, forMs }: SearchRequest = JSON.parse(Deno.args[0] ?? "");
 const untilMs = performance.now() + forMs;
 let caught: Caught | null = null;
 for (
@@ -15,11 +15,11 @@ for (
   budget <= bounds.budget && caught === null && performance.now() < untilMs;
   budget++
 ) {
-  const exploration = beginning({ ...bounds, budget }, Seen.withCapacity(room));
+  const exploration = newExploration({ ...bounds, budget }, VisitedStates.withCapacity(room));
   await explore(exploration, 1, () => performance.now() < untilMs);
   const { found, figures } = exploration;
   if (!found) continue;
-  const history = formatWay(bounds.small, shorten(bounds.small, found.way));
+  const history = formatPath(bounds.small, shorten(bounds.small, found.way));
   caught = { budget, worlds: figures.worlds, why: found.why, history };
 }
 console.log(JSON.stringify(caught));

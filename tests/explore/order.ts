@@ -2,7 +2,7 @@
 import type { Bounds } from "./search.ts";
 
 /** The search to run. */
-export interface Order {
+export interface SearchRequest {
   bounds: Bounds;
   /** The capacity of the table of visited states. */
   room: number;

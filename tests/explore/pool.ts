@@ -1,9 +1,9 @@
 /** Distributes a search among workers that share one table of visited states. */
 import { THEMES } from "./moves.ts";
-import type { Bounds, Figures, Found, Task } from "./search.ts";
-import { noFigures } from "./search.ts";
-import type { Seen } from "./seen.ts";
-import { type Answer, type Order, servant } from "./servant.ts";
+import type { Bounds, Found, Stats, Task } from "./search.ts";
+import { emptyStats } from "./search.ts";
+import type { VisitedStates } from "./seen.ts";
+import { searchWorker, type WorkerRequest, type WorkerResponse } from "./servant.ts";
 
 /** How long a worker searches before it can be asked to share its tasks. */
 const TURN_MS = 500;
@@ -15,10 +15,10 @@ const DEADLINE_MS = 600_000;
 /** A search that can be interrupted. */
 export interface Exploration {
   bounds: Bounds;
-  seen: Seen;
+  seen: VisitedStates;
   /** The states that remain to be explored; empty when the search is complete. */
   tasks: Task[];
-  figures: Figures;
+  figures: Stats;
   found: Found | null;
 }
 
@@ -29,34 +29,36 @@ export interface Exploration {
 export async function explore(
   exploration: Exploration,
   jobs: number,
-  goesOn: () => boolean,
+  shouldContinue: () => boolean,
   turnMs = TURN_MS,
 ): Promise<void> {
   const workers = jobs === 1 ? [] : Array.from(
     { length: jobs },
     () => new Worker(new URL("./worker.ts", import.meta.url), { type: "module" }),
   );
-  const hands = jobs === 1 ? [servant()] : workers.map((worker) => (order: Order) => ask(worker, order));
-  let hungry = 0;
+  const runners = jobs === 1
+    ? [searchWorker()]
+    : workers.map((worker) => (request: WorkerRequest) => ask(worker, request));
+  let idle = 0;
   let busy = 0;
-  const turn = async (hand: (order: Order) => Answer | Promise<Answer>) => {
+  const turn = async (runner: (request: WorkerRequest) => WorkerResponse | Promise<WorkerResponse>) => {
     const { bounds, seen, figures } = exploration;
-    let begin: Order["begin"] = { bounds, seen: seen.buffer };
+    let begin: WorkerRequest["begin"] = { bounds, seen: seen.buffer };
     let pending = 0;
     for (;;) {
-      const ends = !goesOn() || exploration.found !== null;
+      const ends = !shouldContinue() || exploration.found !== null;
       if (ends && pending === 0) return;
       const tasks = ends || pending > 0 ? [] : exploration.tasks.splice(-BATCH);
       if (!ends && pending === 0 && tasks.length === 0) {
         if (busy === 0) return;
-        hungry += 1;
+        idle += 1;
         await new Promise((resolve) => setTimeout(resolve, TURN_MS / 10));
-        hungry -= 1;
+        idle -= 1;
         continue;
       }
       busy += 1;
-      const share = hungry > 0 && exploration.tasks.length === 0 ? 0.5 : 0;
-      const answer = await hand({
+      const share = idle > 0 && exploration.tasks.length === 0 ? 0.5 : 0;
+      const answer = await runner({
         ...(begin ? { begin } : {}),
         tasks,
         forMs: ends ? 0 : turnMs,
@@ -71,18 +73,18 @@ export async function explore(
     }
   };
   try {
-    await Promise.all(hands.map(turn));
+    await Promise.all(runners.map(turn));
   } finally {
     for (const worker of workers) worker.terminate();
   }
 }
 
 /** Returns a new search. */
-export function beginning(bounds: Bounds, seen: Seen): Exploration {
-  return { bounds, seen, tasks: [{ way: [], left: bounds.budget }], figures: noFigures(), found: null };
+export function newExploration(bounds: Bounds, seen: VisitedStates): Exploration {
+  return { bounds, seen, tasks: [{ way: [], left: bounds.budget }], figures: emptyStats(), found: null };
 }
 
-function add(sum: Figures, { worlds, again, passes, longest, faults }: Figures): void {
+function add(sum: Stats, { worlds, again, passes, longest, faults }: Stats): void {
   sum.worlds += worlds;
   sum.again += again;
   sum.passes += passes;
@@ -92,14 +94,14 @@ function add(sum: Figures, { worlds, again, passes, longest, faults }: Figures):
   }
 }
 
-function ask(worker: Worker, order: Order): Promise<Answer> {
-  const { promise, resolve, reject } = Promise.withResolvers<Answer>();
+function ask(worker: Worker, request: WorkerRequest): Promise<WorkerResponse> {
+  const { promise, resolve, reject } = Promise.withResolvers<WorkerResponse>();
   const timer = setTimeout(() => reject(new Error("a worker gave no answer in time")), DEADLINE_MS);
-  worker.onmessage = ({ data }: MessageEvent<Answer>) => resolve(data);
+  worker.onmessage = ({ data }: MessageEvent<WorkerResponse>) => resolve(data);
   worker.onerror = (event) => {
     event.preventDefault();
     reject(new Error(event.message));
   };
-  worker.postMessage(order);
+  worker.postMessage(request);
   return promise.finally(() => clearTimeout(timer));
 }

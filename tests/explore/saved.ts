@@ -1,6 +1,6 @@
 /** Saves an exploration to disk so that it can be resumed: the remaining tasks, and the table of visited states. */
 import type { Exploration } from "./pool.ts";
-import { Seen } from "./seen.ts";
+import { VisitedStates } from "./seen.ts";
 
 /** Writes both files, the main one last. */
 export async function save(path: string, { seen, ...rest }: Exploration): Promise<void> {
@@ -20,5 +20,5 @@ export async function load(path: string): Promise<Exploration | null> {
   const bytes = await Deno.readFile(`${path}.seen`);
   const buffer = new SharedArrayBuffer(bytes.byteLength);
   new Uint8Array(buffer).set(bytes);
-  return { ...JSON.parse(text), seen: new Seen(buffer) };
+  return { ...JSON.parse(text), seen: new VisitedStates(buffer) };
 }

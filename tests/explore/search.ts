@@ -9,14 +9,14 @@
  * States that differ only in the names of the servers are not merged: if two could start a group, the first one does.
  */
 import { Violation } from "../../core/simulation/trace.ts";
-import { type Small, smallCluster } from "./clusters.ts";
+import { type ClusterName, smallCluster } from "./clusters.ts";
 import { Fingerprints } from "./fingerprint.ts";
 import { isAmong, type Move, movesOf, type Theme } from "./moves.ts";
-import type { Seen } from "./seen.ts";
+import type { VisitedStates } from "./seen.ts";
 import { SmallWorld } from "./small_world.ts";
 
 /** The path to a state: the index of each move, and {@linkcode PASS} for an interval that passes. */
-export type Way = readonly number[];
+export type Path = readonly number[];
 
 /** Time passes. */
 export const PASS = -1;
@@ -26,7 +26,7 @@ const LONGEST_CHAIN = 300;
 
 /** The possible faults, and their limits. */
 export interface Bounds {
-  small: Small;
+  small: ClusterName;
   /** Themes, or prefixes of moves: see {@linkcode isAmong}. */
   only: readonly string[];
   /** The allowed repairs, in the same form. Default: all. */
@@ -41,7 +41,7 @@ export interface Bounds {
 
 /** A state that remains to be explored, with the budget that is left. */
 export interface Task {
-  way: Way;
+  way: Path;
   left: number;
 }
 
@@ -60,7 +60,7 @@ interface Steps {
 }
 
 /** The statistics of a search. */
-export interface Figures {
+export interface Stats {
   /** The number of distinct states, and of states that were explored again with a larger remaining budget. */
   worlds: number;
   again: number;
@@ -73,17 +73,17 @@ export interface Figures {
 
 /** A history that breaks an invariant. */
 export interface Found {
-  way: Way;
+  way: Path;
   why: string;
 }
 
 /** Returns empty statistics. */
-export function noFigures(): Figures {
+export function emptyStats(): Stats {
   return { worlds: 0, again: 0, passes: 0, longest: 0, faults: {} };
 }
 
 /** Returns the initial state, in which all servers have just started for the first time. */
-export function firstWorld(small: Small): SmallWorld {
+export function firstWorld(small: ClusterName): SmallWorld {
   const world = new SmallWorld(smallCluster(small));
   for (const server of world.servers) world.start(server);
   return world;
@@ -91,7 +91,7 @@ export function firstWorld(small: Small): SmallWorld {
 
 /** A search in one thread. */
 export class Search {
-  figures: Figures = noFigures();
+  figures: Stats = emptyStats();
   found: Found | null = null;
   readonly #moves: readonly Move[];
   /** For each entry of `only` that may come next, or for all of them, which moves it names. */
@@ -99,7 +99,7 @@ export class Search {
   readonly #fingerprints = new Fingerprints();
   readonly #stack: Pending[] = [];
 
-  constructor(private readonly bounds: Bounds, private readonly seen: Seen) {
+  constructor(private readonly bounds: Bounds, private readonly seen: VisitedStates) {
     this.#moves = movesOf(bounds.small);
     const { only, repairs = ["repair"], inTurn, haste, budget } = bounds;
     if (inTurn && (budget !== only.length || (haste > 0 && haste <= budget))) {
@@ -126,14 +126,14 @@ export class Search {
   /** Gives away the `count` tasks that are likely to be the largest. */
   give(count: number): Task[] {
     return this.#stack.splice(0, count).map(({ steps, move, left }) => ({
-      way: wayOf({ before: steps, step: move }),
+      way: pathOf({ before: steps, step: move }),
       left,
     }));
   }
 
   /** Searches while `shouldContinue`, until nothing is left or a violation is found. */
-  work(goesOn: () => boolean): void {
-    while (this.found === null && goesOn()) {
+  work(shouldContinue: () => boolean): void {
+    while (this.found === null && shouldContinue()) {
       const next = this.#stack.pop();
       if (!next) return;
       const steps = { before: next.steps, step: next.move };
@@ -166,36 +166,36 @@ export class Search {
       way = { before: way, step: PASS };
       if (!this.#try(way, () => now.pass())) return;
       this.figures.passes += 1;
-      const print = this.#printOf(now, left);
+      const print = this.#fingerprintOf(now, left);
       const key = print.join();
-      const note = this.seen.note(print, left);
+      const note = this.seen.visit(print, left);
       if (note === "known") {
         const circle = chain.findIndex((one) => one.key === key);
         const before = circle === -1 ? chain : chain.slice(0, circle);
         if (hasty) { for (const one of before) this.#push(one.world, one.steps, left - this.bounds.haste); }
-        if (circle !== -1) this.#rest(now, way, left, chain.length - circle);
+        if (circle !== -1) this.#exploreCycle(now, way, left, chain.length - circle);
         break;
       }
       if (note === "new") this.figures.worlds += 1;
       else this.figures.again += 1;
       chain.push({ world: now, steps: way, key });
       if (chain.length > LONGEST_CHAIN) {
-        this.#try(way, () => this.#restless(now));
+        this.#try(way, () => this.#reportLivelock(now));
         return;
       }
       if (hasty) now = now.fork();
     }
-    this.figures.longest = Math.max(this.figures.longest, wayOf(way).filter((step) => step === PASS).length);
+    this.figures.longest = Math.max(this.figures.longest, pathOf(way).filter((step) => step === PASS).length);
   }
 
   /** If the faults have a fixed order, equal states with different remaining faults are distinct. */
-  #printOf(world: SmallWorld, left: number): [number, number] {
+  #fingerprintOf(world: SmallWorld, left: number): [number, number] {
     const [a, b] = this.#fingerprints.of(world);
     return this.bounds.inTurn ? [Math.imul(a ^ left, 0x9e3779b1), b] : [a, b];
   }
 
   /** Tries the possible moves in each state of the cycle that a settled cluster repeats. */
-  #rest(world: SmallWorld, steps: Steps, left: number, states: number): void {
+  #exploreCycle(world: SmallWorld, steps: Steps, left: number, states: number): void {
     let now = world;
     let way = steps;
     for (let count = 1; count <= states; count++) {
@@ -220,7 +220,7 @@ export class Search {
   }
 
   /** Reports a cluster that keeps changing although it is undisturbed. */
-  #restless(world: SmallWorld): never {
+  #reportLivelock(world: SmallWorld): never {
     const before = this.#fingerprints.describe(world);
     world.pass();
     const now = this.#fingerprints.describe(world).filter((text, index) => text !== before[index]);
@@ -234,13 +234,13 @@ export class Search {
       return true;
     } catch (thrown) {
       if (!(thrown instanceof Error)) throw thrown;
-      this.found ??= { way: wayOf(steps), why: thrown.message };
+      this.found ??= { way: pathOf(steps), why: thrown.message };
       return false;
     }
   }
 }
 
-function wayOf(steps: Steps): Way {
+function pathOf(steps: Steps): Path {
   const way: number[] = [];
   for (let at: Steps | null = steps; at; at = at.before) way.push(at.step);
   return way.reverse();

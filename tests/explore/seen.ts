@@ -7,10 +7,10 @@
 const LEFT_BITS = 4;
 const LEFT_MASK = (1 << LEFT_BITS) - 1;
 /** The maximum load factor; a fuller table gets slow. */
-const FULL = 0.85;
+const MAX_LOAD = 0.85;
 
 /** The table. */
-export class Seen {
+export class VisitedStates {
   readonly #slots: Int32Array;
   readonly #mask: number;
 
@@ -20,8 +20,8 @@ export class Seen {
     this.#mask = buffer.byteLength / 8 - 1;
   }
 
-  static withCapacity(slots: number): Seen {
-    return new Seen(new SharedArrayBuffer(8 * 2 ** Math.ceil(Math.log2(slots))));
+  static withCapacity(slots: number): VisitedStates {
+    return new VisitedStates(new SharedArrayBuffer(8 * 2 ** Math.ceil(Math.log2(slots))));
   }
 
   /** Returns the number of states in the table. */
@@ -35,12 +35,12 @@ export class Seen {
    * Records that a state is explored with the remaining budget `left`. Returns `known` if it was explored before with
    * at least as much, so that nothing is to be done, and `again` if with less.
    */
-  note([a, b]: readonly [number, number], left: number): "new" | "again" | "known" {
+  visit([a, b]: readonly [number, number], left: number): "new" | "again" | "known" {
     const slots = this.#slots;
     const first = a === 0 ? 1 : a;
     const rest = b & ~LEFT_MASK;
     let at = (Math.imul(a ^ (b >>> 7), 0x9e3779b1) >>> 3) & this.#mask;
-    for (let tries = 0; tries <= this.#mask * FULL; tries++, at = (at + 1) & this.#mask) {
+    for (let tries = 0; tries <= this.#mask * MAX_LOAD; tries++, at = (at + 1) & this.#mask) {
       const found = Atomics.compareExchange(slots, 2 * at, 0, first);
       if (found === 0) {
         Atomics.store(slots, 2 * at + 1, rest | (left + 1));

@@ -2,11 +2,11 @@
  * The worker's side of a search: on each request it searches for a while, returns its statistics, and gives away tasks
  * for other workers.
  */
-import { type Bounds, type Figures, type Found, noFigures, Search, type Task } from "./search.ts";
-import { Seen } from "./seen.ts";
+import { type Bounds, emptyStats, type Found, Search, type Stats, type Task } from "./search.ts";
+import { VisitedStates } from "./seen.ts";
 
 /** A request to a worker. */
-export interface Order {
+export interface WorkerRequest {
   /** Only in the first request. */
   begin?: { bounds: Bounds; seen: SharedArrayBuffer };
   tasks: Task[];
@@ -17,9 +17,9 @@ export interface Order {
 }
 
 /** The result. */
-export interface Answer {
+export interface WorkerResponse {
   /** The statistics since the previous response. */
-  figures: Figures;
+  figures: Stats;
   found: Found | null;
   given: Task[];
   /** Tasks that it has kept. */
@@ -27,16 +27,16 @@ export interface Answer {
 }
 
 /** Returns a function that handles requests, one at a time. */
-export function servant(): (order: Order) => Answer {
+export function searchWorker(): (request: WorkerRequest) => WorkerResponse {
   let search: Search | undefined;
   return ({ begin, tasks, forMs, give }) => {
-    if (begin) search = new Search(begin.bounds, new Seen(begin.seen));
+    if (begin) search = new Search(begin.bounds, new VisitedStates(begin.seen));
     if (!search) throw new Error("the first order says what is looked for");
     for (const task of tasks) search.add(task);
     const untilMs = performance.now() + forMs;
     search.work(() => performance.now() < untilMs);
     const { figures, found } = search;
-    search.figures = noFigures();
+    search.figures = emptyStats();
     const given = search.give(Math.ceil(search.pending * give));
     return { figures, found, given, pending: search.pending };
   };

@@ -23,7 +23,7 @@ export class Server {
   /** Null if the disk is empty. */
   disk: DurableState | null = null;
   /** Counts its starts. */
-  life = 0;
+  runId = 0;
   /** True if the group may be up here. */
   active = false;
   /** The epoch under which the group was last started here; null if it was not. */

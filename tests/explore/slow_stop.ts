@@ -15,10 +15,10 @@ import type { GroupTiming } from "../../core/cluster/timing.ts";
  *   a stop by the switch, the service exits by itself before other servers may start the group.
  * - `too-long`: as `unseen`, but it outlasts a `stopTime`.
  */
-export const STOP_MANNERS = ["unseen", "members", "early", "too-long"] as const;
+export const STOP_KINDS = ["unseen", "members", "early", "too-long"] as const;
 
 /** One of {@linkcode STOP_KINDS}. */
-export type StopManner = typeof STOP_MANNERS[number];
+export type StopKind = typeof STOP_KINDS[number];
 
 /** The time from the first request to stop until the service is down, in milliseconds. It just fits a `stopTime`. */
 const STOPS_MS = 2_100;
@@ -46,11 +46,11 @@ export class SlowStop {
   /** The event for the agent when the service is down; null if it waits for none. */
   answer: Event | null = null;
 
-  constructor(readonly manner: StopManner) {}
+  constructor(readonly stopKind: StopKind) {}
 
   /** Returns an independent copy. */
   fork(): SlowStop {
-    const copy = new SlowStop(this.manner);
+    const copy = new SlowStop(this.stopKind);
     [copy.#due, copy.#offMs, copy.#fired, copy.answer] = [this.#due, this.#offMs, this.#fired, this.answer];
     return copy;
   }
@@ -66,15 +66,15 @@ export class SlowStop {
   }
 
   /** Begins an ordinary stop, which cancels the deadline of self-fencing. */
-  ask(nowMs: number, answer: Event | null): void {
-    const stopsMs = this.manner === "too-long" ? TOO_LONG_MS : STOPS_MS;
+  requestStop(nowMs: number, answer: Event | null): void {
+    const stopsMs = this.stopKind === "too-long" ? TOO_LONG_MS : STOPS_MS;
     this.#due = { ...this.#due, endsMs: Math.min(this.#due.endsMs, nowMs + stopsMs), overMs: Infinity };
     this.answer = answer;
   }
 
   /** Begins self-fencing. */
-  hurry(nowMs: number, budgetMs: number, answer: Event): void {
-    this.ask(nowMs, answer);
+  beginSelfFencing(nowMs: number, budgetMs: number, answer: Event): void {
+    this.requestStop(nowMs, answer);
     this.#due = { ...this.#due, overMs: nowMs + budgetMs };
   }
 
@@ -85,7 +85,7 @@ export class SlowStop {
 
   /** Fires the switch. */
   fire(nowMs: number): void {
-    this.ask(nowMs, this.answer);
+    this.requestStop(nowMs, this.answer);
     this.#due = { ...this.#due, firesMs: Infinity };
     this.#fired = true;
   }
@@ -108,8 +108,8 @@ export class SlowStop {
     if (atMs === endsMs) return { what: "ends", atMs };
     if (atMs === firesMs) return { what: "fires", atMs };
     // A kill is done just in time.
-    if (atMs === overMs) return this.manner === "members" ? { what: "ends", atMs: atMs - 1 } : { what: "over", atMs };
-    return { what: this.manner === "members" || this.manner === "early" ? "ends" : "last-resort", atMs };
+    if (atMs === overMs) return this.stopKind === "members" ? { what: "ends", atMs: atMs - 1 } : { what: "over", atMs };
+    return { what: this.stopKind === "members" || this.stopKind === "early" ? "ends" : "last-resort", atMs };
   }
 
   /** Records that the time for self-fencing has run out. */
@@ -120,6 +120,6 @@ export class SlowStop {
   /** Returns the facts on which the future depends. */
   key(nowMs: number): string {
     const times = [...Object.values(this.#due), this.#offMs].map((ms) => Math.max(0, ms - nowMs));
-    return `${this.manner} ${times.join()} ${this.#fired} ${this.answer?.type}`;
+    return `${this.stopKind} ${times.join()} ${this.#fired} ${this.answer?.type}`;
   }
 }

@@ -82,7 +82,7 @@ export class SmallMirror {
    * whether that volume had more data, and the group has to wait for an operator
    * (forgotten_failure_beside_a_replaced_volume.txt).
    */
-  isWell(servers: readonly Server[]): boolean {
+  isHealthy(servers: readonly Server[]): boolean {
     const isUnknown = servers.some(({ name, disk }) => {
       const other = this.#other(name);
       const recorded = disk?.forgot[GROUP] ? disk.data[GROUP]?.current[other] : undefined;
@@ -193,7 +193,7 @@ export class SmallMirror {
     const isWhole = Object.values(this.replicas).every(({ failed }) => !failed);
     if (this.connected && !(isInReach && isWhole)) this.#disconnect(world);
     else if (this.copying !== null) this.#copied(world, this.copying);
-    else if (!this.connected && isInReach && isWhole) this.#meet(world);
+    else if (!this.connected && isInReach && isWhole) this.#reconnect(world);
   }
 
   #of(server: string): SmallReplica {
@@ -261,7 +261,7 @@ export class SmallMirror {
   }
 
   /** Reconnects the replicas, and determines which is older. */
-  #meet(world: MirrorWorld): void {
+  #reconnect(world: MirrorWorld): void {
     const [a, b] = Object.keys(this.replicas) as [string, string];
     const source = this.#source(a, b);
     const to = this.#other(source);

@@ -40,7 +40,7 @@ export function check(service: SmallService, nowMs: number): { service: SmallSer
 }
 
 /** Checks what an engine reports about its service. */
-export function judge(server: string, { answered, servesMs }: SmallService, reasons: readonly Reason[]): void {
+export function checkReasons(server: string, { answered, servesMs }: SmallService, reasons: readonly Reason[]): void {
   for (const { kind } of reasons) {
     if (kind === "online" && !answered) throw new Violation(`${GROUP} is called online on ${server} before it answers`);
     if (kind === "recovery" && servesMs !== Infinity) {

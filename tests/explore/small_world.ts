@@ -13,17 +13,17 @@ import type { Replica } from "../../core/cluster/copies/copy.ts";
 import { GROUP, RESOURCE } from "./clusters.ts";
 import { Freezes } from "./freezes.ts";
 import { Server } from "./server.ts";
-import { SlowStop, type StopManner } from "./slow_stop.ts";
+import { SlowStop, type StopKind } from "./slow_stop.ts";
 import { type MirrorWorld, SmallMirror } from "./small_mirror.ts";
-import { check, judge, NEW_SERVICE, started } from "./small_service.ts";
+import { check, checkReasons, NEW_SERVICE, started } from "./small_service.ts";
 import { answerOf, type Page } from "./small_witness.ts";
 
 /** How long a stop takes, in milliseconds: within its share of the stop time, but almost until the next instant. */
 const STOP_MS = 450;
 /** More events than this within one instant indicate an endless loop. */
-const MOST_AT_ONCE = 500;
+const MAX_EVENTS_PER_INSTANT = 500;
 /** The number of intervals for which a group may be down without any remaining fault. */
-const MOST_IDLE = 30;
+const MAX_IDLE_INTERVALS = 30;
 
 /** A heartbeat that is late. */
 export interface Late {
@@ -85,13 +85,13 @@ export class SmallWorld implements MirrorWorld {
   start(server: Server): void {
     if (!server.powered) server.boots += 1;
     server.powered = true;
-    server.life += 1;
+    server.runId += 1;
     server.reported = "";
     server.shared = false;
     server.engine = new Engine({
       spec: this.spec,
       me: server.name,
-      incarnation: `${server.name}-${server.life}`,
+      incarnation: `${server.name}-${server.runId}`,
       durable: server.disk ?? emptyDurableState(),
       remembers: server.disk !== null,
       nowMs: this.nowMs,
@@ -137,8 +137,8 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** From now on the service of a server is slow to stop. */
-  slowDown(server: Server, manner: StopManner): void {
-    server.slow = new SlowStop(manner);
+  slowDown(server: Server, stopKind: StopKind): void {
+    server.slow = new SlowStop(stopKind);
     this.#extendDeadline(server);
   }
 
@@ -192,7 +192,7 @@ export class SmallWorld implements MirrorWorld {
   pass(): void {
     const nextMs = this.nowMs + this.spec.timing.intervalMs;
     for (const server of this.servers) if (server.downAtMs < nextMs) this.#goDown(server);
-    this.#goOnStopping(nextMs);
+    this.#advanceSlowStops(nextMs);
     this.nowMs = nextMs;
     this.mirror?.pass(this);
     for (const server of this.servers) this.deliver(server, { type: "tick" });
@@ -215,8 +215,8 @@ export class SmallWorld implements MirrorWorld {
     if (!engine) return;
     const output = engine.step(event, this.nowMs);
     if (this.trace) { for (const reason of output.reasons) this.log(server, messageOf(reason)); }
-    this.freezes.heard(server, output.reasons);
-    if (this.spec.monitors.length > 0) judge(server.name, server.service, output.reasons);
+    this.freezes.checkReasons(server, output.reasons);
+    if (this.spec.monitors.length > 0) checkReasons(server.name, server.service, output.reasons);
     this.#extendDeadline(server);
     if (output.reasons.some(({ kind }) => kind === "operator-discards")) this.mirror?.giveUp();
     const write = output.persist;
@@ -233,7 +233,7 @@ export class SmallWorld implements MirrorWorld {
   /** Delivers until nothing is in flight. */
   settle(): void {
     for (let count = 0; this.#queue.length > 0; count++) {
-      if (count === MOST_AT_ONCE) throw new Violation("the servers answer each other without end");
+      if (count === MAX_EVENTS_PER_INSTANT) throw new Violation("the servers answer each other without end");
       const [server, event] = this.#queue.shift()!;
       this.deliver(server, event);
     }
@@ -280,9 +280,9 @@ export class SmallWorld implements MirrorWorld {
     }
     server.sweeping = server.active;
     if (!server.active) return this.deliver(server, { type: "swept", group: GROUP });
-    this.freezes.stops(server);
+    this.freezes.checkStop(server);
     const slow = this.#awaited(server);
-    if (slow) slow.ask(this.nowMs, { type: "swept", group: GROUP });
+    if (slow) slow.requestStop(this.nowMs, { type: "swept", group: GROUP });
     else server.downAtMs = Math.min(server.downAtMs, this.nowMs + STOP_MS);
   }
 
@@ -312,7 +312,7 @@ export class SmallWorld implements MirrorWorld {
       case "guard":
         server.guarded = command.armed;
         if (command.armed) this.#queue.push([server, { type: "guarded", group: GROUP }]);
-        else this.freezes.began(server);
+        else this.freezes.recordFreeze(server);
         return;
       case "fence":
         return this.#fence(server, command);
@@ -337,8 +337,8 @@ export class SmallWorld implements MirrorWorld {
     server.raising = epoch;
     if (this.spec.monitors.length > 0) server.service = started(server.service, this.nowMs);
     this.#extendDeadline(server);
-    this.freezes.starts(server);
-    this.#judge(server, epoch);
+    this.freezes.checkStart(server);
+    this.#checkStart(server, epoch);
     if (!this.mirror) return this.promoted(server);
     const problem = this.mirror.promote(this, server, discards);
     if (problem === undefined) return;
@@ -347,12 +347,12 @@ export class SmallWorld implements MirrorWorld {
   }
 
   #deactivate(server: Server, { epoch, confirmed }: Extract<Command, { do: "deactivate" }>): void {
-    this.freezes.stops(server);
+    this.freezes.checkStop(server);
     if (server.stuck && server.active) return;
     const answer = { type: "deactivated", group: GROUP, resource: RESOURCE, epoch } as const;
     const slow = this.#awaited(server);
     if (confirmed) slow?.rearm();
-    if (slow) return slow.ask(this.nowMs, answer);
+    if (slow) return slow.requestStop(this.nowMs, answer);
     server.active = false;
     server.slow?.end();
     this.mirror?.demote(this);
@@ -360,16 +360,16 @@ export class SmallWorld implements MirrorWorld {
   }
 
   #selfFencing(server: Server, { epoch, budgetMs }: Extract<Command, { do: "emergency-stop" }>): void {
-    this.freezes.stops(server);
+    this.freezes.checkStop(server);
     const slow = this.#awaited(server);
-    if (slow) return slow.hurry(this.nowMs, budgetMs, { type: "emergency-stopped", group: GROUP, epoch });
+    if (slow) return slow.beginSelfFencing(this.nowMs, budgetMs, { type: "emergency-stopped", group: GROUP, epoch });
     server.stopping = epoch;
     server.downAtMs = Math.min(server.downAtMs, this.nowMs + (server.stuck ? budgetMs : STOP_MS));
   }
 
   /** Returns the slow stop for which an agent would have to wait; null if there is none. */
   #awaited({ active, slow }: Server): SlowStop | null {
-    return active && slow?.manner !== "early" ? slow : null;
+    return active && slow?.stopKind !== "early" ? slow : null;
   }
 
   /** Reports the end of the lease to the switch of a slow service. */
@@ -378,7 +378,7 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** Processes the events of slow stops that are due before `untilMs`, in time order. */
-  #goOnStopping(untilMs: number): void {
+  #advanceSlowStops(untilMs: number): void {
     for (;;) {
       const [server] = this.servers.filter(({ slow }) => slow && slow.next.atMs < untilMs)
         .sort((a, b) => a.slow!.next.atMs - b.slow!.next.atMs);
@@ -443,7 +443,7 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** Checks the conditions for a start of the group. */
-  #judge(server: Server, epoch: number): void {
+  #checkStart(server: Server, epoch: number): void {
     const others = this.servers.filter((other) => other !== server && other.active);
     if (others.length > 0) {
       throw new Violation(`${GROUP} is active on ${[...others, server].map(({ name }) => name).sort().join(" and ")}`);
@@ -460,16 +460,17 @@ export class SmallWorld implements MirrorWorld {
 
   /** Liveness: without faults, a group that should be up has to be up after a while. */
   #checkLiveness(): void {
-    const well = this.cut.length === 0 && this.reach.length === this.servers.length && this.unanswered.length === 0 &&
-      this.late === null && this.freezes.holder === null && this.mirror?.isWell(this.servers) !== false &&
+    const isHealthy = this.cut.length === 0 && this.reach.length === this.servers.length &&
+      this.unanswered.length === 0 &&
+      this.late === null && this.freezes.holder === null && this.mirror?.isHealthy(this.servers) !== false &&
       this.servers.every(({ engine, disk, hanging, waiting, fenced }) => {
         const { run, frozen } = disk?.intents[GROUP] ?? {};
         return engine && !waiting && hanging === null && fenced === null && run !== false && frozen === undefined;
       });
     // A service that can't be stopped can't be recovered either.
     const serves = ({ active, stuck, service }: Server) => active && (stuck || service.servesMs !== Infinity);
-    this.idle = well && !this.servers.some(serves) ? this.idle + 1 : 0;
-    if (this.idle > MOST_IDLE) throw new Violation(`nobody carries ${GROUP}, and nothing is wrong`);
+    this.idle = isHealthy && !this.servers.some(serves) ? this.idle + 1 : 0;
+    if (this.idle > MAX_IDLE_INTERVALS) throw new Violation(`nobody carries ${GROUP}, and nothing is wrong`);
   }
 }
 

@@ -115,7 +115,7 @@ const OVER_AFTER_MS: Readonly<Record<string, number>> = {
 };
 
 /** Durations, which are hashed as they are. */
-const LENGTHS: ReadonlySet<string> = new Set([
+const DURATIONS: ReadonlySet<string> = new Set([
   "detectionMs",
   "budgetMs",
   "lateByMs",
@@ -192,7 +192,7 @@ function newRule(branch: Branch, field: string): Rule {
     ? "said"
     : IGNORED.has(path) || REASONS.has(field)
     ? "ignored"
-    : field.endsWith("Ms") && !LENGTHS.has(field)
+    : field.endsWith("Ms") && !DURATIONS.has(field)
     ? "time"
     : field === "tries" || field === "relaxations" || path === "fencing.failures" || path === "monitors.failures"
     ? "few"

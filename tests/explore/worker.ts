@@ -1,10 +1,10 @@
 /** The entry point of a worker thread of the search. */
-import { type Answer, type Order, servant } from "./servant.ts";
+import { searchWorker, type WorkerRequest, type WorkerResponse } from "./servant.ts";
 
 const scope = self as unknown as {
-  onmessage: (message: MessageEvent<Order>) => void;
-  postMessage(answer: Answer): void;
+  onmessage: (message: MessageEvent<WorkerRequest>) => void;
+  postMessage(answer: WorkerResponse): void;
 };
 
-const serve = servant();
+const serve = searchWorker();
 scope.onmessage = ({ data }) => scope.postMessage(serve(data));

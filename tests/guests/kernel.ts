@@ -106,8 +106,8 @@ export class Kernel extends Guest {
   }
 
   async ending(): Promise<Ending> {
-    const lastWords = await this.console(200);
-    return { reboots: /Restarting system|sysrq: Resetting/.test(lastWords), forced: lastWords.includes("sysrq: ") };
+    const lastOutput = await this.console(200);
+    return { reboots: /Restarting system|sysrq: Resetting/.test(lastOutput), forced: lastOutput.includes("sysrq: ") };
   }
 
   async sync(): Promise<void> {

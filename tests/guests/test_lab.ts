@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { buildExecutable } from "../build/executable.ts";
 import { runTestFiles } from "../lab/test_counts.ts";
-import { unfit } from "../lab/tools.ts";
+import { whyUnsupported } from "../lab/tools.ts";
 import { consoleOfGuests } from "./console.ts";
 import type { Guests } from "./guests.ts";
 import { JOB } from "./kernel.ts";
@@ -74,7 +74,7 @@ export async function runLab(lab: TestLab, options: Options): Promise<number> {
     await consoleOfGuests(guests);
     return 0;
   }
-  const reason = unfit();
+  const reason = whyUnsupported();
   if (reason !== undefined) return refuse(reason);
   const files = testFiles(lab, options);
   if (files.length === 0) return refuse("--only and --except leave no test file");

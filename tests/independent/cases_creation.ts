@@ -10,8 +10,8 @@ import type { Network } from "./network.ts";
 
 const done = () => "done";
 
-export async function creationCases(talk: Conversation, net: Network): Promise<void> {
-  const { client } = talk;
+export async function creationCases(conversation: Conversation, net: Network): Promise<void> {
+  const { client } = conversation;
   const subnet = (input: Partial<aws.CreateSubnetCommandInput>) =>
     client.send(new aws.CreateSubnetCommand({ VpcId: net.vpc, CidrBlock: "10.50.9.0/24", ...input }));
   const attach = (input: Partial<aws.AttachInternetGatewayCommandInput>) =>
@@ -33,92 +33,107 @@ export async function creationCases(talk: Conversation, net: Network): Promise<v
 
   const noVpc = "InvalidVpcID.NotFound 400 notFound";
   const noSubnet = "InvalidSubnetID.NotFound 400 notFound";
-  await talk.ask(
+  await conversation.expectResponse(
     "CreateVpc that is too large",
     client.send(new aws.CreateVpcCommand({ CidrBlock: "10.0.0.0/8" })),
     done,
     "InvalidVpc.Range 400 invalid",
   );
-  await talk.ask("CreateSubnet in a VPC that does not exist", subnet({ VpcId: "vpc-0bad0bad0bad0bad1" }), done, noVpc);
-  await talk.ask(
+  await conversation.expectResponse(
+    "CreateSubnet in a VPC that does not exist",
+    subnet({ VpcId: "vpc-0bad0bad0bad0bad1" }),
+    done,
+    noVpc,
+  );
+  await conversation.expectResponse(
     "CreateSubnet outside its VPC",
     subnet({ CidrBlock: "10.60.0.0/24" }),
     done,
     "InvalidSubnet.Range 400 invalid",
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "CreateSubnet where another is",
     subnet({ CidrBlock: "10.50.1.128/25" }),
     done,
     "InvalidSubnet.Conflict 400 taken",
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "CreateSubnet in a zone that does not exist",
     subnet({ AvailabilityZone: "ap-northeast-1x" }),
     done,
     "InvalidParameterValue 400 notFound",
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "CreateRouteTable in a VPC that does not exist",
     client.send(new aws.CreateRouteTableCommand({ VpcId: "vpc-0bad0bad0bad0bad1" })),
     done,
     noVpc,
   );
-  await talk.ask("AttachInternetGateway a second time", attach({}), done, "Resource.AlreadyAssociated 400 taken");
-  await talk.ask(
+  await conversation.expectResponse(
+    "AttachInternetGateway a second time",
+    attach({}),
+    done,
+    "Resource.AlreadyAssociated 400 taken",
+  );
+  await conversation.expectResponse(
     "AttachInternetGateway of one that does not exist",
     attach({ InternetGatewayId: "igw-0bad0bad0bad0bad1" }),
     done,
     "InvalidInternetGatewayID.NotFound 400 notFound",
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "AssociateRouteTable where it is",
     associate({}),
     ({ AssociationId }) => AssociationId?.startsWith("rtbassoc-"),
     true,
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "AssociateRouteTable with a subnet that has another",
     associate({ RouteTableId: net.tables[1] }),
     done,
     "Resource.AlreadyAssociated 400 taken",
     { name: "associate-table-unchecked", moto: "done" },
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "AssociateRouteTable with a subnet that does not exist",
     associate({ SubnetId: "subnet-0bad0bad0bad0bad1" }),
     done,
     noSubnet,
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "AssociateRouteTable of a table that does not exist",
     associate({ RouteTableId: "rtb-0bad0bad0bad0bad1" }),
     done,
     "InvalidRouteTableID.NotFound 400 notFound",
     { name: "associate-table-unchecked", moto: "done" },
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "RunInstances in a subnet that does not exist",
     run({ SubnetId: "subnet-0bad0bad0bad0bad1" }),
     done,
     noSubnet,
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "RunInstances with an address that is taken",
     run({ PrivateIpAddress: net.servers[0].privateIp }),
     done,
     "InvalidIPAddress.InUse 400 taken",
     { name: "private-ip-unchecked", moto: "Error 500 server" },
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "RunInstances with an address of another subnet",
     run({ PrivateIpAddress: "10.50.2.99" }),
     done,
     "InvalidParameterValue 400 invalid",
     { name: "private-ip-unchecked", moto: "Error 500 server" },
   );
-  await talk.ask("RunInstances as a dry run", run({ DryRun: true }), done, "DryRunOperation 412 refused");
-  await talk.ask(
+  await conversation.expectResponse(
+    "RunInstances as a dry run",
+    run({ DryRun: true }),
+    done,
+    "DryRunOperation 412 refused",
+  );
+  await conversation.expectResponse(
     "subnets of the VPC",
     client.send(new aws.DescribeSubnetsCommand({ Filters: [{ Name: "vpc-id", Values: [net.vpc] }] })),
     ({ Subnets }) => Subnets?.map((one) => [one.CidrBlock, one.AvailabilityZone, one.State]).sort(),

@@ -10,8 +10,8 @@ import { type Network, VIP_BLOCK } from "./network.ts";
 const done = () => "done";
 
 /** The cases of the read-only user. */
-export async function deniedCases(talk: Conversation, net: Network): Promise<void> {
-  const { client } = talk;
+export async function deniedCases(conversation: Conversation, net: Network): Promise<void> {
+  const { client } = conversation;
   const [first] = net.servers;
   const route = {
     RouteTableId: net.tables[0],
@@ -22,42 +22,71 @@ export async function deniedCases(talk: Conversation, net: Network): Promise<voi
   const instance = { InstanceIds: [first.instance] };
   const denied = "UnauthorizedOperation 403 denied";
   const known = { name: "denied-code", moto: "AccessDenied 403 denied" };
-  await talk.ask("reading is allowed", client.send(new aws.DescribeVpcsCommand({ VpcIds: [net.vpc] })), done, "done");
-  await talk.ask("ReplaceRoute is not", client.send(new aws.ReplaceRouteCommand(route)), done, denied, known);
-  await talk.ask("CreateRoute is not", client.send(new aws.CreateRouteCommand(route)), done, denied, known);
-  await talk.ask("AssociateAddress is not", client.send(new aws.AssociateAddressCommand(address)), done, denied, known);
-  await talk.ask("StopInstances is not", client.send(new aws.StopInstancesCommand(instance)), done, denied, known);
-  await talk.ask(
+  await conversation.expectResponse(
+    "reading is allowed",
+    client.send(new aws.DescribeVpcsCommand({ VpcIds: [net.vpc] })),
+    done,
+    "done",
+  );
+  await conversation.expectResponse(
+    "ReplaceRoute is not",
+    client.send(new aws.ReplaceRouteCommand(route)),
+    done,
+    denied,
+    known,
+  );
+  await conversation.expectResponse(
+    "CreateRoute is not",
+    client.send(new aws.CreateRouteCommand(route)),
+    done,
+    denied,
+    known,
+  );
+  await conversation.expectResponse(
+    "AssociateAddress is not",
+    client.send(new aws.AssociateAddressCommand(address)),
+    done,
+    denied,
+    known,
+  );
+  await conversation.expectResponse(
+    "StopInstances is not",
+    client.send(new aws.StopInstancesCommand(instance)),
+    done,
+    denied,
+    known,
+  );
+  await conversation.expectResponse(
     "a dry run tells it without doing it",
     client.send(new aws.AssociateAddressCommand({ ...address, DryRun: true })),
     done,
     denied,
     known,
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "a dry run of what is allowed",
     client.send(new aws.DescribeVpcsCommand({ VpcIds: [net.vpc], DryRun: true })),
     done,
     "DryRunOperation 412 refused",
   );
-  const stranger = new aws.EC2Client({
+  const unknownUser = new aws.EC2Client({
     region: "ap-northeast-1",
-    endpoint: talk.url,
+    endpoint: conversation.url,
     maxAttempts: 1,
     credentials: { accessKeyId: "ASIAOFNOBODYATALL000", secretAccessKey: "not-a-secret", sessionToken: "made-up" },
   });
   try {
-    await talk.ask(
+    await conversation.expectResponse(
       "keys that nobody knows",
-      stranger.send(new aws.DescribeVpcsCommand({})),
+      unknownUser.send(new aws.DescribeVpcsCommand({})),
       done,
       "AuthFailure 401 credentials",
     );
   } finally {
-    stranger.destroy();
+    unknownUser.destroy();
   }
   for (const replace of [true, false]) {
-    await talk.call(
+    await conversation.call(
       `Ec2.${replace ? "replaceRoute" : "associateAddress"} of one who may not`,
       async (ec2, options) => {
         try {

@@ -11,28 +11,28 @@ import { type Network, VIP_BLOCK } from "./network.ts";
 
 const done = () => "done";
 
-export async function instanceCases(talk: Conversation, net: Network): Promise<void> {
-  await reading(talk, net);
-  await stoppingAndStarting(talk, net);
-  await fencingCases(talk, net);
+export async function instanceCases(conversation: Conversation, net: Network): Promise<void> {
+  await reading(conversation, net);
+  await stoppingAndStarting(conversation, net);
+  await fencingCases(conversation, net);
 }
 
-function describe(talk: Conversation, input: aws.DescribeInstancesCommandInput) {
-  return talk.client.send(new aws.DescribeInstancesCommand(input));
+function describe(conversation: Conversation, input: aws.DescribeInstancesCommandInput) {
+  return conversation.client.send(new aws.DescribeInstancesCommand(input));
 }
 
 const instancesOf = ({ Reservations }: aws.DescribeInstancesCommandOutput) =>
   Reservations?.flatMap(({ Instances }) => Instances ?? []) ?? [];
-const seeIdsFor = (talk: Conversation) => (answer: aws.DescribeInstancesCommandOutput) =>
-  talk.sorted(instancesOf(answer).map((one) => one.InstanceId));
+const seeIdsFor = (conversation: Conversation) => (answer: aws.DescribeInstancesCommandOutput) =>
+  conversation.sorted(instancesOf(answer).map((one) => one.InstanceId));
 const seeStates = (answer: aws.DescribeInstancesCommandOutput) =>
   instancesOf(answer).map((one) => [one.State?.Name, one.State?.Code]);
 
-async function reading(talk: Conversation, net: Network): Promise<void> {
+async function reading(conversation: Conversation, net: Network): Promise<void> {
   const [first] = net.servers;
-  await talk.ask(
+  await conversation.expectResponse(
     "an instance by id",
-    describe(talk, { InstanceIds: [first.instance] }),
+    describe(conversation, { InstanceIds: [first.instance] }),
     (answer) =>
       instancesOf(answer).map((one) => ({
         id: one.InstanceId,
@@ -53,38 +53,38 @@ async function reading(talk: Conversation, net: Network): Promise<void> {
       enis: ["<eni1>"],
     }],
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "instances of the VPC",
-    describe(talk, { Filters: [{ Name: "vpc-id", Values: [net.vpc] }] }),
-    seeIdsFor(talk),
+    describe(conversation, { Filters: [{ Name: "vpc-id", Values: [net.vpc] }] }),
+    seeIdsFor(conversation),
     [
       "<instance1>",
       "<instance2>",
     ],
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "instances that run",
-    describe(talk, {
+    describe(conversation, {
       Filters: [{ Name: "vpc-id", Values: [net.vpc] }, { Name: "instance-state-name", Values: ["running"] }],
     }),
-    seeIdsFor(talk),
+    seeIdsFor(conversation),
     ["<instance1>", "<instance2>"],
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "an instance that does not exist",
-    describe(talk, { InstanceIds: ["i-0bad0bad0bad0bad1"] }),
-    seeIdsFor(talk),
+    describe(conversation, { InstanceIds: ["i-0bad0bad0bad0bad1"] }),
+    seeIdsFor(conversation),
     "InvalidInstanceID.NotFound 400 notFound",
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "an instance by id and pages at once",
-    describe(talk, { InstanceIds: [first.instance], MaxResults: 5 }),
-    seeIdsFor(talk),
+    describe(conversation, { InstanceIds: [first.instance], MaxResults: 5 }),
+    seeIdsFor(conversation),
     "InvalidParameterCombination 400 invalid",
   );
 }
 
-async function stoppingAndStarting(talk: Conversation, net: Network): Promise<void> {
+async function stoppingAndStarting(conversation: Conversation, net: Network): Promise<void> {
   const [first] = net.servers;
   const ids = { InstanceIds: [first.instance] };
   const seeStop = ({ StoppingInstances }: aws.StopInstancesCommandOutput) =>
@@ -92,21 +92,21 @@ async function stoppingAndStarting(talk: Conversation, net: Network): Promise<vo
   const seeStart = ({ StartingInstances }: aws.StartInstancesCommandOutput) =>
     StartingInstances?.map((one) => [one.PreviousState?.Name, one.CurrentState?.Name]);
   const stop = (input: Partial<aws.StopInstancesCommandInput> = {}) =>
-    talk.client.send(new aws.StopInstancesCommand({ ...ids, ...input }));
+    conversation.client.send(new aws.StopInstancesCommand({ ...ids, ...input }));
   const start = (input: Partial<aws.StartInstancesCommandInput> = {}) =>
-    talk.client.send(new aws.StartInstancesCommand({ ...ids, ...input }));
+    conversation.client.send(new aws.StartInstancesCommand({ ...ids, ...input }));
   const vipState = async (title: string, expected: string, moto?: string) =>
-    await talk.ask(
+    await conversation.expectResponse(
       title,
-      talk.client.send(new aws.DescribeRouteTablesCommand({ RouteTableIds: [net.tables[0]] })),
+      conversation.client.send(new aws.DescribeRouteTablesCommand({ RouteTableIds: [net.tables[0]] })),
       ({ RouteTables }) => RouteTables?.[0]?.Routes?.find((one) => one.DestinationCidrBlock === VIP_BLOCK)?.State,
       expected,
       moto === undefined ? undefined : { name: "no-blackhole", moto },
     );
 
-  await talk.need(
+  await conversation.need(
     "the VIP leads to the first server",
-    talk.client.send(
+    conversation.client.send(
       new aws.ReplaceRouteCommand({
         RouteTableId: net.tables[0],
         DestinationCidrBlock: VIP_BLOCK,
@@ -115,11 +115,16 @@ async function stoppingAndStarting(talk: Conversation, net: Network): Promise<vo
     ),
   );
   await vipState("the route to a server that runs", "active");
-  await talk.ask("StopInstances as a dry run", stop({ DryRun: true }), seeStop, "DryRunOperation 412 refused");
-  await talk.ask("StopInstances", stop(), seeStop, [["running", "stopping"]]);
-  await talk.askUntil("it stops", () => describe(talk, ids), seeStates, [["stopped", 80]]);
+  await conversation.expectResponse(
+    "StopInstances as a dry run",
+    stop({ DryRun: true }),
+    seeStop,
+    "DryRunOperation 412 refused",
+  );
+  await conversation.expectResponse("StopInstances", stop(), seeStop, [["running", "stopping"]]);
+  await conversation.pollUntil("it stops", () => describe(conversation, ids), seeStates, [["stopped", 80]]);
   await vipState("the route to a server that is stopped", "blackhole", "active");
-  await talk.call(
+  await conversation.call(
     "Ec2.routeTables: the same as plugins see it",
     async (ec2, options) =>
       (await ec2.routeTables({ vpcId: net.vpc, destination: VIP_BLOCK }, options))
@@ -127,21 +132,26 @@ async function stoppingAndStarting(talk: Conversation, net: Network): Promise<vo
     { destination: VIP_BLOCK, state: "blackhole", eniId: "<eni1>" },
     { name: "no-blackhole", moto: { destination: VIP_BLOCK, state: "active", eniId: "<eni1>" } },
   );
-  await talk.ask("StopInstances a second time", stop(), seeStop, [["stopped", "stopped"]], {
+  await conversation.expectResponse("StopInstances a second time", stop(), seeStop, [["stopped", "stopped"]], {
     name: "stop-again",
     moto: [["stopped", "stopping"]],
   });
-  await talk.ask("StartInstances as a dry run", start({ DryRun: true }), seeStart, "DryRunOperation 412 refused");
-  await talk.ask("StartInstances", start(), seeStart, [["stopped", "pending"]]);
-  await talk.askUntil("it runs", () => describe(talk, ids), seeStates, [["running", 16]]);
+  await conversation.expectResponse(
+    "StartInstances as a dry run",
+    start({ DryRun: true }),
+    seeStart,
+    "DryRunOperation 412 refused",
+  );
+  await conversation.expectResponse("StartInstances", start(), seeStart, [["stopped", "pending"]]);
+  await conversation.pollUntil("it runs", () => describe(conversation, ids), seeStates, [["running", 16]]);
   await vipState("the route to a server that runs again", "active");
-  await talk.ask(
+  await conversation.expectResponse(
     "StopInstances of an instance that does not exist",
     stop({ InstanceIds: ["i-0bad0bad0bad0bad1"] }),
     done,
     "InvalidInstanceID.NotFound 400 notFound",
   );
-  await talk.ask(
+  await conversation.expectResponse(
     "StartInstances of an instance that does not exist",
     start({ InstanceIds: ["i-0bad0bad0bad0bad1"] }),
     done,

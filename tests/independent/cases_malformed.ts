@@ -9,8 +9,8 @@ import { type Network, VIP_BLOCK } from "./network.ts";
 
 const done = () => "done";
 
-export async function malformedCases(talk: Conversation, net: Network): Promise<void> {
-  const { client } = talk;
+export async function malformedCases(conversation: Conversation, net: Network): Promise<void> {
+  const { client } = conversation;
   const [first] = net.servers;
   const vip = { DestinationCidrBlock: VIP_BLOCK };
   const requests: [string, () => Promise<unknown>, string, string][] = [
@@ -53,18 +53,24 @@ export async function malformedCases(talk: Conversation, net: Network): Promise<
     ],
   ];
   for (const [what, send, malformed, notFound] of requests) {
-    await talk.ask(`${what} by an id that can be none`, send(), done, `${malformed}.Malformed 400 invalid`, {
-      name: "malformed-id",
-      moto: `${notFound}.NotFound 400 notFound`,
-    });
+    await conversation.expectResponse(
+      `${what} by an id that can be none`,
+      send(),
+      done,
+      `${malformed}.Malformed 400 invalid`,
+      {
+        name: "malformed-id",
+        moto: `${notFound}.NotFound 400 notFound`,
+      },
+    );
   }
-  await talk.ask(
+  await conversation.expectResponse(
     "an allocation by an id that can be none: there is no such code for it",
     client.send(new aws.DescribeAddressesCommand({ AllocationIds: ["eipalloc-xyz"] })),
     done,
     "InvalidAllocationID.NotFound 400 notFound",
   );
-  await talk.call(
+  await conversation.call(
     "Ec2.vpcCidrs of an id that can be none",
     (ec2, options) => ec2.vpcCidrs("vpc-xyz", options),
     `Fault 5 certain: Invalid id: "vpc-xyz" (expecting "vpc-...") (DescribeVpcs of vpc-xyz: InvalidVpcID.Malformed)`,

@@ -10,16 +10,22 @@ import type { Network } from "./network.ts";
 
 const done = () => "done";
 
-export async function twoNetworkCases(talk: Conversation, net: Network): Promise<void> {
-  const { client } = talk;
-  const { Vpc } = await talk.need("CreateVpc", client.send(new aws.CreateVpcCommand({ CidrBlock: "10.60.0.0/16" })));
-  const other = await talk.need(
-    "CreateRouteTable",
-    client.send(new aws.CreateRouteTableCommand({ VpcId: talk.name(Vpc?.VpcId, "otherVpc") })),
+export async function twoNetworkCases(conversation: Conversation, net: Network): Promise<void> {
+  const { client } = conversation;
+  const { Vpc } = await conversation.need(
+    "CreateVpc",
+    client.send(new aws.CreateVpcCommand({ CidrBlock: "10.60.0.0/16" })),
   );
-  const detached = await talk.need("CreateInternetGateway", client.send(new aws.CreateInternetGatewayCommand({})));
+  const other = await conversation.need(
+    "CreateRouteTable",
+    client.send(new aws.CreateRouteTableCommand({ VpcId: conversation.name(Vpc?.VpcId, "otherVpc") })),
+  );
+  const detached = await conversation.need(
+    "CreateInternetGateway",
+    client.send(new aws.CreateInternetGatewayCommand({})),
+  );
   const refused = async (title: string, target: Partial<aws.CreateRouteCommandInput>) =>
-    await talk.ask(
+    await conversation.expectResponse(
       `CreateRoute in a table of another VPC to ${title}`,
       client.send(
         new aws.CreateRouteCommand({
@@ -35,9 +41,9 @@ export async function twoNetworkCases(talk: Conversation, net: Network): Promise
   await refused("an interface", { NetworkInterfaceId: net.servers[0].eni });
   await refused("a gateway", { GatewayId: net.gateway });
   await refused("a gateway that is attached to none", { GatewayId: detached.InternetGateway?.InternetGatewayId });
-  await talk.ask(
+  await conversation.expectResponse(
     "AssociateAddress in a VPC without a gateway",
-    associateInside(talk, Vpc?.VpcId),
+    associateInside(conversation, Vpc?.VpcId),
     done,
     "Gateway.NotAttached 400 detached",
     { name: "no-gateway-needed", moto: "done" },
@@ -45,13 +51,13 @@ export async function twoNetworkCases(talk: Conversation, net: Network): Promise
 }
 
 /** Starts an instance in the VPC and associates the address with it. */
-async function associateInside(talk: Conversation, vpc: string | undefined): Promise<unknown> {
-  const { client } = talk;
-  const { Subnet } = await talk.need(
+async function associateInside(conversation: Conversation, vpc: string | undefined): Promise<unknown> {
+  const { client } = conversation;
+  const { Subnet } = await conversation.need(
     "CreateSubnet",
     client.send(new aws.CreateSubnetCommand({ VpcId: vpc, CidrBlock: "10.60.1.0/24" })),
   );
-  const { Instances } = await talk.need(
+  const { Instances } = await conversation.need(
     "RunInstances",
     client.send(
       new aws.RunInstancesCommand({
@@ -63,7 +69,10 @@ async function associateInside(talk: Conversation, vpc: string | undefined): Pro
     ),
   );
   const NetworkInterfaceId = Instances?.[0]?.NetworkInterfaces?.[0]?.NetworkInterfaceId;
-  const other = await talk.need("AllocateAddress", client.send(new aws.AllocateAddressCommand({ Domain: "vpc" })));
+  const other = await conversation.need(
+    "AllocateAddress",
+    client.send(new aws.AllocateAddressCommand({ Domain: "vpc" })),
+  );
   return await client.send(
     new aws.AssociateAddressCommand({ AllocationId: other.AllocationId, NetworkInterfaceId }),
   );

@@ -99,7 +99,7 @@ async function logs(cluster: DemoCluster): Promise<string> {
 }
 
 /** Changes AWS with the CLI under a running cluster. The monitor detects the change and repairs it in place. */
-async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, noticed: RegExp): Promise<void> {
+async function assertRepaired(kind: "vip" | "eip", steal: string[], monitor: string, noticed: RegExp): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "baton-cli-" });
   const cluster = await DemoCluster.make(kind, directory);
   const [server1, server2] = cluster.machines as [Machine, Machine];
@@ -150,7 +150,7 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
 }
 
 Deno.test("aws cli: a route that was changed from outside is error 8, and is repaired in place", () =>
-  stolen(
+  assertRepaired(
     "vip",
     [
       "replace-route",
@@ -166,7 +166,7 @@ Deno.test("aws cli: a route that was changed from outside is error 8, and is rep
   ));
 
 Deno.test("aws cli: an address that was disassociated from outside is error 7, and is repaired in place", () =>
-  stolen(
+  assertRepaired(
     "eip",
     [
       "associate-address",

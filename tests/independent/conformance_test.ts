@@ -49,17 +49,17 @@ async function open(endpoint: EndpointName): Promise<Endpoint> {
   };
 }
 
-function nameAll(talk: Conversation, net: Network): void {
-  talk.name(net.vpc, "vpc");
-  talk.name(net.gateway, "gateway");
-  talk.name(net.mainTable, "mainTable");
-  talk.name(net.allocation, "allocation");
-  talk.name(net.publicIp, "publicIp");
+function nameAll(session: Conversation, net: Network): void {
+  session.name(net.vpc, "vpc");
+  session.name(net.gateway, "gateway");
+  session.name(net.mainTable, "mainTable");
+  session.name(net.allocation, "allocation");
+  session.name(net.publicIp, "publicIp");
   for (const [index, server] of net.servers.entries()) {
-    talk.name(net.tables[index], `table${index + 1}`);
-    talk.name(server.eni, `eni${index + 1}`);
-    talk.name(server.instance, `instance${index + 1}`);
-    talk.name(server.subnet, `subnet${index + 1}`);
+    session.name(net.tables[index], `table${index + 1}`);
+    session.name(server.eni, `eni${index + 1}`);
+    session.name(server.instance, `instance${index + 1}`);
+    session.name(server.subnet, `subnet${index + 1}`);
   }
 }
 
@@ -76,26 +76,26 @@ async function conversation(
   endpoint: EndpointName,
   url: string,
   env: Record<string, string>,
-  play: (talk: Conversation) => Promise<void>,
+  play: (session: Conversation) => Promise<void>,
 ): Promise<void> {
   await withEnv(env, async () => {
-    const talk = await Conversation.open(endpoint, url);
+    const session = await Conversation.open(endpoint, url);
     try {
-      await play(talk);
+      await play(session);
     } finally {
-      talk.close();
+      session.close();
       const sum = requestsByEndpoint.get(endpoint) ??
         { actions: new Map<string, number>(), compared: 0, differences: new Set() };
-      for (const [action, count] of talk.actions) sum.actions.set(action, (sum.actions.get(action) ?? 0) + count);
-      sum.compared += talk.compared;
-      for (const name of talk.differences) sum.differences.add(name);
+      for (const [action, count] of session.actions) sum.actions.set(action, (sum.actions.get(action) ?? 0) + count);
+      sum.compared += session.compared;
+      for (const name of session.differences) sum.differences.add(name);
       requestsByEndpoint.set(endpoint, sum);
     }
   });
 }
 
-function conform(talk: Conversation): void {
-  const problems = talk.problems.splice(0);
+function conform(session: Conversation): void {
+  const problems = session.problems.splice(0);
   assert.equal(problems.length, 0, `\n${problems.join("\n")}\n`);
 }
 
@@ -103,9 +103,9 @@ for (const endpoint of ["sandbox", "moto"] as const) {
   Deno.test(`conformance: ${endpoint} answers every request of the script as it must`, async (t) => {
     await using server = await open(endpoint);
     let net: Network | undefined;
-    await conversation(endpoint, server.url, clientEnv(server.url), async (talk) => {
-      const built = net = await talk.need("the network", buildNetwork(talk.client));
-      nameAll(talk, built);
+    await conversation(endpoint, server.url, clientEnv(server.url), async (session) => {
+      const built = net = await session.need("the network", buildNetwork(session.client));
+      nameAll(session, built);
       for (
         const group of [
           networkCases,
@@ -120,16 +120,16 @@ for (const endpoint of ["sandbox", "moto"] as const) {
         ]
       ) {
         await t.step(group.name, async () => {
-          await group(talk, built);
-          conform(talk);
+          await group(session, built);
+          conform(session);
         });
       }
     });
     const readerEnv = await server.reader();
-    await conversation(endpoint, readerEnv.AWS_ENDPOINT_URL_EC2!, readerEnv, async (talk) => {
+    await conversation(endpoint, readerEnv.AWS_ENDPOINT_URL_EC2!, readerEnv, async (session) => {
       await t.step(deniedCases.name, async () => {
-        await deniedCases(talk, net!);
-        conform(talk);
+        await deniedCases(session, net!);
+        conform(session);
       });
     });
   });

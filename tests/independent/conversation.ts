@@ -89,7 +89,7 @@ export class Conversation {
    * A request of the raw SDK. `see` picks what is compared. A refusal is compared as `CODE STATUS KIND`, where the kind
    * is Baton's classification.
    */
-  async ask<Answer>(
+  async expectResponse<Answer>(
     title: string,
     answer: Promise<Answer>,
     see: (answer: Answer) => unknown,
@@ -108,7 +108,7 @@ export class Conversation {
   }
 
   /** Repeats a request until its response is as expected, for changes that take EC2 a while. */
-  async askUntil<Answer>(
+  async pollUntil<Answer>(
     title: string,
     request: () => Promise<Answer>,
     see: (answer: Answer) => unknown,
@@ -121,7 +121,7 @@ export class Conversation {
       if (isDeepStrictEqual(this.plain(seen), wanted)) break;
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
-    await this.ask(title, request(), see, expected, difference);
+    await this.expectResponse(title, request(), see, expected, difference);
   }
 
   /** A call as plugins make it. A `Fault` is compared as `Fault CODE certain|uncertain: message` up to its id. */

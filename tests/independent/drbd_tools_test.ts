@@ -7,7 +7,7 @@ import { newReplicaId, parseMetadata } from "../../plugins/mirror-disk/metadata.
 import { resourceFile } from "../../plugins/mirror-disk/resource_file.ts";
 import { lacks, succeeds } from "../needs.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
-import { Played } from "../unit/plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../unit/plugins/drbd/played.ts";
 
 const name = "drbd 9: its tools take the file of two volumes and Baton's commands, and Baton reads what they write";
 
@@ -17,7 +17,7 @@ Deno.test(
   () =>
     inFolder(async (directory) => {
       const disks = ["data", "log"].map((disk) => join(directory, disk));
-      const { mirror: home } = new Played({ dataPartition: disks, mountPoint: ["/data", "/log"] }).context();
+      const { mirror: home } = new FakeMirrorServer({ dataPartition: disks, mountPoint: ["/data", "/log"] }).context();
       const parts = { hostname: "server1", version: 9, handler: "/bin/true", authenticates: true, nodeId: 1 };
       await Deno.writeTextFile(
         join(directory, "md.res"),

@@ -87,9 +87,9 @@ Deno.test("witness etcd: a user logs in, and again when etcd has dropped its tok
         error instanceof Fault && /permission denied/.test(error.message) && /role/.test(error.remedy),
     );
     await Deno.writeTextFile(passwordFile, "wrong\n");
-    await using stranger = await createBench();
+    await using untrusted = await createBench();
     await assert.rejects(
-      etcd.read(stranger.context(context.options), "c/g"),
+      etcd.read(untrusted.context(context.options), "c/g"),
       (error: unknown) =>
         error instanceof Fault && /authentication failed/.test(error.message) && !error.message.includes("wrong"),
     );

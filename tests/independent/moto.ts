@@ -46,7 +46,7 @@ class MotoProcess implements Moto {
   readonly env: Record<string, string>;
   output = "";
   readonly #process: Deno.ChildProcess;
-  readonly #heard: Promise<void>;
+  readonly #outputRead: Promise<void>;
   #ended = false;
 
   constructor(python: string, port: number, env: Readonly<Record<string, string>>) {
@@ -60,7 +60,7 @@ class MotoProcess implements Moto {
       stdout: "null",
       stderr: "piped",
     }).spawn();
-    this.#heard = this.#listen();
+    this.#outputRead = this.#listen();
   }
 
   /** True once it answers; false when it has exited or does not answer in time. */
@@ -92,7 +92,7 @@ class MotoProcess implements Moto {
       // It has already exited.
     }
     await this.#process.status;
-    await this.#heard;
+    await this.#outputRead;
   }
 }
 

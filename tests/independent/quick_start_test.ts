@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { inNamespace } from "../guests/namespace.ts";
-import { unfit } from "../lab/tools.ts";
+import { whyUnsupported } from "../lab/tools.ts";
 import { lacks } from "../needs.ts";
 import { pythonEnv } from "./python_env.ts";
 
 const STEPS = fileURLToPath(new URL("./quick_start.ts", import.meta.url));
-const ignore = lacks("the quick start", "root on Linux", unfit() === undefined);
+const ignore = lacks("the quick start", "root on Linux", whyUnsupported() === undefined);
 
 for (const kind of ["vip", "eip"]) {
   Deno.test(

@@ -1,6 +1,6 @@
 /** Real DRBD between two kernels: checks that the lab's fault injection has the intended effects. */
 import assert from "node:assert/strict";
-import { createResource, failDisk, mendDisk } from "./lab/drbd.ts";
+import { createResource, failDisk, repairDisk } from "./lab/drbd.ts";
 import { fillDisk } from "./lab/fill_disk.ts";
 import { startKernels } from "../guests/kernel.ts";
 import { ShellTimeout } from "../guests/shell.ts";
@@ -26,7 +26,7 @@ Deno.test("DRBD: replicates data, and reacts to a lost link, a failed disk, a pa
     await one.run("echo diskless >/data/file && sync /data/file");
     // The disk is "Failed" for a moment first.
     await one.up(`${state("dstate")} | grep -qx Diskless/UpToDate`, 30_000);
-    await mendDisk(one);
+    await repairDisk(one);
     // A disk that is attached while connected may stay Inconsistent in DRBD 8.4, so reconnect the two.
     await one.run("umount /data && drbdadm down r0 && drbdadm up r0");
     await one.up(`${state("dstate")} | grep -qx UpToDate/UpToDate`, 30_000);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { clusterFile, install, installService, withJournal } from "../guests/baton.ts";
 import { startKernels } from "../guests/kernel.ts";
-import { runsAnew, shown } from "../guests/shared/units.ts";
+import { unitProperty, waitForRestart } from "../guests/shared/units.ts";
 
 const SLOW_MS = 120_000;
 
@@ -36,17 +36,17 @@ Deno.test("OOM killer: it spares the agent, and an agent that it kills all the s
   await installService(guest, "app");
   await guest.write("/opt/hungry", HUNGRY, "755");
   await guest.run("rm /etc/systemd/system/baton.service && baton install && systemctl start baton", SLOW_MS);
-  const run = await runsAnew(guest, "app");
+  const run = await waitForRestart(guest, "app");
   const step = (name: string, what: () => Promise<void>) => test.step(name, () => withJournal(guest, what));
 
   await step("the agent is exempt from the OOM killer, and its programs are not", async () => {
     await guest.up("test -s /run/monitor.score -a -s /run/hungry.pid", SLOW_MS);
-    const agent = await shown(guest, "baton", "MainPID");
+    const agent = await unitProperty(guest, "baton", "MainPID");
     assert.equal(await guest.run(`cat /proc/${agent}/oom_score_adj /run/{script,monitor}.score`), "-1000\n0\n0\n");
   });
 
   await step("a program of a group that takes all memory is killed, and the agent goes on", async () => {
-    const agent = await shown(guest, "baton", "MainPID");
+    const agent = await unitProperty(guest, "baton", "MainPID");
     // Programs normally get their own cgroups; this one is moved into the agent's. The unit's limit is just above its
     // current use, so that the kernel soon picks a victim in that cgroup.
     await guest.run(`
@@ -54,9 +54,9 @@ Deno.test("OOM killer: it spares the agent, and an agent that it kills all the s
       now=$(systemctl show --value -p MemoryCurrent baton)
       systemctl set-property --runtime baton MemoryMax=$((now + 30000000)) && touch /run/eat`);
     await guest.up("dmesg | grep -q 'Killed process .*(tail)'");
-    assert.equal(await shown(guest, "baton", "MainPID"), agent);
-    assert.equal(await shown(guest, "baton", "ActiveState"), "active");
-    assert.equal(await shown(guest, "app", "InvocationID"), run);
+    assert.equal(await unitProperty(guest, "baton", "MainPID"), agent);
+    assert.equal(await unitProperty(guest, "baton", "ActiveState"), "active");
+    assert.equal(await unitProperty(guest, "app", "InvocationID"), run);
     await guest.run("rm /run/eat && systemctl set-property --runtime baton MemoryMax=infinity");
   });
 
@@ -67,8 +67,8 @@ Deno.test("OOM killer: it spares the agent, and an agent that it kills all the s
       echo 1000 >/proc/$(systemctl show --value -p MainPID baton)/oom_score_adj
       echo 1 >/proc/sys/kernel/sysrq
       echo f >/proc/sysrq-trigger`);
-      await runsAnew(guest, "app", run);
-      assert.equal(await shown(guest, "baton", "NRestarts"), "1");
+      await waitForRestart(guest, "app", run);
+      assert.equal(await unitProperty(guest, "baton", "NRestarts"), "1");
     },
   );
 });

@@ -13,7 +13,7 @@ import type { MirrorDiskOptions } from "../../plugins/mirror-disk/options.ts";
 import { MIRROR_TASKS } from "../../plugins/mirror-disk/tasks.ts";
 import mirrorDisk from "../../plugins/mirror-disk/resource.ts";
 import { until } from "../lab/commands.ts";
-import { failDisk, mendDisk } from "./lab/drbd.ts";
+import { failDisk, repairDisk } from "./lab/drbd.ts";
 import { type Guest, sleepCommand } from "../guests/guest.ts";
 import { startKernels } from "../guests/kernel.ts";
 import { addressOf } from "../guests/network.ts";
@@ -193,7 +193,7 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
     await write(two, "alone");
     await reaches(one, "without its disk", ({ state }) => state === "diskless");
     await two.up("drbdsetup events2 --now md | grep -q peer-disk:Outdated", WAIT_MS);
-    await mendDisk(one);
+    await repairDisk(one);
     await bringUp(contextOf(one));
     assert.equal((await look(contextOf(one))).state, "diskless", "its disk has no trust before an operator says so");
     await one.run(`rm ${DIRECTORY}/disk-failed`);

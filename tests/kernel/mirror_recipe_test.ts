@@ -1,6 +1,6 @@
 /** Sets up PostgreSQL on a mirror disk as a new user would, by following the recipe. */
 import { startKernels } from "../guests/kernel.ts";
-import { follow } from "../guests/recipe.ts";
+import { runRecipeCommands } from "../guests/recipe.ts";
 import { ADDRESS, HOME, onServers, SLOW_MS } from "../guests/shared/new_user.ts";
 
 Deno.test("postgresql: the recipe as written keeps a row through a loss of power", async () => {
@@ -10,11 +10,11 @@ Deno.test("postgresql: the recipe as written keeps a row through a loss of power
     const file = await init("--recipe postgresql --mirror /dev/ubdb");
     await Promise.all([a, b].map(async (guest) => {
       await guest.run("ln -s /host/baton /usr/bin/baton; systemctl unmask postgresql postgresql@");
-      for (const heading of ["On all servers", "On both"]) await follow(file, heading, guest, HOME);
+      for (const heading of ["On all servers", "On both"]) await runRecipeCommands(file, heading, guest, HOME);
       await guest.run("echo 'host all all 10.77.0.0/24 trust' >>/etc/postgresql/15/main/pg_hba.conf");
     }));
-    await follow(file, "On the first server", a, HOME);
-    await follow(file, "On the second server", b, HOME);
+    await runRecipeCommands(file, "On the first server", a, HOME);
+    await runRecipeCommands(file, "On the second server", b, HOME);
     await Promise.all([a, b].map((guest) => guest.run(`cd ${HOME} && baton install --now`, SLOW_MS)));
     const sql = (text: string) => `PGCONNECT_TIMEOUT=10 psql -h ${ADDRESS} -U postgres -tAc '${text}'`;
     await b.up(sql("select 1"), SLOW_MS);

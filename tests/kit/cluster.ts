@@ -17,7 +17,11 @@ export interface Host {
 }
 
 /** Creates a server in a new directory. `more` holds the options for this one. */
-export type Ground<One extends Host, More = object> = (name: string, directory: string, more?: More) => Promise<One>;
+export type HostFactory<One extends Host, More = object> = (
+  name: string,
+  directory: string,
+  more?: More,
+) => Promise<One>;
 
 /** Returns a new key of a cluster. */
 export function newKey(): string {
@@ -29,11 +33,11 @@ export class Cluster<One extends Host, More = object> {
   readonly hosts: One[] = [];
   readonly key = newKey();
 
-  constructor(readonly directory: string, private readonly ground: Ground<One, More>) {}
+  constructor(readonly directory: string, private readonly createHost: HostFactory<One, More>) {}
 
   /** Makes a cluster without servers in a new directory. */
-  static async on<One extends Host, More>(ground: Ground<One, More>): Promise<Cluster<One, More>> {
-    return new Cluster(await Deno.makeTempDir({ prefix: "baton-test-" }), ground);
+  static async on<One extends Host, More>(createHost: HostFactory<One, More>): Promise<Cluster<One, More>> {
+    return new Cluster(await Deno.makeTempDir({ prefix: "baton-test-" }), createHost);
   }
 
   /**
@@ -46,7 +50,7 @@ export class Cluster<One extends Host, More = object> {
       this.hosts.some((one) => one.name === name) ? `${name}-${this.hosts.length}` : name,
     );
     await Deno.mkdir(directory, { recursive: true });
-    const host = await this.ground(name, directory, more);
+    const host = await this.createHost(name, directory, more);
     this.hosts.push(host);
     await Deno.writeTextFile(join(directory, "baton.key"), more?.key ?? this.key, { mode: 0o600 });
     await Deno.writeTextFile(join(directory, "cluster.yaml"), typeof file === "string" ? file : file(host));

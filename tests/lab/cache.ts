@@ -9,7 +9,7 @@ import { run } from "./commands.ts";
 /** The timeout of a build, which allows for a slow Debian mirror. */
 export const BUILD_MS = 900_000;
 /** The results of older recipes are deleted after this. In milliseconds. */
-const FORGOTTEN_MS = 7 * 86_400_000;
+const MAX_AGE_MS = 7 * 86_400_000;
 /** The files that a lab does without: pages for people, and translations. */
 const LEFT_OUT = ["/usr/share/man/*", "/usr/share/doc/*", "/usr/share/locale/*", "/usr/share/info/*"];
 
@@ -29,7 +29,7 @@ export async function builtOnce(name: string, build: (directory: string) => Prom
   console.log(`Building ${path}; this takes a minute or two, once for each recipe`);
   for await (const { name } of Deno.readDir(cache)) {
     const mtime = (await Deno.stat(join(cache, name)).catch(() => undefined))?.mtime;
-    if (mtime && Date.now() - mtime.getTime() > FORGOTTEN_MS) await remove(join(cache, name));
+    if (mtime && Date.now() - mtime.getTime() > MAX_AGE_MS) await remove(join(cache, name));
   }
   const directory = await Deno.makeTempDir({ dir: cache, prefix: "building-" });
   try {

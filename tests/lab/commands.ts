@@ -34,12 +34,12 @@ export function sleep(ms: number): Promise<void> {
 }
 
 /** Polls a condition until it is true. Returns false if that takes longer than `ms`. */
-export async function until(ms: number, ask: () => boolean | Promise<boolean>, everyMs = 20): Promise<boolean> {
+export async function until(ms: number, condition: () => boolean | Promise<boolean>, everyMs = 20): Promise<boolean> {
   for (const endMs = performance.now() + ms; performance.now() < endMs;) {
-    if (await ask()) return true;
+    if (await condition()) return true;
     await sleep(everyMs);
   }
-  return await ask();
+  return await condition();
 }
 
 /** Sends a signal to a process. A process that has already exited is no error. */

@@ -43,7 +43,7 @@ export async function killOnce(cluster: LabCluster, random: () => number): Promi
   const phase = PHASES[Math.floor(random() * PHASES.length)]!;
   cluster.observer.forget();
   const startMs = nowMs();
-  const { victim, atMs } = await strike(cluster, phase, activeServer, peer, random);
+  const { victim, atMs } = await triggerPhase(cluster, phase, activeServer, peer, random);
   const { address, service } = cluster.observer.sees(victim.name);
   await victim.kill();
   const endedMs = nowMs();
@@ -77,7 +77,7 @@ export async function killOnce(cluster: LabCluster, random: () => number): Promi
 }
 
 /** Triggers the phase and waits for the chosen instant. The caller then kills the victim at once. */
-async function strike(
+async function triggerPhase(
   cluster: LabCluster,
   phase: Kill["phase"],
   activeServer: LabServer,

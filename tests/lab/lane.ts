@@ -11,7 +11,7 @@ import { FAULTS } from "./faults.ts";
 import { keepalived } from "./keepalived.ts";
 import { type Kill, killOnce } from "./kills.ts";
 import type { Kind } from "./kinds.ts";
-import { drawnFaults } from "./drawn/lane.ts";
+import { runRandomFaults } from "./drawn/lane.ts";
 import type { Episode } from "./drawn/episode.ts";
 import type { Network } from "./network.ts";
 import { randomOf } from "./random.ts";
@@ -33,7 +33,7 @@ export interface LaneOrder {
 }
 
 /** The output of a lane, a line of JSON each. */
-export type LaneNews = { row: Row } | { episode: Episode } | { kill: Kill } | { failure: string } | { looks: number };
+export type LaneResult = { row: Row } | { episode: Episode } | { kill: Kill } | { failure: string } | { looks: number };
 
 /** The cluster that a lane works on. */
 export function kindOf(work: Exclude<Work, { kind: "keepalived" }>): Kind {
@@ -42,7 +42,7 @@ export function kindOf(work: Exclude<Work, { kind: "keepalived" }>): Kind {
 }
 
 /** Does the lane's work, and reports each result. */
-async function runLane(network: Network, order: LaneOrder, report: (news: LaneNews) => void): Promise<void> {
+async function runLane(network: Network, order: LaneOrder, report: (result: LaneResult) => void): Promise<void> {
   const { work, directory } = order;
   if (work.kind === "keepalived") {
     return await keepalived(network, directory, work.runs, (row) => report({ row }));
@@ -51,7 +51,7 @@ async function runLane(network: Network, order: LaneOrder, report: (news: LaneNe
   try {
     await cluster.start();
     if (work.kind === "faults") await faults(cluster, work, report);
-    else if (work.kind === "drawn") await drawnFaults(cluster, directory, work, report);
+    else if (work.kind === "drawn") await runRandomFaults(cluster, directory, work, report);
     else {
       const random = randomOf(work.seed);
       for (let count = 0; count < work.count; count++) report({ kill: await killOnce(cluster, random) });
@@ -65,7 +65,7 @@ async function runLane(network: Network, order: LaneOrder, report: (news: LaneNe
 async function faults(
   cluster: LabCluster,
   work: Extract<Work, { kind: "faults" }>,
-  report: (news: LaneNews) => void,
+  report: (result: LaneResult) => void,
 ): Promise<void> {
   for (let round = 0; round < work.runs; round++) {
     for (
@@ -83,7 +83,7 @@ async function faults(
 if (import.meta.main) {
   const { Network } = await import("./network.ts");
   const order = JSON.parse(Deno.args[0] ?? "{}") as LaneOrder;
-  const report = (news: LaneNews) => Deno.stdout.writeSync(new TextEncoder().encode(`${JSON.stringify(news)}\n`));
+  const report = (result: LaneResult) => Deno.stdout.writeSync(new TextEncoder().encode(`${JSON.stringify(result)}\n`));
   let status = 0;
   try {
     await runLane(Network.of(order.network), order, report);

@@ -6,15 +6,15 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { signalTo, sleep } from "./commands.ts";
 import type { Episode } from "./drawn/episode.ts";
-import { busy, complaint, distributions, distributionTable } from "./drawn/report.ts";
+import { describeFailedEpisode, describeLoad, distributions, distributionTable } from "./drawn/report.ts";
 import { FAULTS } from "./faults.ts";
 import { KEEPALIVED_HOSTS } from "./keepalived.ts";
 import type { Kill } from "./kills.ts";
 import { hostsOf, type Kind, KINDS, LABELS } from "./kinds.ts";
-import { kindOf, type LaneNews, type LaneOrder, type Work } from "./lane.ts";
+import { kindOf, type LaneOrder, type LaneResult, type Work } from "./lane.ts";
 import { type Host, Network, removeNamespaces } from "./network.ts";
 import { table } from "./table.ts";
-import { ensureTools, unfit } from "./tools.ts";
+import { ensureTools, whyUnsupported } from "./tools.ts";
 import type { Row } from "./trial.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
@@ -25,7 +25,7 @@ const START_APART_MS = 4_000;
 /** The timeout of a lane, per run. It allows for a busy machine. */
 const LANE_MS = 600_000;
 /** The additional timeout for each random fault. */
-const DRAWN_MS = 30_000;
+const RANDOM_FAULT_TIMEOUT_MS = 30_000;
 
 const USAGE = `deno task lab [--only FAULT] [--runs N] [--seed N] [--json FILE]
               [--executable PATH] [--keep]
@@ -65,7 +65,7 @@ const values = taskOptions(USAGE, {
 const prefix = `lab${Deno.pid}`;
 
 /** Distributes the listed faults of one cluster over several networks. */
-function sharedOut(work: Work, networks: number): Work[][] {
+function distribute(work: Work, networks: number): Work[][] {
   if (work.kind !== "faults") return [[work]];
   return Array.from(
     { length: Math.min(networks, work.faults.length) },
@@ -96,7 +96,7 @@ class Lab {
       : [];
     // keepalived finishes quickly.
     const tables = [table("three"), table("tie-breaker"), [...compared, ...table("witness")]];
-    const first = tables.flat().length === 1 ? sharedOut(tables.flat()[0]!, networks) : tables;
+    const first = tables.flat().length === 1 ? distribute(tables.flat()[0]!, networks) : tables;
     const share = Math.ceil((kills * this.runs) / KILL_LANES);
     const then: Work[][] = [];
     if (only === undefined || "kills".includes(only)) {
@@ -112,12 +112,12 @@ class Lab {
       );
     }
     // The faults of the table are measured, so little else runs beside them; the kills only have to be survived.
-    await this.#side(first, "a");
-    await this.#side(then, "b");
+    await this.#runInParallel(first, "a");
+    await this.#runInParallel(then, "b");
   }
 
   /** Runs `count` random faults from number `from` on, distributed over several networks. */
-  async runDrawn(count: number, from: number, networks: number): Promise<void> {
+  async runRandom(count: number, from: number, networks: number): Promise<void> {
     const works = Array.from({ length: Math.min(networks, count) }, (_, lane): Work[] => {
       const numbers = Array.from({ length: count }, (_, index) => from + index);
       return [{
@@ -126,11 +126,11 @@ class Lab {
         numbers: numbers.filter((number) => (number - from) % networks === lane),
       }];
     });
-    await this.#side(works, "d");
+    await this.#runInParallel(works, "d");
   }
 
   /** Runs lanes in parallel, with staggered starts, because a start takes processor time from the measurements. */
-  async #side(works: readonly (readonly Work[])[], letter: string): Promise<void> {
+  async #runInParallel(works: readonly (readonly Work[])[], letter: string): Promise<void> {
     await Promise.all(works.map(async (ones, index) => {
       await sleep(index * START_APART_MS);
       for (const [place, work] of ones.entries()) await this.#lane(`${letter}${index}${place}`, work);
@@ -162,7 +162,9 @@ class Lab {
       stderr: "inherit",
     }).spawn();
     this.#children.add(child);
-    const limitMs = work.kind === "drawn" ? LANE_MS + DRAWN_MS * work.numbers.length : LANE_MS * this.runs;
+    const limitMs = work.kind === "drawn"
+      ? LANE_MS + RANDOM_FAULT_TIMEOUT_MS * work.numbers.length
+      : LANE_MS * this.runs;
     const limit = setTimeout(() => signalTo(child.pid, "SIGKILL"), limitMs);
     try {
       await this.#listen(child);
@@ -181,18 +183,18 @@ class Lab {
     for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
       const lines = (rest + text).split("\n");
       rest = lines.pop()!;
-      for (const line of lines) this.#hear(JSON.parse(line) as LaneNews);
+      for (const line of lines) this.#hear(JSON.parse(line) as LaneResult);
     }
   }
 
-  #hear(news: LaneNews): void {
-    if ("row" in news) {
-      const { row } = news;
+  #hear(result: LaneResult): void {
+    if ("row" in result) {
+      const { row } = result;
       this.rows.push(row);
       const answer = row.problems.length === 0 ? "ok" : `FAILED: ${row.problems.join("; ")}`;
       console.log(`  ${row.system}, ${row.fault}: outage ${row.outageMs} ms; ${row.carried}: ${answer}`);
-    } else if ("kill" in news) {
-      const { kill } = news;
+    } else if ("kill" in result) {
+      const { kill } = result;
       this.kills.push(kill);
       const answer = kill.problems.length === 0
         ? `nothing left after ${kill.goneMs} ms`
@@ -200,22 +202,22 @@ class Lab {
       console.log(
         `  kill ${this.kills.length}: ${kill.victim} ${kill.atMs} ms into ${kill.phase}, had ${kill.had}: ${answer}`,
       );
-    } else if ("episode" in news) {
-      const { episode } = news;
+    } else if ("episode" in result) {
+      const { episode } = result;
       this.episodes.push(episode);
       const outages = episode.outages.map(({ lastedMs }) => `${lastedMs} ms`).join(" and ") || "none";
       console.log(
         `  ${this.episodes.length}: fault ${episode.number}, ${episode.fault}: outage ${outages}; ${episode.carried}: ` +
           (episode.problems.length === 0 ? "ok" : `FAILED: ${episode.problems.join("; ")}`),
       );
-      if (episode.problems.length > 0) console.log(complaint(episode, this.seed));
-    } else if ("looks" in news) this.looks += news.looks;
-    else this.failures.push(news.failure);
+      if (episode.problems.length > 0) console.log(describeFailedEpisode(episode, this.seed));
+    } else if ("looks" in result) this.looks += result.looks;
+    else this.failures.push(result.failure);
   }
 }
 
 async function main(): Promise<number> {
-  const reason = unfit();
+  const reason = whyUnsupported();
   if (reason !== undefined) {
     console.error(reason);
     return 2;
@@ -250,7 +252,7 @@ async function main(): Promise<number> {
     if (faults === undefined) await lab.run(values.only, networks, kills);
     else {
       console.log(`${faults} drawn faults, seed ${seed}`);
-      await lab.runDrawn(faults, from, networks);
+      await lab.runRandom(faults, from, networks);
       if (lab.episodes.length < faults && !interrupted) {
         lab.failures.push(`${lab.episodes.length} of ${faults} faults were carried out`);
       }
@@ -271,7 +273,9 @@ async function main(): Promise<number> {
     );
   }
   const outages = distributions(lab.episodes);
-  if (lab.episodes.length > 0) console.log(`\n${distributionTable(outages)}\n\nseed ${seed}; ${busy(lab.episodes)}`);
+  if (lab.episodes.length > 0) {
+    console.log(`\n${distributionTable(outages)}\n\nseed ${seed}; ${describeLoad(lab.episodes)}`);
+  }
   console.log(`${lab.looks} looks at who carries, ${Math.round((performance.now() - startedMs) / 1_000)} s.`);
   for (const failure of lab.failures) console.log(`FAILED: ${failure}`);
   const judged = [...rows, ...lab.kills, ...lab.episodes];

@@ -103,9 +103,9 @@ export class LabServer {
   async ended(): Promise<number | null> {
     const agent = this.#agent;
     if (!agent) return 0;
-    const patience = Promise.withResolvers<null>();
-    const timer = setTimeout(() => patience.resolve(null), STOP_MS);
-    const status = await Promise.race([agent.status.then(({ code }) => code), patience.promise]);
+    const deadline = Promise.withResolvers<null>();
+    const timer = setTimeout(() => deadline.resolve(null), STOP_MS);
+    const status = await Promise.race([agent.status.then(({ code }) => code), deadline.promise]);
     clearTimeout(timer);
     if (status !== null) {
       await this.#ending;

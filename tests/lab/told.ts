@@ -21,7 +21,7 @@ const TOLERANCE_MS = 100;
 /**
  * What an unreachable server did after its last heartbeat is unknown. So an outage of "at most" may be shorter by this.
  */
-const UNHEARD_MS = TIMING_PRESETS.fast.intervalMs;
+const AFTER_LAST_HEARTBEAT_MS = TIMING_PRESETS.fast.intervalMs;
 /** The same for the dead man's switch, which may act a little later than computed. */
 const SWITCH_MS = TIMING_PRESETS.fast.pauseMs * SWITCH_UPDATE_SHARE;
 /**
@@ -54,9 +54,9 @@ export async function reportedBy(server: LabServer, cluster: LabCluster, startMs
   const recent = story !== null && (story.servedMs ?? Infinity) > startMs ? story : null;
   // Without a report there was no outage, but the client may have seen a short gap.
   const spans = recent === null ? [{ leastMs: 0, mostMs: OUTAGE_MS }] : meantBy(recent, {
-    intervalMs: UNHEARD_MS,
+    intervalMs: AFTER_LAST_HEARTBEAT_MS,
     // A server that can't be queried may have served until its lease ended.
-    silentMs: missing.length > 0 ? Infinity : UNHEARD_MS,
+    silentMs: missing.length > 0 ? Infinity : AFTER_LAST_HEARTBEAT_MS,
     switchMs: SWITCH_MS,
   });
   const lateMs = longest

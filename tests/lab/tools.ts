@@ -21,7 +21,7 @@ const TOOLS: Tools = {
 };
 
 /** Why the lab can't run here; undefined when it can. */
-export function unfit(): string | undefined {
+export function whyUnsupported(): string | undefined {
   if (Deno.build.os !== "linux") return "the lab needs Linux: its servers are network namespaces";
   if (Deno.uid() !== 0) return "the lab needs root: it makes network namespaces (run it with sudo)";
   return undefined;

@@ -37,7 +37,7 @@ export interface Row {
 }
 
 /** The delay between the end of the fault and the check for leftovers, so that late timers have fired. */
-const CALM_MS = 700;
+const QUIET_MS = 700;
 /** The limit from healing the network until both servers of a split brain have stopped the group. */
 const REJOIN_MS = 5_000;
 /** The client probes every few milliseconds, so a shorter overlap of two servers' responses is measurement noise. */
@@ -56,7 +56,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
   await fault.strike(scene);
   await sleep(fault.holdMs - (nowMs() - startMs));
   fault.end?.(scene);
-  await sleep(CALM_MS);
+  await sleep(QUIET_MS);
   // The fault lasts about as long as the lease, so another server may just have begun to take over.
   if (expected === "either") await until(FAILOVER_MS, async () => (await leftoversOf(cluster)).length === 0);
   const lastMs = nowMs();
@@ -72,7 +72,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
     if (holders.length < 2) problems.push("it did not split, so the table is wrong");
     const ended = await until(REJOIN_MS, () => cluster.observer.activeServers().length < 2);
     if (!ended) problems.push(`${cluster.observer.activeServers().join(" and ")} went on after the network was whole`);
-    await sleep(CALM_MS);
+    await sleep(QUIET_MS);
     rejoined = `; together again: ${cluster.observer.activeServers().map(short).join(" and ") || "nobody"}`;
     // After a split brain the group stays down until an operator starts it.
     await cluster.startGroup();

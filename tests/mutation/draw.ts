@@ -20,7 +20,7 @@ export interface Mutant extends Fault {
 export const PACKAGES = ["core/agent", "core/aws", "core/config", "core/features", "core/http", "plugins"] as const;
 
 /** Selects up to `count` mutants of a package below `root`. */
-export async function draw(root: string, packagePath: string, count: number, seed: number): Promise<Mutant[]> {
+export async function selectMutants(root: string, packagePath: string, count: number, seed: number): Promise<Mutant[]> {
   const sources = new Map<string, string>();
   for await (const file of sourcesOf(root, packagePath)) sources.set(file, await Deno.readTextFile(join(root, file)));
   const lots: { lot: string; mutant: Mutant }[] = [];
@@ -35,13 +35,13 @@ export async function draw(root: string, packagePath: string, count: number, see
     }
   }
   lots.sort((a, b) => a.lot < b.lot ? -1 : 1);
-  const drawn: Mutant[] = [];
+  const candidates: Mutant[] = [];
   for (const { mutant } of lots) {
-    if (drawn.length >= count) break;
+    if (candidates.length >= count) break;
     if (isEquivalent(mutant) || !matters(sources.get(mutant.file) ?? "", mutant)) continue;
-    drawn.push(mutant);
+    candidates.push(mutant);
   }
-  return drawn;
+  return candidates;
 }
 
 function isEquivalent({ file, from, to }: Mutant): boolean {

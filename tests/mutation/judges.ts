@@ -9,13 +9,13 @@ import { dirname, join, normalize } from "node:path/posix";
 import { importsOf } from "../unit/house_source.ts";
 
 /** Matches the eligible tests: those of packages, not of whole agents. The project's rule tests check no behaviour. */
-const JUDGE = /^tests\/(?:unit|integration|environment)\/.+\/.+_test\.ts$/;
+const ELIGIBLE_TEST = /^tests\/(?:unit|integration|environment)\/.+\/.+_test\.ts$/;
 
 /** Coverage misses some of what such a test runs: programs that are killed, or that don't inherit its environment. */
-const ELSEWHERE = /\bDeno\.execPath\(\)|\/core\/host\//;
+const USES_SUBPROCESS = /\bDeno\.execPath\(\)|\/core\/host\//;
 
 /** Finds the tests of the files below `root`. */
-export class Judges {
+export class TestFinder {
   /** The files that import a file at run time. */
   readonly #importers = new Map<string, string[]>();
   /** Tests and their helpers that run parts of the program in other processes. */
@@ -24,28 +24,28 @@ export class Judges {
   private constructor() {}
 
   /** Reads the imports of all files. */
-  static async of(root: string, files: readonly string[]): Promise<Judges> {
-    const judges = new Judges();
+  static async of(root: string, files: readonly string[]): Promise<TestFinder> {
+    const finder = new TestFinder();
     const known = new Set(files);
     for (const file of files) {
       if (!file.endsWith(".ts")) continue;
       const source = await Deno.readTextFile(join(root, file));
-      if (file.startsWith("tests/") && ELSEWHERE.test(source)) judges.#elsewhere.add(file);
+      if (file.startsWith("tests/") && USES_SUBPROCESS.test(source)) finder.#elsewhere.add(file);
       for (const { specifier, typeOnly } of importsOf(source)) {
         if (typeOnly || !specifier.startsWith(".")) continue;
         const target = normalize(join(dirname(file), specifier));
         if (!known.has(target)) continue;
-        const importers = judges.#importers.get(target);
+        const importers = finder.#importers.get(target);
         if (importers) importers.push(file);
-        else judges.#importers.set(target, [file]);
+        else finder.#importers.set(target, [file]);
       }
     }
-    for (const file of judges.#elsewhere) {
-      for (const importer of judges.#importers.get(file) ?? []) {
-        if (importer.startsWith("tests/")) judges.#elsewhere.add(importer);
+    for (const file of finder.#elsewhere) {
+      for (const importer of finder.#importers.get(file) ?? []) {
+        if (importer.startsWith("tests/")) finder.#elsewhere.add(importer);
       }
     }
-    return judges;
+    return finder;
   }
 
   /** True when a test runs parts of the program in other processes. */
@@ -64,7 +64,7 @@ export class Judges {
       );
       for (const each of next) seen.add(each);
       // A test that imports the file through a helper counts too.
-      tests.push(...next.filter((each) => JUDGE.test(each)).sort());
+      tests.push(...next.filter((each) => ELIGIBLE_TEST.test(each)).sort());
       ring = next;
     }
     // The sort is stable, so ties stay in import order.

@@ -3,9 +3,9 @@
  * the tests that execute the line. Needs Linux and root.
  */
 import { fileURLToPath } from "node:url";
-import { draw, type Mutant, PACKAGES } from "./draw.ts";
+import { type Mutant, PACKAGES, selectMutants } from "./draw.ts";
 import { EQUIVALENT } from "./equivalent.ts";
-import { Judges } from "./judges.ts";
+import { TestFinder } from "./judges.ts";
 import { NoticedBy } from "./noticed_by.ts";
 import { Saved } from "./saved.ts";
 import { type Known, type Outcome, Trial } from "./trial.ts";
@@ -62,25 +62,25 @@ async function filesOfRepository(): Promise<string[]> {
 }
 
 const files = await filesOfRepository();
-const judges = await Judges.of(ROOT, files);
+const finder = await TestFinder.of(ROOT, files);
 const known: Known = new Map();
 const outcomes = new Map<Mutant, Outcome>();
 const saved = await Saved.open(args.save);
 const noticedBy = await NoticedBy.open(new URL("./noticed_by.json", import.meta.url));
 const packages: Mutant[][] = [];
 for (const packagePath of PACKAGES) {
-  const mutants = await draw(ROOT, packagePath, count, seed);
+  const mutants = await selectMutants(ROOT, packagePath, count, seed);
   packages.push(mutants.filter(({ file, what, from }) => `${file} ${what} ${from}`.includes(args.only)));
 }
 const queue = Array.from({ length: count }, (_, turn) => packages.flatMap((mutants) => mutants.slice(turn, turn + 1)))
   .flat();
 /** The mutants that were tried. */
 const all: Mutant[] = [];
-const drawn = queue.length;
+const selected = queue.length;
 let untried = 0;
 
 async function work(): Promise<void> {
-  const trial = await Trial.open(ROOT, files, judges, known);
+  const trial = await Trial.open(ROOT, files, finder, known);
   try {
     for (let mutant = queue.shift(); mutant && performance.now() < endsAt; mutant = queue.shift()) {
       all.push(mutant);
@@ -91,7 +91,7 @@ async function work(): Promise<void> {
         continue;
       }
       try {
-        outcome = await trial.try(mutant, noticedBy.judgeOf(mutant));
+        outcome = await trial.try(mutant, noticedBy.testOf(mutant));
       } catch (error) {
         // The others can still be tried; this one was not, and counts as undetected.
         console.log(`NOT TRIED   ${file}:${line} ${what}\n            ${(error as Error).message}`);
@@ -123,9 +123,9 @@ for (const packagePath of PACKAGES) {
 }
 console.log(`all          ${share(all)}, ${EQUIVALENT.length} that change nothing are listed`);
 if (untried > 0) console.log(`${untried} could not be tried`);
-if (all.length < drawn) console.log(`${drawn - all.length} were left when the time was over`);
+if (all.length < selected) console.log(`${selected - all.length} were left when the time was over`);
 const red = (await Promise.all(known.values())).filter((green) => green === undefined).length;
 if (red > 0) console.log(`${red} files of tests judged nothing: look at what is red without any fault`);
 const noticed = all.filter((mutant) => outcomes.get(mutant)?.noticed).length;
 const enough = all.length > 0 && noticed >= least * all.length;
-Deno.exit(!enough ? 1 : all.length < drawn ? 3 : 0);
+Deno.exit(!enough ? 1 : all.length < selected ? 3 : 0);

@@ -8,16 +8,16 @@
 import type { Mutant } from "./draw.ts";
 
 /** A test in one of these files. Without a `name`: all of their tests. */
-export interface Judge {
+export interface TestRef {
   files: readonly string[];
   name?: string;
 }
 
 /** The tests that have detected mutants. */
 export class NoticedBy {
-  readonly #next = new Map<string, Judge>();
+  readonly #next = new Map<string, TestRef>();
 
-  private constructor(private readonly path: string | URL, private readonly former: Record<string, Judge>) {}
+  private constructor(private readonly path: string | URL, private readonly former: Record<string, TestRef>) {}
 
   /** Reads them from a JSON file. */
   static async open(path: string | URL): Promise<NoticedBy> {
@@ -25,12 +25,12 @@ export class NoticedBy {
   }
 
   /** Returns the test that has detected this mutant, even if its line has moved since. */
-  judgeOf(mutant: Mutant): Judge | undefined {
+  testOf(mutant: Mutant): TestRef | undefined {
     return this.former[keyOf(mutant)];
   }
 
-  add(mutant: Mutant, judge: Judge): void {
-    this.#next.set(keyOf(mutant), judge);
+  add(mutant: Mutant, test: TestRef): void {
+    this.#next.set(keyOf(mutant), test);
   }
 
   /** Replaces the content of the file with what was added. */
@@ -44,7 +44,7 @@ export class NoticedBy {
  * Returns the test that `line` reports as failed in a run of `files`. The result has no name for a test that hangs, and
  * no specific file for a shared test.
  */
-export function judgeIn(line: string, files: readonly string[]): Judge {
+export function failedTestIn(line: string, files: readonly string[]): TestRef {
   // The runner appends the names of steps to that of their test.
   const name = /^(.*?)(?: \.\.\. .*)? => \.\/tests\/\S+$/.exec(line)?.[1];
   const named = files.filter((file) => line.includes(file));

@@ -54,7 +54,7 @@ export function faultsOf(source: string): Fault[] {
     const add = (what: string, to: string) => found.push({ line: index + 1, what, from, to });
     for (const { what, pattern, by } of SWAPS) {
       for (const { index: at, 0: match } of bare.matchAll(pattern)) {
-        if (match === "await " && handsOver(code, starts[index]! + at)) continue;
+        if (match === "await " && isTailAwait(code, starts[index]! + at)) continue;
         add(what, from.slice(0, at) + by + from.slice(at + match.length));
       }
     }
@@ -72,7 +72,7 @@ export function faultsOf(source: string): Fault[] {
  * True for an `await` whose value the function returns directly, so that removing it makes no difference. That does not
  * hold inside a `try`, or in a block that has a `using`.
  */
-function handsOver(code: string, at: number): boolean {
+function isTailAwait(code: string, at: number): boolean {
   const [, word] = /(\breturn|=>) $/.exec(code.slice(Math.max(0, at - 8), at)) ?? [];
   if (word === undefined || !isWhole(code, at + "await ".length)) return false;
   if (word === "=>") return true;

@@ -6,9 +6,9 @@
  */
 import { dirname, join } from "node:path";
 import type { Mutant } from "./draw.ts";
-import type { Judges } from "./judges.ts";
+import type { TestFinder } from "./judges.ts";
 import { LinesRun } from "./lines_run.ts";
-import { type Judge, judgeIn } from "./noticed_by.ts";
+import { failedTestIn, type TestRef } from "./noticed_by.ts";
 import { withFault } from "./operators.ts";
 
 /** Matches the runner's line for a failed test, or for a test file that could not be loaded. */
@@ -17,20 +17,20 @@ const RED = / => \.\/tests\/\S+:\d+:\d+$|^\.\/tests\/\w+\/\S+ \(uncaught error\)
 /**
  * The outcome of a mutant. `test`, `by`: the first test that detected it. `judges`: how many tests executed its line.
  */
-export type Outcome = { noticed: true; test: string; by?: Judge } | { noticed: false; judges: number };
+export type Outcome = { noticed: true; test: string; by?: TestRef } | { noticed: false; judges: number };
 
 /** The facts about a test file that passes without a mutant. */
-interface Green {
+interface Baseline {
   /** How long it took, in milliseconds. */
   tookMs: number;
   lines: LinesRun;
 }
 
 /** Test file -> its baseline; undefined if it fails even without a mutant. */
-export type Known = Map<string, Promise<Green | undefined>>;
+export type Known = Map<string, Promise<Baseline | undefined>>;
 
 /** A test file that takes longer than this without a mutant counts as failed. */
-const GREEN_MS = 120_000;
+const BASELINE_TIMEOUT_MS = 120_000;
 
 /**
  * With a mutant, tests count as hung after this time plus this multiple of their baseline, which allows for a busy
@@ -48,7 +48,7 @@ const MOST = { looked: 40, judges: 30 };
  * Process 1 of the namespace reaps orphans, and everything ends with it. The kernel's power interface is disabled. The
  * network namespace is nested, so that agents can tell that they run in only a part of a machine.
  */
-const ALONE = [
+const ISOLATION = [
   ...["unshare", "-m", "-p", "--fork", "--kill-child", "--mount-proc", "sh", "-c"],
   `if [ -e /proc/sysrq-trigger ]; then mount --bind /dev/null /proc/sysrq-trigger; fi && mount -t tmpfs none /run &&
    unshare -n sh -c 'ip link set lo up && exec "$@"' alone "$@"`,
@@ -62,12 +62,12 @@ const SIZES = [1, 2, 6, MOST.judges] as const;
 export class Trial {
   private constructor(
     private readonly directory: string,
-    private readonly judges: Judges,
+    private readonly judges: TestFinder,
     private readonly known: Known,
   ) {}
 
   /** Copies `files` of `root`. `known` is shared by all copies. */
-  static async open(root: string, files: readonly string[], judges: Judges, known: Known): Promise<Trial> {
+  static async open(root: string, files: readonly string[], judges: TestFinder, known: Known): Promise<Trial> {
     const directory = await Deno.makeTempDir({ prefix: "baton-mutation-" });
     for (const file of files) {
       await Deno.mkdir(join(directory, dirname(file)), { recursive: true });
@@ -84,24 +84,24 @@ export class Trial {
    * Runs the tests that execute the mutant's line, with the mutant applied, until one fails twice: a single failure may
    * be due to a busy machine. Each of them passed without the mutant. `first` runs before all others.
    */
-  async try(mutant: Mutant, first?: Judge): Promise<Outcome> {
+  async try(mutant: Mutant, first?: TestRef): Promise<Outcome> {
     const again = first && await this.#noticesAgain(first, mutant);
     if (again !== undefined) return { noticed: true, test: again, by: first };
     let judges = 0;
     for await (const { tests, deadlineMs } of this.#inTurn(mutant)) {
       judges += tests.length;
       const red = await this.#with(mutant, () => this.#redTwice(tests, deadlineMs));
-      if (red !== undefined) return { noticed: true, test: red, by: judgeIn(red, tests) };
+      if (red !== undefined) return { noticed: true, test: red, by: failedTestIn(red, tests) };
     }
     return { noticed: false, judges };
   }
 
   /** Returns the failure line of this test, if it passes without the mutant and fails twice with it. */
-  async #noticesAgain({ files, name }: Judge, mutant: Mutant): Promise<string | undefined> {
+  async #noticesAgain({ files, name }: TestRef, mutant: Mutant): Promise<string | undefined> {
     if (!new Set(files).isSubsetOf(new Set(this.judges.testsOf(mutant.file)))) return undefined;
     const only = name === undefined ? [] : [`--filter=${name}`];
     const from = performance.now();
-    if (await this.#firstRed(files, GREEN_MS, only) !== undefined) return undefined;
+    if (await this.#firstRed(files, BASELINE_TIMEOUT_MS, only) !== undefined) return undefined;
     const deadlineMs = HANGS.ms + HANGS.times * (performance.now() - from);
     const run = () => this.#firstRed(files, deadlineMs, only);
     return await this.#with(mutant, async () => await run() && await run());
@@ -154,7 +154,7 @@ export class Trial {
     return undefined;
   }
 
-  #greenOf(test: string): Promise<Green | undefined> {
+  #greenOf(test: string): Promise<Baseline | undefined> {
     const before = this.known.get(test);
     const green = before ?? this.#baseline(test);
     if (before === undefined) this.known.set(test, green);
@@ -162,13 +162,16 @@ export class Trial {
   }
 
   /** Runs a test file without a mutant. */
-  async #baseline(test: string): Promise<Green | undefined> {
+  async #baseline(test: string): Promise<Baseline | undefined> {
     const directory = await Deno.makeTempDir({ prefix: "baton-coverage-" });
     let red: string | undefined;
     try {
       for (let attempt = 0; attempt < BASELINE_ATTEMPTS; attempt++) {
         const from = performance.now();
-        red = await this.#firstRed([test], GREEN_MS, [`--coverage=${directory}`, "--coverage-raw-data-only"]);
+        red = await this.#firstRed([test], BASELINE_TIMEOUT_MS, [
+          `--coverage=${directory}`,
+          "--coverage-raw-data-only",
+        ]);
         if (red === undefined) return { tookMs: performance.now() - from, lines: await this.#linesOf(directory) };
       }
     } catch (error) {
@@ -197,7 +200,7 @@ export class Trial {
     deadlineMs: number,
     options: readonly string[] = [],
   ): Promise<string | undefined> {
-    const [program = "", ...args] = ALONE;
+    const [program = "", ...args] = ISOLATION;
     const run = [Deno.execPath(), "test", "--no-check", "-A", "--quiet", "--fail-fast", ...options, ...tests];
     const child = new Deno.Command(program, {
       args: [...args, ...run],

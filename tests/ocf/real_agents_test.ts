@@ -37,7 +37,11 @@ function contextOf(plugin: Pick<ResourcePlugin, "options">, name: string, writte
 }
 
 /** Starts, monitors and stops a resource, each twice, and verifies its state independently of the OCF agent. */
-async function drive(type: string, options: Record<string, unknown>, isActive: () => Promise<boolean>): Promise<void> {
+async function exercise(
+  type: string,
+  options: Record<string, unknown>,
+  isActive: () => Promise<boolean>,
+): Promise<void> {
   const resource = await loadPlugin(type, "resource", sources);
   const monitor = await loadPlugin(type, "monitor", sources);
   const context = contextOf(resource, "thing1", options);
@@ -82,7 +86,7 @@ Deno.test("Dummy: start, monitor, stop and the dead man's switch", async () => {
   const directory = await Deno.makeTempDir({ prefix: "baton-ocf-" });
   const state = join(directory, "state");
   try {
-    await drive("ocf:heartbeat:Dummy", { state }, () => Deno.stat(state).then(() => true, () => false));
+    await exercise("ocf:heartbeat:Dummy", { state }, () => Deno.stat(state).then(() => true, () => false));
   } finally {
     await Deno.remove(directory, { recursive: true });
   }
@@ -102,7 +106,7 @@ Deno.test("IPaddr2: an address in a network namespace", async () => {
     await ip("-n", namespace, "address", "add", "10.77.0.1/24", "dev", "inside0");
     await ip("-n", namespace, "link", "set", "inside0", "up");
     const options = { ip: "10.77.0.20", cidr_netmask: "24", nic: "inside0", network_namespace: namespace };
-    await drive(
+    await exercise(
       "ocf:heartbeat:IPaddr2",
       options,
       async () => (await ip("-n", namespace, "-4", "address", "show", "dev", "inside0")).includes("10.77.0.20/"),

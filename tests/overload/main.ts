@@ -17,7 +17,7 @@ const TIE_BREAKER = "10.0.10.100";
 const POLL_INTERVAL_MS = 100;
 const REBOOT_MS = 5_000;
 /** The groups get this time to come up before the load begins. In milliseconds. */
-const CALM_MS = 15_000;
+const QUIET_MS = 15_000;
 
 const USAGE = `deno run -A tests/overload/main.ts [--groups N] [--load N] [--seconds N]
                                   [--timing TIMING]
@@ -108,7 +108,7 @@ let nowhereSinceMs: number | null = null;
 /**
  * Simulates a machine's power action: clears the state that it loses with its power, and restarts it after a reboot.
  */
-function follow(machine: Machine): void {
+function simulatePower(machine: Machine): void {
   const path = join(machine.directory, "machine", "power");
   let action: string;
   try {
@@ -117,7 +117,11 @@ function follow(machine: Machine): void {
   } catch {
     return;
   }
-  powered.push({ server: machine.name, action, atS: Math.round((performance.now() - startedMs - CALM_MS) / 100) / 10 });
+  powered.push({
+    server: machine.name,
+    action,
+    atS: Math.round((performance.now() - startedMs - QUIET_MS) / 100) / 10,
+  });
   off.add(machine.name);
   for (const name of names) if (isUp(machine.name, name)) Deno.removeSync(flag(machine.name, name));
   if (action !== "reboot") return;
@@ -128,7 +132,7 @@ function follow(machine: Machine): void {
 }
 
 function sample(counts: boolean): void {
-  for (const machine of machines) follow(machine);
+  for (const machine of machines) simulatePower(machine);
   if (!counts) return;
   let up = 0;
   for (const name of names) {
@@ -160,7 +164,7 @@ async function journal(machine: Machine): Promise<Record<string, number>> {
 
 try {
   for (const machine of machines) machine.start();
-  while (performance.now() - startedMs < CALM_MS) {
+  while (performance.now() - startedMs < QUIET_MS) {
     sample(false);
     await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }

@@ -20,7 +20,7 @@ export const AS_NOBODY: readonly string[] = ["setpriv", "--reuid=nobody", "--reg
 
 type Written = Record<string, unknown>;
 
-export class ServerBench<Options> implements AsyncDisposable {
+export class ServerFixture<Options> implements AsyncDisposable {
   readonly port: number = freePorts(1)[0]!;
   readonly #parts = new AsyncDisposableStack();
   #server: Deno.ChildProcess | undefined;
@@ -35,8 +35,8 @@ export class ServerBench<Options> implements AsyncDisposable {
     this.#parts.defer(() => this.stop());
   }
 
-  static async create<Options>(plugin: MonitorPlugin<Options>): Promise<ServerBench<Options>> {
-    return new ServerBench(plugin, await createBench(), await Deno.makeTempDir());
+  static async create<Options>(plugin: MonitorPlugin<Options>): Promise<ServerFixture<Options>> {
+    return new ServerFixture(plugin, await createBench(), await Deno.makeTempDir());
   }
 
   /** Runs a command in the server's directory, and returns its output. */

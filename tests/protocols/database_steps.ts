@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import type { DatabaseOptions } from "../../plugins/lib/database_monitor.ts";
 import { setEnv } from "../environment/variables.ts";
 import { eventually } from "../unit/agent/helpers.ts";
-import { PASSWORD, type ServerBench } from "./bench.ts";
+import { PASSWORD, type ServerFixture } from "./bench.ts";
 
 /** A running primary with TLS and the user `checker`. */
 interface Subject {
   type: string;
-  db: ServerBench<DatabaseOptions>;
+  db: ServerFixture<DatabaseOptions>;
   login: { user: string; password: string };
   caFile: string;
   socket: string;

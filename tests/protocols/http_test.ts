@@ -1,10 +1,10 @@
 /** The monitor `http` against nginx. */
 import assert from "node:assert/strict";
 import http from "../../plugins/http/monitor.ts";
-import { ServerBench } from "./bench.ts";
+import { ServerFixture } from "./bench.ts";
 
 Deno.test("http: nginx with a P-256 certificate over TLS 1.2, its statuses, and a hang", async () => {
-  await using nginx = await ServerBench.create(http);
+  await using nginx = await ServerFixture.create(http);
   const { directory, port } = nginx;
   const caFile = await nginx.certificate();
   const pages = [200, 301, 401, 403, 404, 407, 502].map((status) => `location /${status} { return ${status} /; }`);

@@ -1,13 +1,13 @@
 /** The monitor `mysql` against Debian's MariaDB. */
 import assert from "node:assert/strict";
 import mysql from "../../plugins/mysql/monitor.ts";
-import { AS_NOBODY, PASSWORD, relayFrom, ServerBench } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./bench.ts";
 import { databaseSteps } from "./database_steps.ts";
 
 const MAX_CONNECTIONS = 10;
 
 Deno.test("mysql: MariaDB", async (t) => {
-  await using db = await ServerBench.create(mysql);
+  await using db = await ServerFixture.create(mysql);
   const { directory, port } = db;
   const caFile = await db.certificate();
   const socket = `${directory}/socket`;

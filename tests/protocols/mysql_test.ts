@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import monitor from "../../plugins/mysql/monitor.ts";
 import { eventually, sleep } from "../unit/agent/helpers.ts";
-import { AS_NOBODY, PASSWORD, relayFrom, ServerBench } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./bench.ts";
 import { databaseSteps } from "./database_steps.ts";
 
 Deno.test("mysql: MySQL", async (t) => {
   const bin = Deno.env.get("BATON_TEST_MYSQL");
   assert.ok(bin, "set BATON_TEST_MYSQL to the directory with MySQL's mysqld and mysql, or run `.ci/labs protocols`");
-  await using db = await ServerBench.create(monitor);
+  await using db = await ServerFixture.create(monitor);
   const { directory, port } = db;
   const caFile = await db.certificate();
   const socket = join(directory, "socket");

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import pg from "pg";
 import postgresql from "../../plugins/postgresql/monitor.ts";
 import { sleep } from "../unit/agent/helpers.ts";
-import { AS_NOBODY, PASSWORD, ServerBench } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, ServerFixture } from "./bench.ts";
 
 const MAX_CLIENTS = 4;
 
 Deno.test("postgresql: PgBouncer", async (t) => {
-  await using db = await ServerBench.create(postgresql);
-  await using pooler = await ServerBench.create(postgresql);
+  await using db = await ServerFixture.create(postgresql);
+  await using pooler = await ServerFixture.create(postgresql);
   const bin = `/usr/lib/postgresql/${[...Deno.readDirSync("/usr/lib/postgresql")][0]!.name}/bin`;
   const sql = (text: string) =>
     db.run(`${bin}/psql`, "-XAt", "-h", db.directory, "-p", `${db.port}`, "-U", "postgres", "-c", text);

@@ -1,13 +1,13 @@
 /** The monitor `postgresql` against Debian's server. */
 import pg from "pg";
 import postgresql from "../../plugins/postgresql/monitor.ts";
-import { AS_NOBODY, PASSWORD, ServerBench } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, ServerFixture } from "./bench.ts";
 import { databaseSteps } from "./database_steps.ts";
 
 const MAX_CONNECTIONS = 8;
 
 Deno.test("postgresql", async (t) => {
-  await using db = await ServerBench.create(postgresql);
+  await using db = await ServerFixture.create(postgresql);
   const { directory, port } = db;
   const bin = `/usr/lib/postgresql/${[...Deno.readDirSync("/usr/lib/postgresql")][0]!.name}/bin`;
   const caFile = await db.certificate();

@@ -1,11 +1,11 @@
 /** `send` and `expect` against Redis and an SMTP server. */
 import tcp from "../../plugins/tcp/monitor.ts";
-import { PASSWORD, ServerBench } from "./bench.ts";
+import { PASSWORD, ServerFixture } from "./bench.ts";
 
 const PING = { send: "PING\r\n", expect: "+PONG" };
 
 Deno.test("tcp: Redis serves, hangs, rejects a login, is full and loads", async () => {
-  await using redis = await ServerBench.create(tcp);
+  await using redis = await ServerFixture.create(tcp);
   const { port } = redis;
   const command = ["redis-server", "--bind", "127.0.0.1", "--port", `${port}`, "--save", ""];
   const cli = (...args: string[]): Promise<string> => redis.run("redis-cli", "-p", `${port}`, ...args);
@@ -35,7 +35,7 @@ Deno.test("tcp: Redis serves, hangs, rejects a login, is full and loads", async 
 });
 
 Deno.test("tcp: the banner of an SMTP server", async () => {
-  await using smtp = await ServerBench.create(tcp);
+  await using smtp = await ServerFixture.create(tcp);
   smtp.start("/usr/bin/python3", "-m", "aiosmtpd", "-n", "-l", `127.0.0.1:${smtp.port}`);
   await smtp.until("normal", { expect: "220 " });
   await smtp.expect("error answer-wrong", { send: "QUIT\r\n", expect: "+OK" });

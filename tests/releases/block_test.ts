@@ -1,12 +1,12 @@
 /** A blocked group in a cluster with the engine of 0.2.0, which has no concept of blocks. */
 import assert from "node:assert/strict";
 import type { World } from "../../core/simulation/world.ts";
-import { Stage } from "../scenarios/stage.ts";
+import { ScenarioRunner } from "../scenarios/stage.ts";
 import { loadPreviousEngine } from "../sim/previous_engine.ts";
 
 Deno.test("0.2.0 does not start a blocked group, and ends the block after a rollback and a startup cleanup", async () => {
   let world!: World;
-  const stage = new Stage((seen) => world = seen);
+  const stage = new ScenarioRunner((seen) => world = seen);
   const play = (...commands: string[]) => commands.forEach((command) => stage.perform(command));
   play("cluster tie-breaker", "group g resources=app", "mistake server1 app", "start server1", "run 1s");
   const [one, two] = [world.machine("server1"), world.machine("server2")];

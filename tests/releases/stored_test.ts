@@ -43,7 +43,7 @@ const textOf = (...path: string[]) => Deno.readTextFileSync(join(...path));
 const jsonOf = (...path: string[]) => JSON.parse(textOf(...path));
 
 /** Returns the state that an agent begins with, and checks that it is still the same after the agent has written it. */
-async function memoryIn(dir: string) {
+async function loadedStateIn(dir: string) {
   const { state, remembers, warnings } = await recall(dir);
   assert.deepEqual([remembers, warnings], [true, []]);
   await using(dir, (file) => file.save(state));
@@ -74,7 +74,7 @@ for (const release of RELEASES) {
   const { name } = release;
 
   stored(name, "votes, promised times, and who stopped which group", async (_, dir) => {
-    const { voteRecords, intents, served, voteTransfer, detectionMs, theirDetectionMs } = await memoryIn(dir);
+    const { voteRecords, intents, served, voteTransfer, detectionMs, theirDetectionMs } = await loadedStateIn(dir);
     const { epoch, ...running } = voteRecords.running!;
     assert.ok(epoch > 0);
     assert.deepEqual(running, { holder: "server1", won: true, released: false });
@@ -129,7 +129,7 @@ for (const release of RELEASES) {
   if (release === PREVIEW) {
     stored(name, "every vote and every move that was handled", async (_, dir) => {
       const { registers, handover, served } = writtenIn(dir);
-      const state = await memoryIn(dir);
+      const state = await loadedStateIn(dir);
       assert.deepEqual([state.voteRecords, state.voteTransfer, state.served], [registers, handover, served]);
     });
     // The preview had none of the files below.
@@ -138,7 +138,7 @@ for (const release of RELEASES) {
 
   stored(name, "all of the state, with a drain, a suspended monitor and a freeze", async (home, dir) => {
     const written = writtenIn(dir);
-    const state = await memoryIn(dir);
+    const state = await loadedStateIn(dir);
     assert.partialDeepStrictEqual(state, written);
     assert.deepEqual([state.standing?.drain?.server2?.on, state.standing?.suspend?.machine?.on], [true, true]);
     assert.equal(state.intents.frozen?.frozen?.reason, "an upgrade");
@@ -179,7 +179,7 @@ for (const release of RELEASES) {
 
   stored(`${name}-mirror`, "the data record of a mirror, in the state and in the witness", async (home, dir) => {
     const written = writtenIn(dir);
-    const state = await memoryIn(dir);
+    const state = await loadedStateIn(dir);
     assert.partialDeepStrictEqual(state, written);
     const current = { server1: "volume-of-server1", server2: "volume-of-server2" };
     assert.deepEqual([state.data.mirrored?.current, recordIn(home, "mirrored").data?.current], [current, current]);

@@ -1,7 +1,7 @@
 /** Backward compatibility: today's public surface must contain everything that each release offered. */
 import assert from "node:assert/strict";
 import { PREVIEW, RELEASES } from "./releases.ts";
-import { broken, Surface } from "./surface/lines.ts";
+import { breakingChanges, Surface } from "./surface/lines.ts";
 import { snapshotOf, surfaceOf } from "./surface/snapshots.ts";
 
 /**
@@ -21,14 +21,14 @@ Deno.test("surface: all that a release had is still there, with its type", async
   const today = await surfaceOf();
   for (const release of RELEASES) {
     await test.step(release.name, async () => {
-      const found = broken(await snapshotOf(release.name), today);
+      const found = breakingChanges(await snapshotOf(release.name), today);
       assert.deepEqual(found, release === PREVIEW ? LOST_WITH_THE_PREVIEW : []);
     });
   }
 });
 
 Deno.test("surface: the step from the preview to 0.1.0 would have been refused, in each part that it broke", async () => {
-  const found = broken(await snapshotOf("preview"), await snapshotOf("0.1.0"));
+  const found = breakingChanges(await snapshotOf("preview"), await snapshotOf("0.1.0"));
   const expected = [
     "answer GET /status 200.view.groups[].why: is gone",
     "command simulate --story: is gone",
@@ -69,6 +69,6 @@ const CHANGES: readonly (readonly [before: string, after: string, ...found: stri
 
 Deno.test("surface: what is gone or has another type is found, and additions pass", () => {
   for (const [before, after, ...found] of CHANGES) {
-    assert.deepEqual(broken(Surface.parse(before), Surface.parse(after)), found, `${before} -> ${after}`);
+    assert.deepEqual(breakingChanges(Surface.parse(before), Surface.parse(after)), found, `${before} -> ${after}`);
   }
 });

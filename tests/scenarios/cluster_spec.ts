@@ -14,7 +14,7 @@ import type {
   StopAfter,
 } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
-import { durationOf, namesOf, numberOf, oneOf, onlyOptions, type Words } from "./words.ts";
+import { durationOf, namesOf, numberOf, oneOf, onlyOptions, type ParsedCommand } from "./words.ts";
 
 const POWER_ACTIONS: readonly PowerAction[] = ["stop-service", "shutdown", "reboot"];
 const GROUP_ACTIONS: readonly GroupFinalAction[] = ["none", "stop-group", ...POWER_ACTIONS];
@@ -28,7 +28,7 @@ const BY_WHOM = ["auto", "manual"] as const;
  * keep=monitor,activation,deactivation power-actions=3`. `keep`: the kinds of failures for which the last server skips
  * the final action.
  */
-export function clusterOf(words: Words): ClusterSpec {
+export function clusterOf(words: ParsedCommand): ClusterSpec {
   onlyOptions(words, ["servers", "timing", "emergency-stop", "fence", "survivor", "keep", "power-actions"]);
   const keep = namesOf(words.options, "keep", []);
   const kept = (cause: string) => keep.includes(cause) ? "keep" : "act";
@@ -51,7 +51,7 @@ export function clusterOf(words: Words): ClusterSpec {
 }
 
 /** `group failover1 servers=server1,server2 resources=vip1,app1 failback=auto ...`. */
-export function groupOf(words: Words, cluster: ClusterSpec): GroupSpec {
+export function groupOf(words: ParsedCommand, cluster: ClusterSpec): GroupSpec {
   onlyOptions(words, [
     "servers",
     "resources",
@@ -119,7 +119,7 @@ export function groupOf(words: Words, cluster: ClusterSpec): GroupSpec {
 }
 
 /** `start-after=failover1,failover3:same start-timeout=20s start-otherwise=abort`. */
-function startAfterOf({ options }: Words): { startAfter?: StartAfter[] } {
+function startAfterOf({ options }: ParsedCommand): { startAfter?: StartAfter[] } {
   const names = namesOf(options, "start-after", []);
   if (names.length === 0) return {};
   return {
@@ -133,7 +133,7 @@ function startAfterOf({ options }: Words): { startAfter?: StartAfter[] } {
 }
 
 /** `stop-after=failover2 stop-at=group,server,cluster stop-timeout=20s`. */
-function stopAfterOf({ options }: Words): { stopAfter?: StopAfter } {
+function stopAfterOf({ options }: ParsedCommand): { stopAfter?: StopAfter } {
   const groups = namesOf(options, "stop-after", []);
   if (groups.length === 0) return {};
   const at = namesOf(options, "stop-at", ["cluster"]);
@@ -147,7 +147,7 @@ function stopAfterOf({ options }: Words): { stopAfter?: StopAfter } {
 }
 
 /** `exclusion apart groups=failover1,failover2 kind=normal`. */
-export function exclusionOf(words: Words): ExclusionSpec {
+export function exclusionOf(words: ParsedCommand): ExclusionSpec {
   onlyOptions(words, ["groups", "kind"]);
   const { options, plain } = words;
   return {
@@ -162,7 +162,7 @@ export function exclusionOf(words: Words): ExclusionSpec {
  * failover-target=stable before=reactivation,failover,finalAction final=none unknown=ignore timeout=warn successes=2
  * grace=60s start-delay=5s`. With the word `check` it is the check of its target.
  */
-export function monitorOf(words: Words): MonitorSpec {
+export function monitorOf(words: ParsedCommand): MonitorSpec {
   onlyOptions(words, [
     "target",
     "timing",

@@ -7,7 +7,7 @@ import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { reallyOn } from "./status.ts";
-import { numberOf, onlyOptions, type Words } from "./words.ts";
+import { numberOf, onlyOptions, type ParsedCommand } from "./words.ts";
 
 /** More checks than any of these takes. */
 const MAX_CHECKS = 30;
@@ -17,7 +17,7 @@ const CHECK_MS = 2_000;
 const PRINTED_KINDS = ["recovery", "recovery-script", "recovery-skipped", "final-action", "final-action-suppressed"];
 
 /** Plays one combination of counts. */
-export function escalation(spec: ClusterSpec, words: Words, open: (spec: ClusterSpec) => World): string[] {
+export function escalation(spec: ClusterSpec, words: ParsedCommand, open: (spec: ClusterSpec) => World): string[] {
   onlyOptions(words, ["script", "reactivations", "failovers"]);
   const [monitor] = spec.monitors;
   if (!monitor) throw new Error("escalation: a line `monitor ...` comes before it");

@@ -1,13 +1,13 @@
 /** Declares the tests of the `*.txt` files in this directory. */
 import { strict as assert } from "node:assert";
-import { Stage } from "./stage.ts";
+import { ScenarioRunner } from "./stage.ts";
 import { format, parse, type Transcript } from "./transcript.ts";
 
 const here = new URL("./", import.meta.url);
 const update = Deno.env.get("UPDATE") === "1";
 
 function play(file: string, { blocks }: Transcript): string[][] {
-  const stage = new Stage();
+  const stage = new ScenarioRunner();
   return blocks.map(({ command, line }) => {
     try {
       return stage.perform(command);

@@ -16,7 +16,7 @@ import { clusterOf, exclusionOf, groupOf, monitorOf } from "./cluster_spec.ts";
 import { escalation } from "./escalation.ts";
 import { problemsAt } from "./problems.ts";
 import { statusOf } from "./status.ts";
-import { durationOf, onlyOptions, type Words, wordsOf } from "./words.ts";
+import { durationOf, onlyOptions, parseCommand, type ParsedCommand } from "./words.ts";
 
 const STEADY: Conditions = {
   activateMs: [10, 10],
@@ -27,14 +27,14 @@ const STEADY: Conditions = {
 };
 
 /** A random generator that always returns the middle of a range. */
-class Steady extends Random {
+class MidpointRandom extends Random {
   override next(): number {
     return 0.5;
   }
 }
 
 /** The operator requests that go to the server named by the option `at`. */
-const ASKED = new Set([
+const OPERATOR_REQUESTS = new Set([
   "freeze",
   "thaw",
   "stop",
@@ -52,7 +52,7 @@ const ASKED = new Set([
 const MARKS = { info: " ", warning: "!", error: "!!" } as const;
 
 /** A running scenario. */
-export class Stage {
+export class ScenarioRunner {
   #spec: ClusterSpec | null = null;
   #world: World | null = null;
   #printed = 0;
@@ -65,7 +65,7 @@ export class Stage {
   perform(command: string): string[] {
     // `quietly` hides output that the scenario is not about.
     if (command.startsWith("quietly ")) return this.perform(command.slice("quietly ".length)), [];
-    const words = wordsOf(command);
+    const words = parseCommand(command);
     if (words.name === "cluster") {
       this.#spec = clusterOf(words);
       return [];
@@ -89,9 +89,9 @@ export class Stage {
       throw new Error(`there is no command ${words.name}; the commands are ${Object.keys(COMMANDS).join(", ")}`);
     }
     const world = this.#world ??= this.#open(spec);
-    if (!ASKED.has(words.name)) onlyOptions(words, []);
+    if (!OPERATOR_REQUESTS.has(words.name)) onlyOptions(words, []);
     const answer = act(world, words) ?? [];
-    return [...this.#news(world), ...answer];
+    return [...this.#newLines(world), ...answer];
   }
 
   #open(spec: ClusterSpec): World {
@@ -102,7 +102,7 @@ export class Stage {
   }
 
   /** Returns the trace lines since the last call. */
-  #news(world: World): string[] {
+  #newLines(world: World): string[] {
     const lines = world.trace.slice(this.#printed).map(lineOf);
     this.#printed = world.trace.length;
     const tolerated = world.tolerated ?? [];
@@ -114,7 +114,7 @@ export class Stage {
 }
 
 function open(spec: ClusterSpec): World {
-  const world = new World(spec, 1, STEADY, new Steady(1));
+  const world = new World(spec, 1, STEADY, new MidpointRandom(1));
   world.weather = { loss: 0, duplicates: 0, delayMs: [1, 1] };
   world.keepTrace = true;
   return world;
@@ -125,7 +125,7 @@ function lineOf(line: Line): string {
   return `${(ms / 1000).toFixed(3).padStart(8)} ${server} ${MARKS[reason.level].padEnd(2)} ${textOf(line)}`;
 }
 
-type Act = (world: World, words: Words) => string[] | void;
+type Act = (world: World, words: ParsedCommand) => string[] | void;
 
 const COMMANDS: Readonly<Record<string, Act>> = {
   run: (world, { plain }) => world.run(durationOf(plain[0])),
@@ -214,17 +214,17 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   suspend: (world, { plain }) => world.machine(plain[0] ?? "").sleep(durationOf(plain[1])),
   /** `cut a b`: both ways; `cut a > b`: what a sends is lost. */
   cut: (world, { plain }) => {
-    for (const [from, to] of ways(world, plain)) world.cut(from, to);
+    for (const [from, to] of links(world, plain)) world.cut(from, to);
   },
   mend: (world, { plain }) => {
-    for (const [from, to] of ways(world, plain)) world.mend(from, to);
+    for (const [from, to] of links(world, plain)) world.mend(from, to);
   },
   heal: (world) => world.heal(),
   /**
    * `hold a b`, `hold a > b`: heartbeats are held in transit from now on, until `heal`, which drops those still held.
    */
   hold: (world, { plain }) => {
-    for (const [from, to] of ways(world, plain)) world.held.hold(from, to);
+    for (const [from, to] of links(world, plain)) world.held.hold(from, to);
   },
   /** `deliver a > b`: delivers the oldest held heartbeat; `deliver a > b all`: each of them, in order. */
   deliver: (world, { plain }) =>
@@ -253,7 +253,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** `narrow a b`, `narrow a > b`: only small packets pass. */
   narrow: (world, { plain }) => {
-    for (const [from, to] of ways(world, plain)) world.understanding.narrow(from, to);
+    for (const [from, to] of links(world, plain)) world.understanding.narrow(from, to);
   },
   /** `impostor server3 server1`: adds a machine that uses the name of an existing server. */
   impostor: (world, { plain }) => {
@@ -331,7 +331,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** `blip server1 6s`: it reaches no server, witness or tie-breaker for this time. */
   blip: (world, { plain: [server = "", time] }) => {
-    for (const [from, to] of ways(world, [server, "all"])) world.cut(from, to);
+    for (const [from, to] of links(world, [server, "all"])) world.cut(from, to);
     world.tieBreakerReach(server, false);
     world.witness.reach(server, false);
     world.run(durationOf(time));
@@ -339,7 +339,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** Cuts all connections, until `heal`. */
   blackout: (world) => {
-    for (const [from, to] of ways(world, ["all", "all"])) world.cut(from, to);
+    for (const [from, to] of links(world, ["all", "all"])) world.cut(from, to);
     for (const { name } of world.machines) {
       world.tieBreakerReach(name, false);
       world.witness.reach(name, false);
@@ -369,7 +369,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** How much longer all packets to and from a server take: `link server1 300ms`, `link server1 well`. */
   link: (world, { plain }) => {
     const ms = plain[1] === "well" ? 0 : durationOf(plain[1]);
-    for (const [from, to] of ways(world, [plain[0] ?? "", "all"])) world.network.delay(from, to, [ms, ms]);
+    for (const [from, to] of links(world, [plain[0] ?? "", "all"])) world.network.delay(from, to, [ms, ms]);
   },
   /** From here on, the dead man's switch of a group that comes up sends an early release when it fires. */
   releases: (world) => void (world.releases = { fails: 0, late: 0, recorded: 0 }),
@@ -437,7 +437,7 @@ function isGroup(world: World, name: string): boolean {
 }
 
 /** Sends an operator's request to the server `at=`, or else to the first that runs. */
-function ask(world: World, words: Words, request: OperatorRequest): string[] {
+function ask(world: World, words: ParsedCommand, request: OperatorRequest): string[] {
   onlyOptions(words, ["at"]);
   const at = words.options.get("at");
   const machine = at === undefined ? world.machines.find(({ running }) => running) : world.machine(at);
@@ -455,7 +455,7 @@ function heldHeartbeats(
 ): string[] {
   const all = plain.at(-1) === "all" && plain.length > 2;
   const answer: string[] = [];
-  for (const [from, to] of ways(world, all ? plain.slice(0, -1) : plain)) {
+  for (const [from, to] of links(world, all ? plain.slice(0, -1) : plain)) {
     const first = world.held.next(from, to);
     if (!first) answer.push(`nothing waits on its way from ${from} to ${to}`);
     for (let held = first; held; held = all ? world.held.next(from, to) : undefined) {
@@ -466,7 +466,7 @@ function heldHeartbeats(
   return answer;
 }
 
-function* ways(world: World, plain: readonly string[]): Generator<[string, string]> {
+function* links(world: World, plain: readonly string[]): Generator<[string, string]> {
   const oneWay = plain[1] === ">";
   const [a = "", b = ""] = oneWay ? [plain[0], plain[2]] : plain;
   for (const from of machines(world, a)) {

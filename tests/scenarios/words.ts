@@ -1,7 +1,7 @@
 /** Parses a scenario's command into its name, positional words, `key=value` options, and one quoted text. */
 
 /** A parsed command. */
-export interface Words {
+export interface ParsedCommand {
   name: string;
   /** The positional words, without the name. */
   plain: string[];
@@ -10,7 +10,7 @@ export interface Words {
 }
 
 /** Parses a command. */
-export function wordsOf(command: string): Words {
+export function parseCommand(command: string): ParsedCommand {
   const quoted = /"([^"]*)"\s*$/.exec(command);
   const rest = quoted ? command.slice(0, quoted.index) : command;
   const [name = "", ...words] = rest.trim().split(/\s+/);
@@ -58,7 +58,7 @@ export function namesOf(options: ReadonlyMap<string, string>, key: string, fallb
 }
 
 /** Fails on unknown options: a misspelt one would silently test something else. */
-export function onlyOptions({ name, options }: Words, known: readonly string[]): void {
+export function onlyOptions({ name, options }: ParsedCommand, known: readonly string[]): void {
   for (const key of options.keys()) {
     if (!known.includes(key)) throw new Error(`${name} has no option ${key}; it has ${known.join(", ") || "none"}`);
   }

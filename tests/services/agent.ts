@@ -18,7 +18,7 @@ export async function exposeAgent(guest: Guest): Promise<void> {
 }
 
 /** Returns the answer of an agent to `GET /api/v1/PATH`. */
-export async function askAgent<Answer>({ number }: Guest, path: string, withinMs = ANSWER_MS): Promise<Answer> {
+export async function queryAgent<Answer>({ number }: Guest, path: string, withinMs = ANSWER_MS): Promise<Answer> {
   const url = `http://${addressOf(number, "shell")}:${STATUS_PORT}/api/v1/${path}`;
   const response = await fetch(url, { signal: AbortSignal.timeout(withinMs) });
   if (!response.ok) throw new Error(`${url}: ${await response.text()}`);

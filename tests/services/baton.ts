@@ -11,8 +11,8 @@ import type { Etcd } from "../independent/etcd.ts";
 import { clusterFile, install } from "../guests/baton.ts";
 import type { Guest } from "../guests/guest.ts";
 import type { Guests } from "../guests/guests.ts";
-import { follow } from "../guests/recipe.ts";
-import { askAgent, exposeAgent } from "./agent.ts";
+import { runRecipeCommands } from "../guests/recipe.ts";
+import { exposeAgent, queryAgent } from "./agent.ts";
 import { WITNESS_NAME } from "./dns.ts";
 import { BROKEN_SCRIPT, DETECTION_MS, type Manager, type Verdict } from "./manager.ts";
 import { ADDRESS, PASSWORD_FILE, type Service } from "./services.ts";
@@ -44,18 +44,18 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
   const yaml = fileOf(service, guests.all, etcd);
   await Promise.all(guests.all.map(async (guest) => {
     await exposeAgent(guest);
-    await follow(yaml, "On all servers", guest);
+    await runRecipeCommands(yaml, "On all servers", guest);
     await install(guests, guest, yaml);
     // A kernel guest can't link a file of /host. The agent would copy itself, and lock its code in memory twice.
     await guest.run("cp --remove-destination /host/baton-executable /usr/local/bin/baton");
     await guest.sync();
   }));
   const first = guests.guest(1);
-  await follow(yaml, "On the first server", first);
-  await follow(yaml, "On the second server", guests.guest(2));
+  await runRecipeCommands(yaml, "On the first server", first);
+  await runRecipeCommands(yaml, "On the second server", guests.guest(2));
   await Promise.all(guests.all.map((guest) => guest.enable("baton")));
   const isReady = async (guest: Guest) => {
-    const { groups: [group], problems } = await askAgent<Brief>(guest, "summary");
+    const { groups: [group], problems } = await queryAgent<Brief>(guest, "summary");
     // The address of an elected leader has no standby, because the other server's check fails.
     const hasStandby = service.elects
       ? !problems.some(({ kind }) => kind === "server-silent" || kind === "server-left")
@@ -67,7 +67,7 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     thirdPort: etcd.port,
     reset: () => first.try("baton reset main"),
     async health(guest) {
-      const answer = await askAgent<{ verdict: Verdict }>(guest, "problems").catch(() => undefined);
+      const answer = await queryAgent<{ verdict: Verdict }>(guest, "problems").catch(() => undefined);
       return answer?.verdict ?? "unknown";
     },
     signal: (name) => `systemctl kill --kill-whom=main --signal=${name} baton`,
@@ -94,7 +94,7 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     },
     isReady: () => Promise.all(guests.all.map(isReady)).then((all) => all.every(Boolean), () => false),
     async toldMs(fromMs, cutsClient) {
-      const { story, earlier } = await askAgent<WhyAnswer>(guests.guest(1), "why");
+      const { story, earlier } = await queryAgent<WhyAnswer>(guests.guest(1), "why");
       if (story === null || (story.servedMs ?? Infinity) < fromMs) return 0;
       // If the report has two figures, the longer one applies to clients that were cut off too.
       const latestMs = (story.outageMs ?? 0) + (cutsClient ? story.began?.cutOffMs ?? 0 : 0);

@@ -13,7 +13,7 @@ import type { Protocol } from "./protocols.ts";
 /** Nothing listens here, so the kernel that has the address refuses at once, whatever the service does. */
 const CLOSED_PORT = 9;
 /** Longer than any event. */
-export const PATIENCE_MS = 600_000;
+export const LONG_TIMEOUT_MS = 600_000;
 
 /** How closely a client follows the service. In milliseconds. */
 export interface Pace {
@@ -30,7 +30,7 @@ export interface Pace {
 /** For services at native speed. */
 export const QUICK: Pace = { pauseMs: 20, connectMs: 50, answerMs: 250, outageMs: 150 };
 /** It waits for a paused service. A new connection makes most services fork, which would keep a slow guest slow. */
-export const SLOW: Pace = { pauseMs: 200, connectMs: 300, answerMs: PATIENCE_MS, outageMs: PROMPT_MS };
+export const SLOW: Pace = { pauseMs: 200, connectMs: 300, answerMs: LONG_TIMEOUT_MS, outageMs: PROMPT_MS };
 
 /** The client. */
 export class Client implements AsyncDisposable {
@@ -73,11 +73,13 @@ export class Client implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    for (; !this.#ended; await sleep(this.pace.pauseMs)) await this.#talk().catch(() => this.#connection = undefined);
+    for (; !this.#ended; await sleep(this.pace.pauseMs)) {
+      await this.#exchange().catch(() => this.#connection = undefined);
+    }
   }
 
   /** Throws when the service stops serving this connection. */
-  async #talk(): Promise<void> {
+  async #exchange(): Promise<void> {
     const { port, request, served, refused } = this.protocol;
     using connection = await this.#connect(port, this.pace.connectMs);
     // If the address moves while an answer is pending, its new owner resets the connection.

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { buildExecutable } from "../build/executable.ts";
 import type { Release } from "../guests/image.ts";
-import { unfit } from "../lab/tools.ts";
+import { whyUnsupported } from "../lab/tools.ts";
 
 /** Ends the program with a usage error. */
 export function refuse(why: string): never {
@@ -37,7 +37,7 @@ export function releaseOf(given: string): Release {
 
 /** Ends the program unless the lab can run on this machine. */
 export function needRoot(): void {
-  const reason = unfit();
+  const reason = whyUnsupported();
   if (reason !== undefined) refuse(reason);
 }
 

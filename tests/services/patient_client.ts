@@ -8,7 +8,7 @@ import { connectTcp } from "../../core/base/connect.ts";
 import { ask, type Pace } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
-const PATIENCE_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 /** It sends one request for every so many requests of the measuring client. */
 const THINNING = 5;
 
@@ -35,8 +35,8 @@ export class PatientClient implements Disposable {
 
   async #request(): Promise<boolean> {
     const { port, request, served, refused } = this.protocol;
-    const untilMs = performance.now() + PATIENCE_MS;
-    const signal = AbortSignal.any([this.#ended.signal, AbortSignal.timeout(PATIENCE_MS)]);
+    const untilMs = performance.now() + REQUEST_TIMEOUT_MS;
+    const signal = AbortSignal.any([this.#ended.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
     using connection = await connectTcp(this.address, port, signal);
     return served.test(await ask(connection, request(0), [served, refused], untilMs - performance.now()));
   }

@@ -58,8 +58,8 @@ export class Power implements AsyncDisposable {
       if (ordered !== "off" && !reboots) this.#off.add(guest);
       await guest.pullPower();
       this.#ordered.delete(guest);
-      const lastWords = await guest.console(200);
-      await Deno.writeTextFile(`${this.guests.directory}/${guest.name}.consoles`, `${lastWords}\n`, { append: true });
+      const lastOutput = await guest.console(200);
+      await Deno.writeTextFile(`${this.guests.directory}/${guest.name}.consoles`, `${lastOutput}\n`, { append: true });
       // The helpers of a kernel hold its disks and network cards for a moment.
       do await sleep(1_000); while (this.#off.has(guest) && !this.#ended);
       if (this.#ended) return;

@@ -6,7 +6,7 @@
  */
 import { connectTcp } from "../../core/base/connect.ts";
 import { sleep, until } from "../lab/commands.ts";
-import { ask, PATIENCE_MS } from "./client.ts";
+import { ask, LONG_TIMEOUT_MS } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
 export const SESSIONS = 50;
@@ -67,10 +67,10 @@ export class Sessions implements Disposable {
   async #hold(index: number, request: Uint8Array): Promise<void> {
     const ending = this.#ending.promise;
     while (index % 10 === 0 && await Promise.race([ending, sleep(SEND_EVERY_MS).then(() => true)])) {
-      await this.#ask(index, request, PATIENCE_MS);
+      await this.#ask(index, request, LONG_TIMEOUT_MS);
     }
     await ending;
-    await this.#ask(index, request, PATIENCE_MS);
+    await this.#ask(index, request, LONG_TIMEOUT_MS);
   }
 
   async #ask(index: number, request: Uint8Array, withinMs: number): Promise<void> {

@@ -50,8 +50,8 @@ export async function* play(cells: readonly Cell[], endsWhenServed = false): Asy
         cell = left.shift();
         // A process that is left on the standby would distort the next cell. Pacemaker's agent leaves nginx's workers.
         const leavesWorkers = cell?.column === "pacemaker" && cell.service === "nginx" && figures.unclean;
-        const isSound = figures.error === undefined && figures.overlapMs === 0 && !leavesWorkers;
-        const isReusable = cell !== undefined && !event.spoilsSite && isSound;
+        const isUsable = figures.error === undefined && figures.overlapMs === 0 && !leavesWorkers;
+        const isReusable = cell !== undefined && !event.spoilsSite && isUsable;
         roles = isReusable ? after ?? await repair(site, before, event) : undefined;
       }
     } catch (error) {

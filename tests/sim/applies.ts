@@ -16,7 +16,7 @@ import { type Act, Params } from "./runner.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
-import { edited, type File, outlineOf, TYPO } from "./edits.ts";
+import { type Config, edited, outlineOf, TYPO } from "./edits.ts";
 import { type WatchedChange, Watches, watchOf } from "./watches.ts";
 
 /**
@@ -25,10 +25,10 @@ import { type WatchedChange, Watches, watchOf } from "./watches.ts";
 const POLL_INTERVAL_MS = 250;
 const STAMP_POLL_INTERVAL_MS = 20;
 /** The time limit for writing the stamps, if only some or if all servers take part. */
-const STAMPS_MS = { some: 2_000, all: 10_000 };
+const STAMP_TIMEOUT_MS = { some: 2_000, all: 10_000 };
 
 /** A configuration that was applied, or is about to be. */
-interface Version extends File {
+interface Version extends Config {
   generation: number;
   revision?: ConfigRevision | undefined;
   watched?: WatchedChange | undefined;
@@ -42,12 +42,12 @@ interface Version extends File {
 interface Prepared {
   version: Version;
   from: Machine;
-  life: number;
+  runId: number;
   untilMs: number;
 }
 
 /** The flags of an apply. `lost`: the share of commits and aborts that don't arrive. */
-interface Manner {
+interface ApplyOptions {
   without: boolean;
   gone: boolean;
   lost: number;
@@ -72,9 +72,9 @@ export class Applies {
   readonly #watches = new Watches();
   readonly #prepared = new Map<Machine, Prepared>();
   /** The versions that were committed. */
-  readonly #counted = new Set<Version>();
+  readonly #committedVersions = new Set<Version>();
   /** Each machine's manually edited configuration, and its agent run at the edit. Only later agents propose it. */
-  readonly #edited = new Map<Machine, { file: File; life: number }>();
+  readonly #edited = new Map<Machine, { file: Config; runId: number }>();
   readonly #random: Random;
   /** The machine that waits to replace that of a server. */
   #successor: Machine | null = null;
@@ -110,12 +110,12 @@ export class Applies {
   /** Applies an edit on a server. Returns false if it is refused at once. */
   apply(machine: Machine, params: Params): boolean {
     const file = edited({ spec: machine.file, place: machine.applied.place }, params);
-    const manner = { without: params.has("without"), gone: params.has("gone"), lost: params.number("lost", 0) };
+    const options = { without: params.has("without"), gone: params.has("gone"), lost: params.number("lost", 0) };
     if (params.text("edit") === "typo" && !params.has("works")) {
       for (const one of this.world.machines) one.trouble.activate.set(TYPO, Infinity);
     }
     const more = { watched: params.has("watched"), unasked: params.has("unasked") };
-    return file !== undefined && this.#propose(machine, file, { ...manner, ...more });
+    return file !== undefined && this.#propose(machine, file, { ...options, ...more });
   }
 
   /**
@@ -130,14 +130,14 @@ export class Applies {
       const also = { edit: params.text("also"), pick: params.number("pick"), name: `${params.text("name")}0` };
       file = edited(file, new Params({ atMs: 0, what: "edit", params: also }));
     }
-    for (const machine of file ? machines : []) this.#edited.set(machine, { file: file!, life: machine.life });
+    for (const machine of file ? machines : []) this.#edited.set(machine, { file: file!, runId: machine.life });
   }
 
   /** Applies a manual edit if every remaining server has started with it. */
-  #present(machine: Machine): void {
+  #applyManualEdit(machine: Machine): void {
     const presented = (one: Machine | undefined) => {
       const edit = one && this.#edited.get(one);
-      return edit && one.life > edit.life ? edit.file : undefined;
+      return edit && one.life > edit.runId ? edit.file : undefined;
     };
     const file = presented(machine);
     const staying = machine.spec.servers.filter((name) => file?.spec.servers.includes(name));
@@ -149,9 +149,9 @@ export class Applies {
     this.#propose(machine, file, { without: true, gone: false, lost: this.#random.pick([0, 0.5]), presented: true });
   }
 
-  #propose(machine: Machine, file: File, manner: Manner): boolean {
+  #propose(machine: Machine, file: Config, options: ApplyOptions): boolean {
     const { engine, name: me, applied } = machine;
-    const { presented = false } = manner;
+    const { presented = false } = options;
     const before = { spec: machine.file, place: applied.place };
     if (!engine || machine.stalled || !file.spec.servers.includes(me) || machine.spec !== machine.file) return false;
     const view = engine.view();
@@ -166,10 +166,10 @@ export class Applies {
     const strangers = view.files?.later?.servers.filter((server) => !before.spec.servers.includes(server)) ?? [];
     const isGone = (server: string) =>
       !servers.includes(server) || !this.world.machines.some(({ as }) => as === server);
-    const gone = manner.gone ? [...absent, ...strangers].filter(isGone) : [];
+    const gone = options.gone ? [...absent, ...strangers].filter(isGone) : [];
     const asked = [machine, ...others.filter((one) => one !== undefined)];
     const generation = Math.max(...asked.map(({ applied }) => applied.generation));
-    if (manner.undoes && generation !== manner.undoes.generation) return false;
+    if (options.undoes && generation !== options.undoes.generation) return false;
     const decision = engine.proposals.decide({
       digest: `${me} ${this.world.nowMs}`,
       difference,
@@ -188,9 +188,9 @@ export class Applies {
       (keepsAll || this.#isNear(one, file)) &&
       this.#meetsDemands(one, one.spec === one.file ? difference : differenceTo(file, one), decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
-      !asked.every(isReady) || (absent.length > 0 && !manner.without);
+      !asked.every(isReady) || (absent.length > 0 && !options.without);
     // A running server would not learn of a removal without a revision (`still-runs` in `demands.ts`).
-    if (decision.proposal === null && !manner.unasked && asked.some(({ as }) => !servers.includes(as))) return false;
+    if (decision.proposal === null && !options.unasked && asked.some(({ as }) => !servers.includes(as))) return false;
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
     if (presented) this.presented += 1;
     if (decision.raisesTo && !presented) {
@@ -201,8 +201,8 @@ export class Applies {
     if (gone.some((server) => strangers.includes(server))) this.world.invariants.forgetEpochs();
     if (gone.length > 0 || before.spec.servers.some((server) => !servers.includes(server))) this.#removals += 1;
     const version: Version = { ...file, generation: decision.generation, revision: decision.proposal?.edition };
-    version.undoes = manner.undoes;
-    if (manner.watched) {
+    version.undoes = options.undoes;
+    if (options.watched) {
       this.#watches.follow(this.world.machines);
       const [watch, order] = [watchOf(before.spec, file.spec, view), asked.map(({ as }) => as)];
       version.watched = {
@@ -214,16 +214,16 @@ export class Applies {
         served: new Set(),
       };
     }
-    const untilMs = this.world.nowMs + STAMPS_MS.all + 1_000;
+    const untilMs = this.world.nowMs + STAMP_TIMEOUT_MS.all + 1_000;
     for (const one of asked) {
-      this.#prepared.set(one, { version, from: machine, life: one.life, untilMs });
+      this.#prepared.set(one, { version, from: machine, runId: one.life, untilMs });
       const { asked, strict } = decision.proposal ?? {};
       const own = one === machine && { ownInLife: one.life };
       one.prepared = asked && { generation: version.generation, servers, asked, strict: strict!, ...own };
       one.reportGeneration();
     }
     this.world.note(machine, `Generation ${version.generation} is prepared on ${asked.map(({ name }) => name)}.`);
-    this.#stamp(asked, version, decision.proposal, manner.lost);
+    this.#stamp(asked, version, decision.proposal, options.lost);
     return true;
   }
 
@@ -254,7 +254,7 @@ export class Applies {
   /**
    * Ends the fault phase: removes the machines that the latest configuration lacks, and does what an operator would.
    */
-  quiet(): void {
+  endFaults(): void {
     const { world } = this;
     this.terminate();
     this.#edited.clear();
@@ -329,7 +329,7 @@ export class Applies {
   }
 
   /** Whether the agent's rules allow leaving these servers out, and Baton's guarantees cover that without a witness. */
-  #mayLeaveOut(view: View, file: File, before: File, absent: readonly string[], gone: readonly string[]): boolean {
+  #mayLeaveOut(view: View, file: Config, before: Config, absent: readonly string[], gone: readonly string[]): boolean {
     const { spec } = file;
     const staying = absent.filter((server) => spec.servers.includes(server));
     const isSound = spec.witness || (!spec.tieBreaker && !spec.fence);
@@ -359,7 +359,7 @@ export class Applies {
 
   #isHeld(machine: Machine): boolean {
     const prepared = this.#prepared.get(machine);
-    return prepared?.life === machine.life && this.world.nowMs < prepared.untilMs;
+    return prepared?.runId === machine.life && this.world.nowMs < prepared.untilMs;
   }
 
   #drop(machine: Machine, version: Version): void {
@@ -370,7 +370,7 @@ export class Applies {
   }
 
   /** Each server compares the configuration with the one that it runs: at most one vote may differ. */
-  #isNear({ spec, place }: Machine, file: File): boolean {
+  #isNear({ spec, place }: Machine, file: Config): boolean {
     const all = new Set([...spec.servers, ...file.spec.servers]);
     return 2 * all.size - spec.servers.length - file.spec.servers.length + Number(place !== file.place) <= 1;
   }
@@ -381,9 +381,9 @@ export class Applies {
   }
 
   #stamp(asked: readonly Machine[], version: Version, proposal: Proposal | null, lost: number): void {
-    const { world } = this, machine = asked[0]!, { life } = machine;
+    const { world } = this, machine = asked[0]!, { life: runId } = machine;
     if (!machine.running) return;
-    const untilMs = world.nowMs + (proposal?.strict ? STAMPS_MS.all : STAMPS_MS.some);
+    const untilMs = world.nowMs + (proposal?.strict ? STAMP_TIMEOUT_MS.all : STAMP_TIMEOUT_MS.some);
     if (proposal) machine.deliver({ type: "proposal", proposal });
     const abort = (): void => {
       machine.deliver({ type: "proposal", proposal: null });
@@ -392,7 +392,7 @@ export class Applies {
       }
     };
     const poll = (): void => {
-      if (life !== machine.life) return;
+      if (runId !== machine.life) return;
       const state = machine.stalled ? "waits" : proposal ? machine.engine!.proposals.stamping : "done";
       if (state === "waits" && (machine.stalled || world.nowMs < untilMs)) {
         return world.after(STAMP_POLL_INTERVAL_MS, poll);
@@ -400,7 +400,7 @@ export class Applies {
       if (state === "overtaken" || (state === "waits" && proposal?.strict)) return abort();
       if (!machine.isPrevious && machine.engine!.proposals.frozenMeanwhile !== undefined) return abort();
       version.isUnstamped = state !== "done";
-      if (!keepsFile(machine)) this.#commit(machine, version);
+      if (!keepsConfig(machine)) this.#commit(machine, version);
       else if (proposal?.strict !== false || !machine.spec.witness) return abort();
       else {
         // The stamps stay, so this server commits the configuration later, like any other that has prepared it.
@@ -415,9 +415,12 @@ export class Applies {
         if (state !== "done") return;
       }
       for (const one of asked.slice(1)) {
-        const { life } = one;
+        const { life: runId } = one;
         if (this.#random.chance(lost)) continue;
-        world.after(this.#random.between(1, 200), () => one.running && life === one.life && this.#commit(one, version));
+        world.after(
+          this.#random.between(1, 200),
+          () => one.running && runId === one.life && this.#commit(one, version),
+        );
       }
     };
     world.after(this.#random.between(1, 200), poll);
@@ -426,7 +429,7 @@ export class Applies {
   /** Notes the first commit of a version. */
   #begin(machine: Machine, version: Version): void {
     const { world } = this;
-    const twin = [...this.#counted].find(({ revision }) => revision?.generation === version.generation);
+    const twin = [...this.#committedVersions].find(({ revision }) => revision?.generation === version.generation);
     const isPromised = world.spec.witness ||
       !(world.spec.tieBreaker || world.spec.fence || world.machines.some(({ isPrevious }) => isPrevious));
     // A server that is cut off can't know of a stamp that was deleted.
@@ -439,11 +442,14 @@ export class Applies {
       throw new Violation(`two files count as generation ${version.generation}`);
     }
     const { undoes } = version;
-    if (undoes && isPromised && [...this.#counted].some((one) => one.revision && one.generation > undoes.generation)) {
+    if (
+      undoes && isPromised &&
+      [...this.#committedVersions].some((one) => one.revision && one.generation > undoes.generation)
+    ) {
       throw new Violation(`the undo of generation ${undoes.generation} replaces a later one`);
     }
     if (undoes) this.undone += 1;
-    this.#counted.add(version);
+    this.#committedVersions.add(version);
     this.committed += 1;
     world.spec = version.spec;
     this.#addServers(version.spec.servers, version.place);
@@ -465,8 +471,8 @@ export class Applies {
 
   #commit(machine: Machine, version: Version, isFetched = false): void {
     const { spec, watched, undoes: _, isUnstamped: __, ...applied } = version;
-    if (applied.generation <= machine.applied.generation || keepsFile(machine)) return;
-    if (!isFetched && !this.#counted.has(version)) this.#begin(machine, version);
+    if (applied.generation <= machine.applied.generation || keepsConfig(machine)) return;
+    if (!isFetched && !this.#committedVersions.has(version)) this.#begin(machine, version);
     this.#watches.begin(machine, watched);
     this.#edited.delete(machine);
     machine.prepared = undefined;
@@ -486,7 +492,7 @@ export class Applies {
       this.#commit(machine, { ...other.applied, spec: other.file }, true);
     }
     if (!machine.running) return;
-    this.#present(machine);
+    this.#applyManualEdit(machine);
     if (!machine.running) return;
     const undoes = this.#watches.due(machine, this.world.machines);
     if (undoes) {
@@ -569,12 +575,12 @@ export class Applies {
 }
 
 /** Compares a new configuration with the one that a server runs. */
-function differenceTo(file: File, { spec, place }: Machine): Difference {
+function differenceTo(file: Config, { spec, place }: Machine): Difference {
   return differenceOf(outlineOf({ spec, place }), outlineOf(file));
 }
 
 /** Returns whether a group may outlive the agent, which then commits no configuration. */
-function keepsFile(machine: Machine): boolean {
+function keepsConfig(machine: Machine): boolean {
   return machine.engine?.view().leaving === true || isFrozen(machine);
 }
 

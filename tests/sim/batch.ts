@@ -1,6 +1,6 @@
 /** Runs a batch of simulated histories, and collects their statistics. */
 import { history } from "./history.ts";
-import type { Wish } from "./faults.ts";
+import type { HistoryFilter } from "./faults.ts";
 import { loadPreviousEngine } from "./previous_engine.ts";
 
 /** A seed that broke an invariant. */
@@ -11,7 +11,7 @@ export interface Failure {
 }
 
 /** The statistics of some histories. */
-export interface Figures {
+export interface Stats {
   seeds: number;
   simulatedMs: number;
   heartbeats: number;
@@ -24,24 +24,24 @@ export interface Figures {
 }
 
 /** The task of a worker. */
-export interface Order extends Wish {
+export interface BatchRequest extends HistoryFilter {
   first: number;
   seeds: number;
 }
 
 /** Returns empty statistics. */
-export function nothing(): Figures {
+export function emptyStats(): Stats {
   return { seeds: 0, simulatedMs: 0, heartbeats: 0, busyMs: 0, failures: [], kinds: {}, faults: {} };
 }
 
 /** Runs `seeds` histories, one after the other. */
-export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figures> {
-  const previousEngine = wish.pauses || wish.recovery ? await loadPreviousEngine() : undefined;
+export async function runBatch({ first, seeds, ...filter }: BatchRequest): Promise<Stats> {
+  const previousEngine = filter.pauses || filter.recovery ? await loadPreviousEngine() : undefined;
   const startedMs = performance.now();
-  const figures = nothing();
+  const figures = emptyStats();
   for (let seed = first; seed < first + seeds; seed++) {
     const { plan, simulatedMs, heartbeats, violation, applied, presented, world } = history(seed, {
-      ...wish,
+      ...filter,
       previousEngine,
     });
     figures.seeds += 1;
@@ -63,7 +63,7 @@ export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figure
 }
 
 /** Adds the statistics `more` to `sum`. */
-export function add(sum: Figures, more: Figures): void {
+export function add(sum: Stats, more: Stats): void {
   sum.seeds += more.seeds;
   sum.simulatedMs += more.simulatedMs;
   sum.heartbeats += more.heartbeats;

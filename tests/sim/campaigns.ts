@@ -33,21 +33,21 @@ export class Campaigns {
       () => this.#forgetfulVoter(),
       () => this.#returnedVote(),
       () => this.#deafClaimant(),
-      () => this.#sleepAtTheEnd(),
+      () => this.#stallAtLeaseEnd(),
       () => this.#staleYes(),
       () => this.#repeatedSerial(),
-      () => this.#ghost(),
+      () => this.#packetsOfDeadAgent(),
       () => this.#restartedVoter(),
       () => this.#hangingStop(),
     ];
     return (this.servers === 5 ? ofFive : ofThree).map((campaign) => () => {
-      this.#raise();
+      this.#prepare();
       campaign();
     });
   }
 
   /** Heals everything, starts all servers, and assigns the roles. */
-  #raise(): void {
+  #prepare(): void {
     this.draft.act("heal");
     this.draft.act("start", { server: "all" });
     this.draft.act("roles", { pick: this.random.next() });
@@ -143,7 +143,7 @@ export class Campaigns {
    * A server is cut off while it activates, and stalls through the end of its lease; a response is queued when it
    * resumes.
    */
-  #sleepAtTheEnd(): void {
+  #stallAtLeaseEnd(): void {
     const { draft } = this;
     const { leaseMs, pauseMs } = this.timing;
     draft.act("manners", { server: "@friend", activate: [leaseMs - 200, leaseMs + 200] });
@@ -173,7 +173,7 @@ export class Campaigns {
   }
 
   /** Late packets of a dead agent report that it runs nothing, while its successor has just been granted the group. */
-  #ghost(): void {
+  #packetsOfDeadAgent(): void {
     const { draft } = this;
     this.#ask("@friend", "stop", 0);
     draft.act("weather", { delay: [900, 1_500] }, 600);

@@ -1,7 +1,7 @@
 /** Adds random configuration changes and instance replacements to a history, on top of its faults. */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { Random } from "../../core/simulation/random.ts";
-import type { Draft, Words } from "./draft.ts";
+import type { ActionParams, Draft } from "./draft.ts";
 
 const OF_GROUPS = ["move-resource", "move-resource", "swap", "drop", "restore", "split", "join", "rename", "rename"];
 /**
@@ -29,7 +29,7 @@ export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, dr
     const inMs = Math.round(atMs - draft.nowMs);
     const edit = random.pick(edits);
     const away = random.pick(servers);
-    const words: Words = {
+    const words: ActionParams = {
       edit,
       pick: Math.floor(random.next() * 1_000),
       name: edit === "add-server" ? `server${servers.length + 1}` : edit === "remove-server" ? away : undefined,

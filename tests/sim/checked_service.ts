@@ -30,8 +30,8 @@ export class CheckedService extends Services {
   #starting = { untilMs: 0, shows: REFUSED };
   readonly #loops = new Map<Server, { grace: boolean }>();
 
-  constructor(private readonly scene: Scene, readonly monitor: TimedMonitor, readonly usualMs: number) {
-    super(scene);
+  constructor(private readonly worldView: Scene, readonly monitor: TimedMonitor, readonly usualMs: number) {
+    super(worldView);
   }
 
   /**
@@ -43,8 +43,8 @@ export class CheckedService extends Services {
     if (command.do === "activate" && command.resource === APP) {
       const { takesMs = this.usualMs, shows = REFUSED } = this.recovery ?? {};
       this.recovery = undefined;
-      this.#starting = { untilMs: this.scene.nowMs + takesMs, shows };
-      this.starts.push({ server: machine.name, atMs: this.scene.nowMs });
+      this.#starting = { untilMs: this.worldView.nowMs + takesMs, shows };
+      this.starts.push({ server: machine.name, atMs: this.worldView.nowMs });
     }
     if (command.do !== "monitor") return;
     const running = machine.monitors.has(command.monitor) ? this.#loops.get(machine) : undefined;
@@ -55,7 +55,7 @@ export class CheckedService extends Services {
 
   /** Returns the server that serves clients and reports the group online; undefined if there is none. */
   servedBy(): Server | undefined {
-    return this.scene.machines.find((machine) => {
+    return this.worldView.machines.find((machine) => {
       if (machine.engine?.queries.status(GROUP) !== "online" || !machine.isResourceUp(GROUP, VIP)) return false;
       const { status, kept } = machine.engine.state().monitors[0]!;
       return !this.#faultOn(machine) && (status !== "error" || kept || machine.isPrevious);
@@ -64,7 +64,7 @@ export class CheckedService extends Services {
 
   #faultOn({ name }: Server): CheckFault | undefined {
     if (this.recovery) return REFUSED;
-    return this.broken.get(name) ?? (this.scene.nowMs < this.#starting.untilMs ? this.#starting.shows : undefined);
+    return this.broken.get(name) ?? (this.worldView.nowMs < this.#starting.untilMs ? this.#starting.shows : undefined);
   }
 
   #loop(machine: Server, loop: { grace: boolean }): void {

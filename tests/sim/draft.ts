@@ -3,7 +3,7 @@ import { type Action, type Plan, tenths, type Value } from "./plan.ts";
 import type { Random } from "../../core/simulation/random.ts";
 
 /** The parameters of an action; undefined ones are omitted. */
-export type Words = Readonly<Record<string, Value | undefined>>;
+export type ActionParams = Readonly<Record<string, Value | undefined>>;
 
 /** Collects actions. */
 export class Draft {
@@ -14,7 +14,7 @@ export class Draft {
   constructor(private random: Random) {}
 
   /** Uses `random` from here on. */
-  drawnFrom(random: Random): this {
+  withRandom(random: Random): this {
     this.random = random;
     return this;
   }
@@ -25,7 +25,7 @@ export class Draft {
   }
 
   /** Adds an action now, or `inMs` later. */
-  act(what: string, words: Words = {}, inMs = 0): void {
+  act(what: string, words: ActionParams = {}, inMs = 0): void {
     const params: Record<string, Value> = {};
     for (const [key, value] of Object.entries(words)) if (value !== undefined) params[key] = short(value);
     this.#actions.push({ atMs: tenths(this.nowMs + inMs), what, params });

@@ -7,7 +7,7 @@ import type { Params } from "./runner.ts";
 import { withServers } from "../../core/simulation/with_servers.ts";
 
 /** A configuration, and the location of its witness. */
-export interface File {
+export interface Config {
   spec: ClusterSpec;
   place: number;
 }
@@ -30,7 +30,7 @@ function withResources(group: GroupSpec, more: readonly ResourceSpec[]): GroupSp
  * Returns the parts that determine ownership. A simulated resource claims its name; those with an even number claim
  * nothing.
  */
-export function outlineOf({ spec, place }: File): ConfigOutline {
+export function outlineOf({ spec, place }: Config): ConfigOutline {
   const { timing, killStopMs } = spec;
   return {
     votes: voterSetOf(spec),
@@ -51,7 +51,7 @@ export function outlineOf({ spec, place }: File): ConfigOutline {
 }
 
 /** Returns the configuration after the edit that `params` describe; undefined if that edit is not possible. */
-export function edited(file: File, params: Params): File | undefined {
+export function edited(file: Config, params: Params): Config | undefined {
   const edit = params.text("edit");
   if (edit === "witness") {
     return file.spec.witness ? { spec: { ...file.spec }, place: params.number("pick") } : undefined;

@@ -12,7 +12,7 @@ import { World } from "../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "./kinds.ts";
 
 /** The fault of the active server: its power fails, it is cut off from everything, or its agent hangs. */
-export type Blow = "crash" | "cut" | "hang";
+export type ServerFault = "crash" | "cut" | "hang";
 
 /** Far longer than the detection time. */
 const HANG_MS = 20_000;
@@ -41,7 +41,7 @@ export function failoverBoundMs({ timing, witness, fence, tieBreaker, servers, g
 }
 
 /** Injects `fault` into the active server of a healthy cluster; returns how long until another server is online. */
-export function failover(kind: Kind, blow: Blow, seed: number): { tookMs: number; boundMs: number } {
+export function failover(kind: Kind, fault: ServerFault, seed: number): { tookMs: number; boundMs: number } {
   const world = new World(clusterOf(kind, 1), seed);
   const boundMs = failoverBoundMs(world.spec);
   for (const machine of world.machines) {
@@ -53,7 +53,7 @@ export function failover(kind: Kind, blow: Blow, seed: number): { tookMs: number
   const group = world.spec.groups[0]!.name;
   world.run(4 * world.spec.timing.detectionMs + world.streams("when").between(0, 1_000));
   const activeServer = world.machine(world.online(group)[0] ?? "nobody");
-  strike(world, activeServer, blow);
+  strike(world, activeServer, fault);
   const sinceMs = world.nowMs;
   while (!world.machines.some((machine) => machine !== activeServer && isOnline(machine, group))) {
     if (world.nowMs - sinceMs > 2 * boundMs) return { tookMs: Infinity, boundMs };
@@ -62,9 +62,9 @@ export function failover(kind: Kind, blow: Blow, seed: number): { tookMs: number
   return { tookMs: world.nowMs - sinceMs - STEP_MS, boundMs };
 }
 
-function strike(world: World, activeServer: Machine, blow: Blow): void {
-  if (blow === "crash") activeServer.crash();
-  else if (blow === "hang") activeServer.hang(HANG_MS);
+function strike(world: World, activeServer: Machine, fault: ServerFault): void {
+  if (fault === "crash") activeServer.crash();
+  else if (fault === "hang") activeServer.hang(HANG_MS);
   else {
     for (const { name } of world.machines) {
       world.cut(activeServer.name, name);

@@ -15,7 +15,7 @@ import { Draft } from "./draft.ts";
 import { clusterOf, type Kind, KINDS, serversOf } from "./kinds.ts";
 import { drawMaintenance } from "./maintenance_requests.ts";
 import { hasMistakes, withMistakes } from "./mistakes.ts";
-import { misunderstand } from "./misunderstandings.ts";
+import { drawUnusablePackets } from "./misunderstandings.ts";
 import { NetworkFaults } from "./network_faults.ts";
 import { drawFreezes } from "./freezes.ts";
 import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";
@@ -56,7 +56,7 @@ const GREY = 0.3;
 const [COMBINED_MIRRORS, COMBINED_FREEZES] = [0.3, 0.5];
 
 /** Restricts the histories that are generated. Default: any. */
-export interface Wish {
+export interface HistoryFilter {
   kind?: Kind | undefined;
   /** Only histories with mirrored data. */
   mirrored?: boolean | undefined;
@@ -77,16 +77,19 @@ export interface Wish {
 }
 
 /** Generates the plan of a seed. */
-export function planOf(seed: number, wish: Wish = {}): Plan {
-  if (wish.admin) return administrationPlanOf(seed, wish.kind);
-  if (wish.recovery) return recoveryPlanOf(seed, wish.kind, wish.mirrored);
-  const plan = wish.overlap ? { ...faultsOf(seed, { ...wish, services: true }), overlap: true } : faultsOf(seed, wish);
+export function planOf(seed: number, filter: HistoryFilter = {}): Plan {
+  if (filter.admin) return administrationPlanOf(seed, filter.kind);
+  if (filter.recovery) return recoveryPlanOf(seed, filter.kind, filter.mirrored);
+  const plan = filter.overlap
+    ? { ...faultsOf(seed, { ...filter, services: true }), overlap: true }
+    : faultsOf(seed, filter);
   return hasMistakes(plan) ? withMistakes(plan) : plan;
 }
 
 function faultsOf(
   seed: number,
-  { kind: only, mirrored, services: wished = false, combined = false, changes: wishesChanges, pauses, overlap }: Wish,
+  { kind: only, mirrored, services: requested = false, combined = false, changes: wishesChanges, pauses, overlap }:
+    HistoryFilter,
 ): Plan {
   const changes = wishesChanges || combined;
   const random = new Random(seed ^ 0x9e3779b9);
@@ -100,11 +103,11 @@ function faultsOf(
   const faults = new Faults(kind, groups, random, draft);
   faults.draw(cloud, changes);
   const spec = clusterOf(kind, groups);
-  const paused = drawPauses(seed, spec, draft, { steady: faults.steady, wished: pauses, changes: changes ?? false });
+  const paused = drawPauses(seed, spec, draft, { steady: faults.steady, requested: pauses, changes: changes ?? false });
   if (!faults.steady) drawAgentRestarts(seed, spec, draft);
   if (combined) return combine({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft, mirrored);
   if (changes) return withChanges({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft);
-  misunderstand(spec, faults.steady, new Random(seed ^ 0x2545f491), draft);
+  drawUnusablePackets(spec, faults.steady, new Random(seed ^ 0x2545f491), draft);
   // A stalled agent can't apply a configuration while it runs, and is restarted.
   if (!faults.steady) drawNewGroup(seed, spec.servers, groups, draft);
   drawFreezes(seed, spec, faults.steady, draft);
@@ -114,8 +117,8 @@ function faultsOf(
   overload.draw(spec.servers, spec.timing, new NetworkFaults(spec, new Random(seed), draft), draft);
   const maintained = drawMaintenance(seed, spec, draft) ? { maintained: true } : {};
   const slow = new Random(seed ^ 0x51f15e5d);
-  new SlowFaults(spec, slow, draft.drawnFrom(slow)).overlay(faults.steady);
-  const services = drawSlowServices(seed, spec, draft, wished);
+  new SlowFaults(spec, slow, draft.withRandom(slow)).overlay(faults.steady);
+  const services = drawSlowServices(seed, spec, draft, requested);
   const timed = drawSlowStops(seed, spec.servers, draft, services.services ?? false) ? { timed: true } : {};
   const head = {
     seed,
@@ -145,9 +148,9 @@ function mostlySmall(seed: number, kind: Kind): Kind {
 type Head = Omit<Plan, "quietMs" | "actions">;
 
 /** Returns the plan of a history in which changes meet freezes, mirrors, mixed releases and manual edits. */
-function combine(head: Head, spec: ClusterSpec, steady: boolean, draft: Draft, wishesMirrors = false): Plan {
+function combine(head: Head, spec: ClusterSpec, steady: boolean, draft: Draft, forceMirrors = false): Plan {
   const { seed } = head;
-  const mirrored = new Random(seed ^ 0x428a2f98).chance(COMBINED_MIRRORS) || wishesMirrors;
+  const mirrored = new Random(seed ^ 0x428a2f98).chance(COMBINED_MIRRORS) || forceMirrors;
   drawFreezes(seed, spec, steady, draft, COMBINED_FREEZES);
   drawReleases(seed, spec.servers, steady, draft);
   if (mirrored) drawMirrorFaults(seed, draft);
@@ -168,7 +171,7 @@ function withChanges(head: Head, spec: ClusterSpec, steady: boolean, draft: Draf
   draft.act("acquaint", {}, -draft.nowMs);
   drawChanges(seed, spec, steady, draft, head.mirrored);
   const slow = new Random(seed ^ 0x51f15e5d);
-  new SlowFaults(spec, slow, draft.drawnFrom(slow)).overlay(steady);
+  new SlowFaults(spec, slow, draft.withRandom(slow)).overlay(steady);
   drawSlowServices(seed, spec, draft, true);
   const timed = drawSlowStops(seed, spec.servers, draft, true);
   return draft.plan({ ...head, timed, services: true, changes: true });
@@ -186,7 +189,7 @@ class Faults {
   #diskLost = false;
   /** True if whole machines sleep where, in other histories, processes stall. */
   #suspends = false;
-  #standsStillUntilMs = -Infinity;
+  #asleepUntilMs = -Infinity;
 
   constructor(
     private readonly kind: Kind,
@@ -257,7 +260,7 @@ class Faults {
       () => this.#pause(this.#someone()),
       () => network.oneWay(steady),
       () => network.heal(),
-      () => network.weather(),
+      () => network.degrade(),
       () => this.#operator(),
       () => this.#goesDown("crash"),
     ];
@@ -269,11 +272,11 @@ class Faults {
       () => this.#stallAtLeaseEnd(),
       () => network.partition(),
       () => network.partial(),
-      () => this.#manners(),
+      () => this.#workConditions(),
       () => this.draft.act("leave", { server: this.#someone() }),
-      () => this.#procession(),
-      () => network.deviceComesAndGoes(),
-      () => this.#hurry(),
+      () => this.#rollingLeave(),
+      () => network.toggleTieBreaker(),
+      () => this.#impatientOperator(),
       () => this.#failService(),
       () => draft.act("hang", { server: this.#someone(), for: draft.between(200, LONGEST_HANG_MS) }),
     );
@@ -305,8 +308,8 @@ class Faults {
    */
   #suspend(server: string, ms: number, inMs: number): void {
     const { draft } = this;
-    if (draft.nowMs + inMs >= this.#standsStillUntilMs) {
-      this.#standsStillUntilMs = draft.nowMs + inMs + this.#timing.detectionMs;
+    if (draft.nowMs + inMs >= this.#asleepUntilMs) {
+      this.#asleepUntilMs = draft.nowMs + inMs + this.#timing.detectionMs;
       draft.act("suspend", { server, for: ms }, inMs);
     } else draft.act("step", { server: this.#someone(), by: draft.between(1, LONGEST_STEP_MS) }, inMs);
   }
@@ -343,7 +346,7 @@ class Faults {
   }
 
   /** The servers leave gracefully one after the other, and return after a while. */
-  #procession(): void {
+  #rollingLeave(): void {
     let atMs = 0;
     for (const server of this.#servers) {
       if (this.random.chance(0.3)) continue;
@@ -353,7 +356,7 @@ class Faults {
   }
 
   /** Activations and deactivations that are slow, fail, or never end in time. */
-  #manners(): void {
+  #workConditions(): void {
     const { random, draft } = this;
     draft.act("manners", {
       server: this.#someone(),
@@ -388,7 +391,7 @@ class Faults {
   }
 
   /** An impatient operator, while something else goes wrong. */
-  #hurry(): void {
+  #impatientOperator(): void {
     const { random } = this;
     for (let asked = 0; asked < 4; asked++) this.#operator(random.between(0, 1_500));
     if (random.chance(0.5)) this.#goesDown(random.pick(["kill", "crash"]));

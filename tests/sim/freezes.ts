@@ -27,8 +27,8 @@ export function drawFreezes(seed: number, spec: ClusterSpec, steady: boolean, dr
     const name = group();
     draft.act("ask", { server: someone(), op: "freeze", group: name }, Math.round(atMs));
     const untilMs = atMs + random.between(...LASTS);
-    const blows = steady ? 0 : 1 + Math.floor(random.next() * 3);
-    for (let blow = 0; blow < blows; blow++) {
+    const faults = steady ? 0 : 1 + Math.floor(random.next() * 3);
+    for (let fault = 0; fault < faults; fault++) {
       const whenMs = Math.round(random.between(atMs, untilMs));
       const server = someone();
       const what = random.pick(["upgrade", "upgrade", "upgrade", "kill", "crash", "wipe"] as const);

@@ -53,7 +53,7 @@ export function greyBoundMs({ timing, tieBreaker, fence }: ClusterSpec): number 
 }
 
 /** Makes a minority slow and groups move. */
-export function grey(world: World): void {
+export function runGreyFailures(world: World): void {
   const most = slowAtMost(world.spec);
   if (most === 0) return;
   const random = world.streams("grey");
@@ -62,7 +62,7 @@ export function grey(world: World): void {
   const spare = most - slow.length;
   for (let move = 0; move < MOVES; move++) {
     world.run(random.between(0, world.spec.timing.detectionMs));
-    const what = poke(world, slow, spare, random);
+    const what = forceMove(world, slow, spare, random);
     expectGroupsRun(
       world,
       slow,
@@ -108,7 +108,7 @@ function slowDown(world: World, machine: Machine, alone: boolean, random: Random
 }
 
 /** Makes a group move. Returns what was done. */
-function poke(world: World, slow: readonly Machine[], spare: number, random: Random): string {
+function forceMove(world: World, slow: readonly Machine[], spare: number, random: Random): string {
   const group = random.pick(world.spec.groups).name;
   const [name] = world.online(group);
   const activeServer = world.machines.find((machine) => machine.name === name);
@@ -161,7 +161,7 @@ function expectGroupsRun(world: World, slow: readonly Machine[], why: string): v
       const [activeServer, ...more] = world.online(name);
       const expectGroupsRun = activeServer !== undefined && more.length === 0;
       if (expectGroupsRun) losses.carries(name, activeServer);
-      if (ordered(world, name) || expectGroupsRun || beyond(world, slow)) {
+      if (isIntendedStop(world, name) || expectGroupsRun || lacksHealthyMajority(world, slow)) {
         downSinceMs.delete(name);
         continue;
       }
@@ -212,7 +212,7 @@ function recovered(world: World, group: string): boolean {
 }
 
 /** Whether the group was stopped on request, or is failing back. Neither counts as a loss. */
-function ordered(world: World, group: string): boolean {
+function isIntendedStop(world: World, group: string): boolean {
   return world.machines.some(({ engine }) => {
     const intent = engine?.queries.intent(group);
     return intent !== undefined && (!intent.run || isFailback(intent.by));
@@ -226,7 +226,7 @@ function isFailback(by: Requester): boolean {
 /**
  * Whether no healthy majority is left: too many servers are gone (by a final action), or a slow one holds their votes.
  */
-function beyond(world: World, slow: readonly Machine[]): boolean {
+function lacksHealthyMajority(world: World, slow: readonly Machine[]): boolean {
   const lost = world.machines.filter((machine) =>
     !slow.includes(machine) && machine.engine?.queries.votes.includes(machine.name) !== true
   );

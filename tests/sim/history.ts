@@ -8,17 +8,17 @@ import type { Action, Plan } from "./plan.ts";
 import { World } from "../../core/simulation/world.ts";
 import { Applies } from "./applies.ts";
 import { withDatabases } from "./edits.ts";
-import { planOf, type Wish } from "./faults.ts";
+import { type HistoryFilter, planOf } from "./faults.ts";
 import { clusterOf, isKind } from "./kinds.ts";
-import { grey } from "./grey.ts";
+import { runGreyFailures } from "./grey.ts";
 import { maintain } from "./maintenance.ts";
 import { withPauses } from "./pause_faults.ts";
 import { tryPause } from "./pause_trials.ts";
-import { quiet, settle } from "./quiet.ts";
+import { endFaults, settle } from "./quiet.ts";
 import { Administration, withAdministration } from "./administration.ts";
 import { RecoveryStories, withRecovery } from "./recovery.ts";
 import { withSlowServices } from "./slow_services.ts";
-import { tryPromise } from "./trials.ts";
+import { runTrial } from "./trials.ts";
 
 /** The result of a history. */
 export interface HistoryResult {
@@ -29,7 +29,7 @@ export interface HistoryResult {
   violation?: string;
   world: World;
   /** The plan, with names in place of roles. */
-  spoken: Action[];
+  resolved: Action[];
   /** The number of configurations that were committed. */
   applied: number;
   /** The number of manual edits that were prepared. */
@@ -50,7 +50,7 @@ export interface PlayOptions {
 }
 
 /** Runs the history of `seed`. */
-export function history(seed: number, options: PlayOptions & Wish = {}): HistoryResult {
+export function history(seed: number, options: PlayOptions & HistoryFilter = {}): HistoryResult {
   return play(planOf(seed, options), options);
 }
 
@@ -83,19 +83,19 @@ export function play(
   if (cloud) world.openCloud();
   if (tolerant) world.tolerated = [];
   const runner = new Runner(world, applies?.acts);
-  const spoken: Action[] = [];
+  const resolved: Action[] = [];
   let violation: string | undefined;
   try {
     for (const action of plan.actions) {
       world.runUntil(action.atMs);
-      spoken.push(runner.spoken(action));
+      resolved.push(runner.resolved(action));
       runner.perform(action);
     }
     world.runUntil(plan.quietMs);
     if (plan.recovery) new RecoveryStories(world, plan.seed).play();
     if (plan.admin) new Administration(world, plan.seed).play();
     const isScripted = plan.recovery || plan.admin;
-    if (isScripted || quiet(world, applies)) {
+    if (isScripted || endFaults(world, applies)) {
       if (!isScripted) settle(world);
       for (const epilogue of epiloguesOf(plan)) {
         epilogue(world);
@@ -112,7 +112,7 @@ export function play(
     simulatedMs: world.nowMs,
     heartbeats: world.heartbeats,
     world,
-    spoken,
+    resolved,
     applied: applies?.committed ?? 0,
     presented: applies?.presented ?? 0,
     undone: applies?.undone ?? 0,
@@ -122,7 +122,7 @@ export function play(
 
 /** Returns the further tests that run once the cluster has settled. */
 function epiloguesOf(plan: Plan): ((world: World) => void)[] {
-  return [plan.grey && grey, plan.maintained && maintain, plan.trial && tryPromise, plan.outage && tryPause]
+  return [plan.grey && runGreyFailures, plan.maintained && maintain, plan.trial && runTrial, plan.outage && tryPause]
     .filter((epilogue) => typeof epilogue === "function");
 }
 

@@ -4,7 +4,7 @@
  */
 import { folded } from "../../core/base/style.ts";
 import { formatPlan, parsePlan, type Plan } from "./plan.ts";
-import type { Figures } from "./batch.ts";
+import type { Stats } from "./batch.ts";
 import { planOf } from "./faults.ts";
 import { play } from "./history.ts";
 import { isKind, type Kind, KINDS } from "./kinds.ts";
@@ -15,7 +15,7 @@ import { formatTrace } from "./tell.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
 /** No more seeds are tried after this many violations. */
-const ENOUGH = 20;
+const MAX_VIOLATIONS = 20;
 
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
@@ -90,7 +90,7 @@ const kind: Kind | undefined = args.kind === undefined
   ? args.kind
   : wrong(`--kind ${args.kind}: the kinds are ${KINDS.join(", ")}`);
 
-const wish = {
+const filter = {
   kind,
   mirrored: args.mirrored,
   services: args.services,
@@ -112,12 +112,12 @@ function show(plan: Plan): number {
   return violation === undefined ? 0 : 1;
 }
 
-if (args.trace !== undefined) Deno.exit(show(planOf(number("trace", 0), wish)));
+if (args.trace !== undefined) Deno.exit(show(planOf(number("trace", 0), filter)));
 if (args.plan !== undefined) Deno.exit(show(parsePlan(await Deno.readTextFile(args.plan))));
 if (args.shrink !== undefined) {
   const word = String(args.shrink);
   const { plan, runs } = shrink(
-    /^\d+$/.test(word) ? planOf(number("shrink", 0), wish) : parsePlan(await Deno.readTextFile(word)),
+    /^\d+$/.test(word) ? planOf(number("shrink", 0), filter) : parsePlan(await Deno.readTextFile(word)),
   );
   console.log(`# shrunk from ${args.shrink} in ${runs} runs`);
   Deno.exit(show(plan));
@@ -131,8 +131,8 @@ const figures = await search({
   first,
   seeds,
   jobs,
-  enough: ENOUGH,
-  ...wish,
+  enough: MAX_VIOLATIONS,
+  ...filter,
   onFigures: ({ failures }) => {
     if (args.json) return;
     for (const { seed, kind, violation } of failures) console.log(`seed ${seed} (${kind}): ${violation}`);
@@ -146,19 +146,19 @@ else {
       `${report.violations} violations; ${report.seedsPerSecond} seeds/s, ${report.fasterThanLife} times faster than life`,
   );
   const [worst] = figures.failures;
-  const wished = [
+  const requested = [
     kind && ` --kind ${kind}`,
     ...(["mirrored", "services", "changes", "combined", "pauses", "recovery", "admin"] as const).map((one) =>
       args[one] && ` --${one}`
     ),
   ];
   if (worst) {
-    console.log(`make the first one short: deno task sim --shrink ${worst.seed}${wished.filter(Boolean).join("")}`);
+    console.log(`make the first one short: deno task sim --shrink ${worst.seed}${requested.filter(Boolean).join("")}`);
   }
 }
 Deno.exit(figures.failures.length === 0 ? 0 : 1);
 
-function reportOf({ seeds, simulatedMs, heartbeats, busyMs, failures, kinds, faults }: Figures, elapsedMs: number) {
+function reportOf({ seeds, simulatedMs, heartbeats, busyMs, failures, kinds, faults }: Stats, elapsedMs: number) {
   const hours = simulatedMs / 3_600_000;
   return {
     seeds,

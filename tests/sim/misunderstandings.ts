@@ -13,7 +13,7 @@ const SHARE_WEAK = 0.5;
 /**
  * Adds the faults to a plan. A `steady` history restarts no agent, which the guarantee for its cut links depends on.
  */
-export function misunderstand(spec: ClusterSpec, steady: boolean, random: Random, draft: Draft): void {
+export function drawUnusablePackets(spec: ClusterSpec, steady: boolean, random: Random, draft: Draft): void {
   if (!random.chance(spec.tieBreaker ? SHARE_WEAK : SHARE)) return;
   const { servers } = spec;
   const rounds = 1 + Math.floor(random.next() * 4);
@@ -26,10 +26,10 @@ export function misunderstand(spec: ClusterSpec, steady: boolean, random: Random
       draft.act("forge", { server: to, as: random.pick(others(to)) }, inMs);
     } else if (steady) continue;
     else if (kind < 0.65) {
-      const ways = servers.flatMap((from) =>
+      const links = servers.flatMap((from) =>
         servers.filter((to) => from !== to && random.chance(0.7)).map((to) => `${from}>${to}`)
       );
-      draft.act("narrow", { ways: ways.length === 0 ? "none" : ways.join(",") }, inMs);
+      draft.act("narrow", { ways: links.length === 0 ? "none" : links.join(",") }, inMs);
       if (random.chance(0.5)) draft.act("crash", { server: random.pick(servers) }, inMs + random.between(500, 6_000));
     } else {
       const all = random.chance(0.4);

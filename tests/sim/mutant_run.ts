@@ -16,9 +16,9 @@ const shrinking = more.at(-1) === "shrink";
 function* histories(): Generator<HistoryResult> {
   const [first = "", kind = "", likely = ""] = more;
   if (what === "plan") return yield play(parsePlan(first));
-  const wish = { kind: isKind(kind) ? kind : undefined, [what]: true };
+  const filter = { kind: isKind(kind) ? kind : undefined, [what]: true };
   const seeds = Array.from({ length: Number(first) }, (_, index) => (Number(likely) - 1 + index) % Number(first) + 1);
-  for (const seed of seeds) yield history(seed, wish);
+  for (const seed of seeds) yield history(seed, filter);
 }
 
 let caught: { seed: number; how: string; plan?: string } | null = null;

@@ -5,7 +5,7 @@
 
 import type { Mutant } from "./mutant.ts";
 import { SLOW_MUTANTS } from "./slow_mutants.ts";
-import { UNDERSTANDING } from "./mutants_understanding.ts";
+import { MUTANTS_OF_UNUSABLE_PACKETS } from "./mutants_understanding.ts";
 import { MUTANTS_OF_ADMINISTRATION } from "./mutants_of_administration.ts";
 import { MUTANTS_OF_BLOCKS } from "./mutants_of_blocks.ts";
 import { MUTANTS_OF_CHANGES } from "./mutants_of_changes.ts";
@@ -50,7 +50,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_RELEASES,
   ...MUTANTS_OF_STOP_TIMES,
   ...MUTANTS_OF_VERSIONS,
-  ...UNDERSTANDING,
+  ...MUTANTS_OF_UNUSABLE_PACKETS,
   {
     name: "a lease counts from the receipt of the answer",
     within: 200,

@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 /** Deliberate faults in the handling of impossible heartbeats, and of servers whose packets are unusable. */
 
 /** All mutants of this file. */
-export const UNDERSTANDING: readonly Mutant[] = [
+export const MUTANTS_OF_UNUSABLE_PACKETS: readonly Mutant[] = [
   {
     name: "an acknowledgement of what was not sent yet is believed",
     within: 1_000,

@@ -2,7 +2,7 @@
 import type { Fault, Mutant } from "./mutant.ts";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { parseKept } from "../scenarios/histories/corpus.ts";
+import { parseSavedHistory } from "../scenarios/histories/corpus.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The longest took 40 s on one core. */
@@ -28,8 +28,8 @@ export async function hunt(
   const what = history === undefined
     ? [
       (["mirrored", "services", "changes", "combined", "pauses", "recovery", "overlap", "admin"] as const).find((
-        wish,
-      ) => mutant?.[wish]) ??
+        filter,
+      ) => mutant?.[filter]) ??
         "drawn",
       String(seeds),
       kind,
@@ -37,14 +37,14 @@ export async function hunt(
     ]
     : ["plan", await planOf(history)];
   const run = ["tests/sim/mutant_run.ts", ...what, ...(shrink ? ["shrink"] : [])];
-  return JSON.parse(await runBroken(mutant, run));
+  return JSON.parse(await runMutated(mutant, run));
 }
 
 /**
  * Runs a program and its arguments with `fault` in the engine; null: with none. Returns what it
  * printed. Fails when the fault does not fit the source, and when the program does.
  */
-export async function runBroken(fault: Fault | null, run: string[]): Promise<string> {
+export async function runMutated(fault: Fault | null, run: string[]): Promise<string> {
   const directory = await Deno.makeTempDir({ prefix: "baton-mutant-" });
   try {
     const importMap = join(directory, "imports.json");
@@ -68,7 +68,9 @@ export async function runBroken(fault: Fault | null, run: string[]): Promise<str
 
 /** Returns the plan of a saved history, without its trace. */
 async function planOf(history: string): Promise<string> {
-  return parseKept(await Deno.readTextFile(join(ROOT, "tests/scenarios/histories", history))).planLines.join("\n");
+  return parseSavedHistory(await Deno.readTextFile(join(ROOT, "tests/scenarios/histories", history))).planLines.join(
+    "\n",
+  );
 }
 
 /**
@@ -76,12 +78,12 @@ async function planOf(history: string): Promise<string> {
  * stay where they are, so that they are compiled only once.
  */
 async function apply({ name, file, from, to }: Fault, directory: string): Promise<Record<string, string>> {
-  const [sound, broken] = [join(ROOT, "core/cluster", file), join(directory, "core/cluster", file)];
-  const source = await Deno.readTextFile(sound);
+  const [original, broken] = [join(ROOT, "core/cluster", file), join(directory, "core/cluster", file)];
+  const source = await Deno.readTextFile(original);
   const places = source.split(from).length - 1;
   if (places !== 1) throw new Error(`"${name}" fits ${file} in ${places} places; it must fit in exactly one`);
   await Deno.mkdir(dirname(broken), { recursive: true });
   await Deno.writeTextFile(broken, source.replace(from, () => to));
   const url = (path: string) => pathToFileURL(path).href;
-  return { [url(sound)]: url(broken), [url(`${directory}/`)]: url(ROOT) };
+  return { [url(original)]: url(broken), [url(`${directory}/`)]: url(ROOT) };
 }

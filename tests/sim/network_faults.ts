@@ -14,12 +14,12 @@ export class NetworkFaults {
   /**
    * True if it does not matter who reaches the tie-breaker, because a failover waits until the other server is fenced.
    */
-  readonly #sound: boolean;
+  readonly #isFenced: boolean;
 
   constructor(spec: ClusterSpec, private readonly random: Random, private readonly draft: Draft) {
     this.#servers = spec.servers;
     this.#tieBreaker = spec.tieBreaker;
-    this.#sound = spec.fence !== undefined;
+    this.#isFenced = spec.fence !== undefined;
   }
 
   heal(): void {
@@ -32,22 +32,22 @@ export class NetworkFaults {
     const left = this.#servers.filter(() => random.chance(0.5));
     const right = this.#servers.filter((name) => !left.includes(name));
     const side = left.length === 0 || right.length === 0 ? this.#servers : random.chance(0.5) ? left : right;
-    this.#set(ways(left, right, true), side, inMs);
+    this.#set(links(left, right, true), side, inMs);
   }
 
   /** Cuts all links. */
   blackout(): void {
-    this.#set(ways(this.#servers, this.#servers), []);
+    this.#set(links(this.#servers, this.#servers), []);
   }
 
   isolate(server: string): void {
     const others = this.#servers.filter((other) => other !== server);
-    this.#set(ways([server], others, true), others);
+    this.#set(links([server], others, true), others);
   }
 
   /** The same cut, but now it is the other side that reaches the tie-breaker. */
   changeSides(server: string): void {
-    this.#set(ways([server], this.#servers.filter((other) => other !== server), true), [server]);
+    this.#set(links([server], this.#servers.filter((other) => other !== server), true), [server]);
   }
 
   /**
@@ -55,7 +55,7 @@ export class NetworkFaults {
    */
   partial(): void {
     const { random } = this;
-    const cut = ways(this.#servers, this.#servers).filter(() => random.chance(0.35));
+    const cut = links(this.#servers, this.#servers).filter(() => random.chance(0.35));
     this.#set(cut, random.chance(0.2) ? [] : [random.pick(this.#servers)]);
   }
 
@@ -64,20 +64,20 @@ export class NetworkFaults {
     const { random } = this;
     const victim = random.pick(this.#servers);
     const others = this.#servers.filter((name) => name !== victim);
-    const cut = random.chance(0.5) ? ways([victim], others) : ways(others, [victim]);
+    const cut = random.chance(0.5) ? links([victim], others) : links(others, [victim]);
     const side = random.pick([[victim], others]);
     this.#set(cut, side, 0, steady && random.chance(0.33));
   }
 
   /** Cuts the link while all servers reach the tie-breaker, which a tie-breaker alone can't survive. */
   linkCut(): void {
-    this.#set(ways(this.#servers, this.#servers), this.#servers);
+    this.#set(links(this.#servers, this.#servers), this.#servers);
   }
 
-  weather(): void {
+  degrade(): void {
     const { random, draft } = this;
     // With a weak vote a network that loses everything for a while is a partition in which both reach the tie-breaker.
-    const weak = this.#tieBreaker && !this.#sound;
+    const weak = this.#tieBreaker && !this.#isFenced;
     draft.act("weather", {
       loss: random.chance(0.5) ? 0 : draft.between(0, weak ? 0.15 : 0.6),
       duplicates: draft.between(0, 0.3),
@@ -86,13 +86,13 @@ export class NetworkFaults {
   }
 
   /** Makes the tie-breaker unreachable for all, or heals everything. */
-  deviceComesAndGoes(): void {
+  toggleTieBreaker(): void {
     if (this.random.chance(0.5)) this.draft.act("tie-breaker-dead");
     else this.heal();
   }
 
   #set(cut: readonly string[], reach: readonly string[], inMs = 0, orAll = false): void {
-    const everybody = this.#sound && this.random.chance(0.4);
+    const everybody = this.#isFenced && this.random.chance(0.4);
     this.draft.act("network", {
       cut: names(cut),
       reach: names(everybody ? this.#servers : reach),
@@ -101,7 +101,7 @@ export class NetworkFaults {
   }
 }
 
-function ways(from: readonly string[], to: readonly string[], both = false): string[] {
+function links(from: readonly string[], to: readonly string[], both = false): string[] {
   return from.flatMap((a) =>
     to.filter((b) => a !== b).flatMap((b) => both ? [`${a}>${b}`, `${b}>${a}`] : [`${a}>${b}`])
   );

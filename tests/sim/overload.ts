@@ -12,7 +12,7 @@ import type { NetworkFaults } from "./network_faults.ts";
  * Share of the histories with many groups, and of those that end with an active server that is too busy to stop in
  * time.
  */
-const CROWDED = 0.03;
+const MANY_GROUPS_SHARE = 0.03;
 const OVERLOADED = 0.12;
 /** Share of the overloaded ones in which the tie-breaker changes sides right before it is needed. */
 const CHANGING = 0.6;
@@ -31,7 +31,7 @@ export class Overload {
     this.#random = new Random(seed ^ 0x51ed270b);
     this.#later = new Random(seed ^ 0x2c1b3c6d);
     this.#overloaded = this.#random.chance(OVERLOADED);
-    this.groups = this.#random.chance(CROWDED) ? Math.floor(this.#random.between(...MANY)) : undefined;
+    this.groups = this.#random.chance(MANY_GROUPS_SHARE) ? Math.floor(this.#random.between(...MANY)) : undefined;
   }
 
   /** Adds the overload to a plan. Stops that never finish are within the guarantees: the machine then powers off. */

@@ -31,10 +31,14 @@ export function drawPauses(
   seed: number,
   spec: ClusterSpec,
   draft: Draft,
-  { steady, wished = false, changes = false }: { steady: boolean; wished?: boolean | undefined; changes?: boolean },
+  { steady, requested = false, changes = false }: {
+    steady: boolean;
+    requested?: boolean | undefined;
+    changes?: boolean;
+  },
 ): Pick<Plan, "pauses" | "outage"> {
   const random = new Random(seed ^ 0x6a09e667);
-  if (!random.chance(SHARE) && !wished) return {};
+  if (!random.chance(SHARE) && !requested) return {};
   const endMs = draft.nowMs;
   const between = (from: number, to: number) => Math.round(random.between(from, to));
   if (random.chance(MIXED)) {
@@ -69,9 +73,11 @@ function drawOutage(spec: ClusterSpec, random: Random, draft: Draft): void {
   draft.act("reach", { what: "witness", servers: isTotal ? "none" : servers.filter((one) => one !== server).join() });
   if (random.chance(0.6)) draft.act("mirror-link", { cut: true });
   const inMs = random.between(LEASE_MS - 300, forMs);
-  const blow = random.chance(0.5) ? random.pick(["kill", "crash", "hang", "leave", "foreign-thaw"]) : undefined;
-  if (blow) draft.act(blow, { server, for: blow === "hang" ? Math.round(random.between(50, 3_000)) : undefined }, inMs);
-  if (blow === "kill" || blow === "crash") draft.act("start", { server }, inMs + random.between(20, 2_000));
+  const fault = random.chance(0.5) ? random.pick(["kill", "crash", "hang", "leave", "foreign-thaw"]) : undefined;
+  if (fault) {
+    draft.act(fault, { server, for: fault === "hang" ? Math.round(random.between(50, 3_000)) : undefined }, inMs);
+  }
+  if (fault === "kill" || fault === "crash") draft.act("start", { server }, inMs + random.between(20, 2_000));
   if (random.chance(0.5)) draft.act("reach", { what: "witness", servers: random.pick(servers) }, forMs);
   else if (random.chance(0.6)) network.partition(forMs);
   draft.act("heal", {}, forMs + random.between(0, 1_200));

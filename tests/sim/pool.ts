@@ -1,6 +1,6 @@
 /** Hands seeds to workers, a few at a time, so that none waits long for another. */
-import { add, type Figures, nothing, type Order, runBatch } from "./batch.ts";
-import type { Wish } from "./faults.ts";
+import { add, type BatchRequest, emptyStats, runBatch, type Stats } from "./batch.ts";
+import type { HistoryFilter } from "./faults.ts";
 
 /** Seeds that a worker gets at once. */
 const CHUNK = 50;
@@ -8,32 +8,32 @@ const CHUNK = 50;
 const DEADLINE_MS = 600_000;
 
 /** The histories to run. */
-export interface Search extends Wish {
+export interface Search extends HistoryFilter {
   first: number;
   seeds: number;
   jobs: number;
   /** No further seeds are handed out after this many violations. */
   enough: number;
   /** Receives statistics as they come in. */
-  onFigures?(figures: Figures): void;
+  onFigures?(figures: Stats): void;
 }
 
 /** Runs all seeds; returns the sum. */
 export async function search(
-  { first, seeds, jobs, enough, onFigures, ...wish }: Search,
-): Promise<Figures> {
-  const sum = nothing();
+  { first, seeds, jobs, enough, onFigures, ...filter }: Search,
+): Promise<Stats> {
+  const sum = emptyStats();
   let next = first;
   const end = first + seeds;
-  async function work(run: (order: Order) => Promise<Figures>): Promise<void> {
+  async function work(run: (request: BatchRequest) => Promise<Stats>): Promise<void> {
     while (next < end && sum.failures.length < enough) {
-      const order: Order = {
+      const request: BatchRequest = {
         first: next,
         seeds: Math.min(CHUNK, end - next),
-        ...wish,
+        ...filter,
       };
-      next += order.seeds;
-      const figures = await run(order);
+      next += request.seeds;
+      const figures = await run(request);
       add(sum, figures);
       onFigures?.(figures);
     }
@@ -45,7 +45,7 @@ export async function search(
       () => new Worker(new URL("./worker.ts", import.meta.url), { type: "module" }),
     );
     try {
-      await Promise.all(workers.map((worker) => work((order) => ask(worker, order))));
+      await Promise.all(workers.map((worker) => work((request) => ask(worker, request))));
     } finally {
       for (const worker of workers) worker.terminate();
     }
@@ -54,14 +54,14 @@ export async function search(
   return sum;
 }
 
-function ask(worker: Worker, order: Order): Promise<Figures> {
-  const { promise, resolve, reject } = Promise.withResolvers<Figures>();
-  const timer = setTimeout(() => reject(new Error(`seeds from ${order.first}: no answer in time`)), DEADLINE_MS);
-  worker.onmessage = ({ data }: MessageEvent<Figures>) => resolve(data);
+function ask(worker: Worker, request: BatchRequest): Promise<Stats> {
+  const { promise, resolve, reject } = Promise.withResolvers<Stats>();
+  const timer = setTimeout(() => reject(new Error(`seeds from ${request.first}: no answer in time`)), DEADLINE_MS);
+  worker.onmessage = ({ data }: MessageEvent<Stats>) => resolve(data);
   worker.onerror = (event) => {
     event.preventDefault();
-    reject(new Error(`seeds from ${order.first}: ${event.message}`));
+    reject(new Error(`seeds from ${request.first}: ${event.message}`));
   };
-  worker.postMessage(order);
+  worker.postMessage(request);
   return promise.finally(() => clearTimeout(timer));
 }

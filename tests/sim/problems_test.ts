@@ -10,7 +10,7 @@ import { type DescribedProblem, describeProblem } from "../../core/sentences/pro
 import type { World } from "../../core/simulation/world.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";
-import { Stage } from "../scenarios/stage.ts";
+import { ScenarioRunner } from "../scenarios/stage.ts";
 import { parse } from "../scenarios/transcript.ts";
 
 const here = new URL("../scenarios/", import.meta.url);
@@ -34,17 +34,17 @@ class Observer {
   #nextMs = 0;
 
   /** Resets the clock for another world. */
-  again(): void {
+  reset(): void {
     this.#nextMs = 0;
   }
 
   inspect(world: World): void {
     if (world.nowMs < this.#nextMs) return;
     this.#nextMs = world.nowMs + POLL_INTERVAL_MS;
-    for (const { engine, name } of world.machines) if (engine) this.#judge(world, name, engine.view());
+    for (const { engine, name } of world.machines) if (engine) this.#check(world, name, engine.view());
   }
 
-  #judge(world: World, server: string, view: View): void {
+  #check(world: World, server: string, view: View): void {
     const problems = told(view);
     for (const { kind, what, why, todo } of problems) {
       for (const text of [what, why, ...todo]) {
@@ -93,7 +93,7 @@ for (const file of files) {
   Deno.test(`problems: ${file.slice(0, -".txt".length).replaceAll("_", " ")}`, () => {
     const observer = new Observer();
     let last: World | undefined;
-    const stage = new Stage((world) => observer.inspect(last = world));
+    const stage = new ScenarioRunner((world) => observer.inspect(last = world));
     for (const { command } of parse(Deno.readTextFileSync(new URL(file, here))).blocks) stage.perform(command);
     assert.deepEqual([...observer.wrong], []);
     // The requests that are suggested at the end must not be refused.
@@ -113,7 +113,7 @@ for (const kind of KINDS) {
   Deno.test(`problems: random histories of ${kind}`, () => {
     const observer = new Observer();
     for (let seed = 1; seed <= 4; seed++) {
-      observer.again();
+      observer.reset();
       const { world } = history(seed, { kind, observer: (world) => observer.inspect(world) });
       // All faults are over, and every group is where it can stay.
       for (const { engine, name } of world.machines) {

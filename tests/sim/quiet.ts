@@ -12,7 +12,7 @@ import { clause } from "../../core/sentences/why.ts";
 import { CLEAR } from "../../core/simulation/network.ts";
 import { PUNCTUAL } from "../../core/simulation/cloud.ts";
 import { SURE } from "../../core/simulation/fence.ts";
-import { settled, takeFile } from "./rolling.ts";
+import { applyLatestConfig, settled } from "./rolling.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { PROMPT } from "../../core/simulation/witness_store.ts";
 import { CALM } from "../../core/simulation/conditions.ts";
@@ -32,7 +32,7 @@ const DISCARD_MS = 10_000;
 const UPGRADE_MS = 20_000;
 
 /** Ends all faults. Returns false if the cluster is known to be beyond recovery. */
-export function quiet(world: World, applies?: Applies): boolean {
+export function endFaults(world: World, applies?: Applies): boolean {
   world.heal();
   world.weather = { ...CLEAR };
   world.network.hurry();
@@ -64,7 +64,7 @@ export function quiet(world: World, applies?: Applies): boolean {
   if (settled(world)) return true;
   // Complete any change of the servers that was begun.
   for (const machine of world.machines) {
-    takeFile(world, machine);
+    applyLatestConfig(world, machine);
     world.run(ROLL_MS);
     machine.start();
   }
@@ -88,17 +88,17 @@ function isStranded({ machines }: World): boolean {
 /** Lets time pass until all servers fully use the latest configuration, which may still be in transit at first. */
 function finish(world: World, applies: Applies): boolean {
   const boundMs = settleMs(world);
-  for (let passedMs = 0, wellMs = 0; wellMs < ROLL_MS; passedMs += STEP_MS) {
-    applies.quiet();
+  for (let passedMs = 0, healthyMs = 0; healthyMs < ROLL_MS; passedMs += STEP_MS) {
+    applies.endFaults();
     // A group without a valid replica is not known to be down either, so the groups that take over its resources also
     // wait for the operator.
     if (passedMs === DISCARD_MS) restart(world);
-    if (passedMs > DISCARD_MS) goOnWithout(world);
+    if (passedMs > DISCARD_MS) discardLostData(world);
     if (passedMs === UPGRADE_MS) upgrade(world);
     world.startAll();
     world.run(STEP_MS);
     const problem = applies.unfinished();
-    wellMs = problem === undefined ? wellMs + STEP_MS : 0;
+    healthyMs = problem === undefined ? healthyMs + STEP_MS : 0;
     if (problem && passedMs > boundMs) {
       if (isStranded(world)) return false;
       throw new Violation(`${problem}, after ${boundMs} ms of quiet: ${excuses(world)}`);
@@ -127,8 +127,8 @@ export function settle(world: World): void {
     if (passedMs >= THAW_MS) thaw(world);
     if (passedMs === OPERATOR_MS) restart(world);
     if (passedMs === UPGRADE_MS) upgrade(world);
-    if (passedMs >= DISCARD_MS) goOnWithout(world);
-    problem = unwell(world);
+    if (passedMs >= DISCARD_MS) discardLostData(world);
+    problem = firstProblem(world);
   }
   if (problem !== undefined) throw new Violation(`${problem} after ${boundMs} ms of quiet: ${excuses(world)}`);
   // A start may fail until here, because a grace period only runs out when no other fault comes in between.
@@ -137,10 +137,12 @@ export function settle(world: World): void {
     // A server that was late counts as late for the detection time, and must then be healthy for as long before a group
     // fails back to it.
     world.run(2 * world.spec.timing.detectionMs);
-    for (let passedMs = 0; unwell(world) !== undefined && passedMs < boundMs; passedMs += STEP_MS) world.run(STEP_MS);
+    for (let passedMs = 0; firstProblem(world) !== undefined && passedMs < boundMs; passedMs += STEP_MS) {
+      world.run(STEP_MS);
+    }
   }
   world.run(world.spec.timing.detectionMs * 1.5);
-  const after = unwell(world);
+  const after = firstProblem(world);
   if (after !== undefined) throw new Violation(`${after} though all was well and nothing happened: ${excuses(world)}`);
 }
 
@@ -167,7 +169,7 @@ function mayGoBack(world: World): boolean {
 }
 
 /** Returns the first thing that is wrong; undefined if the cluster is healthy. */
-function unwell(world: World): string | undefined {
+function firstProblem(world: World): string | undefined {
   if (world.fence.pending > 0 || (world.cloud?.pending ?? 0) > 0) return "a request is still in flight";
   for (const { name, engine } of world.machines) {
     const drained = world.spec.servers.find((server) => engine?.queries.drained(server));
@@ -226,7 +228,7 @@ function thaw(world: World): void {
 }
 
 /** An operator accepts the loss of data, if a server suggests that. */
-function goOnWithout(world: World): void {
+function discardLostData(world: World): void {
   for (const [group, mirror] of world.mirrors) {
     if (world.online(group).length > 0) continue;
     const [choice, ...others] = world.machines.flatMap(({ engine }) => engine ? discardsAt(engine.view(), group) : []);

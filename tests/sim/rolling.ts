@@ -57,7 +57,7 @@ export function addGroup(world: World, group: string): void {
 }
 
 /** Applies the latest configuration to the running agent if possible, and otherwise restarts the agent with it. */
-export function takeFile(world: World, machine: Machine): void {
+export function applyLatestConfig(world: World, machine: Machine): void {
   machine.file = world.spec;
   if (machine.spec === world.spec && machine.running) return;
   // Only `baton apply` gives a running agent other servers or times.

@@ -17,13 +17,13 @@ import { SURE } from "../../core/simulation/fence.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { CLEAR } from "../../core/simulation/network.ts";
 import { type Action, formatAction } from "./plan.ts";
-import { addGroup, grow, shrink, takeFile } from "./rolling.ts";
+import { addGroup, applyLatestConfig, grow, shrink } from "./rolling.ts";
 import { failService } from "../../core/simulation/services.ts";
 import { PROMPT } from "../../core/simulation/witness_store.ts";
 import type { World } from "../../core/simulation/world.ts";
 
 /** The context of an action. */
-export interface Scene {
+export interface ActionContext {
   world: World;
   params: Params;
   /** Returns the servers that `server` names; none if there is no such server now. */
@@ -33,7 +33,7 @@ export interface Scene {
 }
 
 /** Executes one kind of action. */
-export type Act = (scene: Scene) => void;
+export type Act = (context: ActionContext) => void;
 
 /** Executes actions on one world. */
 export class Runner {
@@ -45,14 +45,14 @@ export class Runner {
 
   perform(action: Action): void {
     const { world } = this;
-    if (world.keepTrace && !SILENT.has(action.what)) world.log(`plan: ${formatAction(this.spoken(action))}`);
+    if (world.keepTrace && !SILENT.has(action.what)) world.log(`plan: ${formatAction(this.resolved(action))}`);
     if (action.what === "roles") {
       this.roles = rolesOf(world, new Params(action).number("pick")) ?? null;
       return;
     }
     const act = this.more[action.what] ?? ACTS[action.what];
     if (!act) throw new Error(`${action.what}: the actions are ${Object.keys(ACTS).join(", ")}`);
-    const params = new Params(this.spoken(action));
+    const params = new Params(this.resolved(action));
     act({
       world,
       params,
@@ -65,7 +65,7 @@ export class Runner {
   }
 
   /** Returns the action with names instead of roles. A role that is not assigned stays as it is. */
-  spoken(action: Action): Action {
+  resolved(action: Action): Action {
     const { roles } = this;
     if (!roles || !Object.values(action.params).some((value) => typeof value === "string" && value.startsWith("@"))) {
       return action;
@@ -89,7 +89,7 @@ function hasRisen({ machines }: World): boolean {
 const SILENT = new Set(["clock", "down", "acquaint"]);
 
 /** Returns the request that `op` names; undefined if its group or server does not exist. */
-function requestOf({ world, params, servers, group }: Scene): OperatorRequest | undefined {
+function requestOf({ world, params, servers, group }: ActionContext): OperatorRequest | undefined {
   const op = params.text("op");
   const operation = OPERATIONS[op];
   if (!operation) throw new Error(`ask: there is no op=${op}, in ${world.spec.groups.length} groups`);
@@ -231,8 +231,8 @@ const ACTS: Readonly<Record<string, Act>> = {
   network: ({ world, params }) => {
     world.network.heal();
     world.understanding.heal();
-    for (const way of params.list("cut")) {
-      const [from = "", to = ""] = way.split(">");
+    for (const link of params.list("cut")) {
+      const [from = "", to = ""] = link.split(">");
       world.cut(from, to);
     }
     const everybody = params.has("or-all-if-acquainted") && world.acquainted();
@@ -241,8 +241,8 @@ const ACTS: Readonly<Record<string, Act>> = {
   },
   /** Lets only small packets pass on these links: `ways=a>b,c>d`. */
   narrow: ({ world, params }) => {
-    for (const way of params.list("ways")) {
-      const [from = "", to = ""] = way.split(">");
+    for (const link of params.list("ways")) {
+      const [from = "", to = ""] = link.split(">");
       world.understanding.narrow(from, to);
     }
   },
@@ -352,12 +352,12 @@ const ACTS: Readonly<Record<string, Act>> = {
     for (const machine of servers()) machine.hasPrevious = !params.has("upgraded");
   },
   /** Sends the request of an operator. */
-  ask: (scene) => {
-    const request = requestOf(scene);
+  ask: (context) => {
+    const request = requestOf(context);
     if (request === undefined) return;
-    for (const machine of scene.servers()) {
+    for (const machine of context.servers()) {
       const refused = machine.deliver({ type: "operator", request })?.refused;
-      if (request.op === "discard" && refused === undefined) scene.world.mirrors.get(request.group)?.giveUp();
+      if (request.op === "discard" && refused === undefined) context.world.mirrors.get(request.group)?.giveUp();
     }
   },
   /** Makes the service of a group fail on a server. */
@@ -427,7 +427,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   /** Writes a configuration with one more group. */
   "add-group": ({ world, params }) => addGroup(world, params.text("group")),
   "take-file": ({ world, servers }) => {
-    for (const machine of servers()) takeFile(world, machine);
+    for (const machine of servers()) applyLatestConfig(world, machine);
   },
 };
 

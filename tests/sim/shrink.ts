@@ -33,13 +33,13 @@ class Shrinker {
   readonly #kind: string;
 
   constructor(plan: Plan, private readonly maxRuns: number) {
-    const { violation, spoken } = play(plan);
+    const { violation, resolved } = play(plan);
     if (violation === undefined) throw new Error(`seed ${plan.seed} breaks no invariant`);
     this.#plan = plan;
     this.#violation = violation;
     this.#kind = kindOf(violation);
     // Replace roles with names, so that the actions no longer depend on which servers get the roles.
-    this.#try({ ...plan, actions: spoken.filter(({ what }) => what !== "roles") });
+    this.#try({ ...plan, actions: resolved.filter(({ what }) => what !== "roles") });
   }
 
   run(): Shrunk {

@@ -28,10 +28,10 @@ export function drawSlowServices(
   seed: number,
   { groups }: ClusterSpec,
   draft: Draft,
-  wished: boolean,
+  requested: boolean,
 ): Pick<Plan, "services" | "trial"> {
   const random = new Random(seed ^ 0x29f21c75);
-  if (!random.chance(SHARE) && !wished) return {};
+  if (!random.chance(SHARE) && !requested) return {};
   draft.act("service-starts", { in: [0, Math.round(random.between(200, LONGEST_START_MS))] }, -draft.nowMs);
   for (let more = Math.floor(random.next() * 5); more > 0; more--) {
     const inMs = -Math.round(random.between(0, draft.nowMs));

@@ -29,7 +29,7 @@ const FAILOVER_MS = 30_000;
 type Trial = (world: World, activeServer: Machine, group: GroupSpec) => void;
 
 /** Checks one randomly chosen guarantee. */
-export function tryPromise(world: World): void {
+export function runTrial(world: World): void {
   const random = world.streams("trial");
   if (world.machines.length < 2) return;
   if (world.spec.groups[0]!.healthy) return failback(world, world.spec.groups[0]!);
@@ -61,7 +61,7 @@ const confirmedStop: Trial = (world, activeServer, group) => {
   const timing = activeServer.engine!.timing(group.name);
   if (selfFenceBudgetMs(timing) < worstConfirmationMs(timing)) return;
   world.log(`trial: ${activeServer.name} is cut off until its lease of ${group.name} has ended`);
-  expectPatience(world, activeServer, group, () => {
+  expectMachineStaysOn(world, activeServer, group, () => {
     isolate(world, activeServer);
     runUntil(world, timing.detectionMs, () => !isOnline(activeServer, group));
     world.heal();
@@ -71,7 +71,7 @@ const confirmedStop: Trial = (world, activeServer, group) => {
 /** The agent is killed and comes back at once, and its service is slow to stop. The machine stays on. */
 const restart: Trial = (world, activeServer, group) => {
   world.log(`trial: the agent of ${activeServer.name} is killed, and restarts`);
-  expectPatience(world, activeServer, group, () => {
+  expectMachineStaysOn(world, activeServer, group, () => {
     activeServer.kill();
     activeServer.start();
   });
@@ -114,12 +114,12 @@ function failback(world: World, { name: group, servers: [first, to] }: GroupSpec
   }
 }
 
-function expectPatience(world: World, activeServer: Machine, { name }: GroupSpec, fault: () => void): void {
+function expectMachineStaysOn(world: World, activeServer: Machine, { name }: GroupSpec, fault: () => void): void {
   activeServer.manners = { ...CALM, stopsMs: STOPS_MS, slowGroup: name };
   fault();
-  const { life } = activeServer;
+  const { life: runId } = activeServer;
   runUntil(world, 2 * STOPS_MS, () => !activeServer.active(name));
-  if (activeServer.life !== life) {
+  if (activeServer.life !== runId) {
     throw new Violation(`${activeServer.name} ends although no other server could have ${name}`);
   }
   activeServer.manners = { ...CALM };

@@ -17,12 +17,12 @@ import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { Violation } from "../../core/simulation/trace.ts";
-import type { File } from "./edits.ts";
+import type { Config } from "./edits.ts";
 
 /** A watched change. `order`: the servers that take part. */
 export interface WatchedChange {
   watch: Watch;
-  previous: File;
+  previous: Config;
   spec: ClusterSpec;
   generation: number;
   order: string[];
@@ -42,7 +42,7 @@ interface WatchReport {
 
 /** The state of one agent. */
 interface Agent {
-  life: number;
+  runId: number;
   board: Map<string, WatchReport>;
   own?: { change: WatchedChange; watch: Watch };
 }
@@ -142,8 +142,8 @@ export class Watches {
   }
 
   #agentOf(machine: Machine): Agent {
-    if (this.#agents.get(machine)?.life !== machine.life) {
-      this.#agents.set(machine, { life: machine.life, board: new Map() });
+    if (this.#agents.get(machine)?.runId !== machine.life) {
+      this.#agents.set(machine, { runId: machine.life, board: new Map() });
     }
     return this.#agents.get(machine)!;
   }

@@ -41,7 +41,7 @@ export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteResult {
   assert.ok(world.tolerated.length > 0, "the world has seen it");
 
   world.heal();
-  const mendedMs = world.nowMs;
+  const repairedMs = world.nowMs;
   const downMs = until(world, () => activeServers().length === 0, timing.detectionMs, "both are down");
   for (const server of world.spec.servers) {
     const told = world.trace.some(({ server: who, reason }) =>
@@ -64,7 +64,7 @@ export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteResult {
   world.machine("server2").deliver({ type: "operator", request });
   world.run(timing.detectionMs);
   assert.equal(activeServers().length, 1, "an operator starts it, once");
-  return { bothActiveMs: downMs - bothSinceMs, detectedAfterMs: downMs - mendedMs, lines: world.trace };
+  return { bothActiveMs: downMs - bothSinceMs, detectedAfterMs: downMs - repairedMs, lines: world.trace };
 }
 
 /** Lets time pass until something is true; returns when. */

@@ -1,8 +1,8 @@
 /** The entry point of a simulator worker: runs each requested batch, and responds with its statistics. */
-import { type Order, runBatch } from "./batch.ts";
+import { type BatchRequest, runBatch } from "./batch.ts";
 
 const scope = self as unknown as {
-  onmessage: (message: MessageEvent<Order>) => void;
+  onmessage: (message: MessageEvent<BatchRequest>) => void;
   postMessage(answer: unknown): void;
 };
 

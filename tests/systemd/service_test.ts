@@ -7,7 +7,7 @@ import { startContainers } from "../guests/container.ts";
 import { RELEASE, RELEASES } from "../guests/image.ts";
 import { programs } from "../guests/programs.ts";
 import { type Call, serviceCalls } from "../guests/service_calls.ts";
-import { runsAnew, shown } from "../guests/shared/units.ts";
+import { unitProperty, waitForRestart } from "../guests/shared/units.ts";
 
 /** The time within which an agent starts or shuts down, also on a busy machine. */
 const SLOW_MS = 120_000;
@@ -38,7 +38,7 @@ Deno.test("systemd: however the agent exits, its services stop, and the unit res
     await guest.run("systemctl start baton", SLOW_MS);
     // The agent has notified systemd that it is ready, so it must accept connections.
     await guest.run(": </dev/tcp/127.0.0.1/7711");
-    run = await runsAnew(guest, "app");
+    run = await waitForRestart(guest, "app");
   });
 
   await step("restart: the group keeps running, under a new dead man's switch", async () => {
@@ -46,23 +46,23 @@ Deno.test("systemd: however the agent exits, its services stop, and the unit res
     const before = (await guest.run(switches)).trim();
     await guest.run("systemctl restart baton", SLOW_MS);
     await guest.up(`[ ! -e /proc/${before} ] && [ -e /proc/$(${switches})/comm ]`, SLOW_MS);
-    assert.equal(await runsAnew(guest, "app"), run);
+    assert.equal(await waitForRestart(guest, "app"), run);
   });
 
   await step("stop and start: the group goes down gracefully and comes up again", async () => {
     await guest.run("systemctl stop baton && systemctl start baton", SLOW_MS);
-    run = await runsAnew(guest, "app", run);
+    run = await waitForRestart(guest, "app", run);
   });
 
   await step("kill -9 of everything in the unit: the dead man's switch is not in it, and stops the group", async () => {
     await guest.run("systemctl kill --signal=KILL --kill-whom=all baton && systemctl stop baton");
     await guest.up("! systemctl -q is-active app", 20_000);
-    assert.equal(await shown(guest, "baton", "MainPID"), "0");
+    assert.equal(await unitProperty(guest, "baton", "MainPID"), "0");
   });
 
   await step("a missing file: the committed configuration runs", async () => {
     await guest.run("mv /etc/baton/cluster.yaml /etc/baton/right.yaml && systemctl start baton", SLOW_MS);
-    run = await runsAnew(guest, "app", run);
+    run = await waitForRestart(guest, "app", run);
     await guest.run("systemctl stop baton", SLOW_MS);
   });
 
@@ -71,16 +71,16 @@ Deno.test("systemd: however the agent exits, its services stop, and the unit res
     await guest.up('[ "$(systemctl show --value -p ExecMainStatus baton)" = 2 ]', SLOW_MS);
     await guest.up('[ "$(systemctl show --value -p NRestarts baton)" -ge 1 ]', SLOW_MS);
     await guest.run("mv /etc/baton/right.yaml /etc/baton/cluster.yaml");
-    run = await runsAnew(guest, "app", run);
+    run = await waitForRestart(guest, "app", run);
   });
 
   await step("a final action makes the agent exit with 3, and it stays down", async () => {
-    const restarts = await shown(guest, "baton", "NRestarts");
+    const restarts = await unitProperty(guest, "baton", "NRestarts");
     await guest.run("touch /run/broken");
     await guest.up("systemctl -q is-failed baton", SLOW_MS);
-    assert.equal(await shown(guest, "baton", "ExecMainStatus"), "3");
-    assert.equal(await shown(guest, "baton", "NRestarts"), restarts);
-    assert.equal(await shown(guest, "app", "ActiveState"), "inactive");
+    assert.equal(await unitProperty(guest, "baton", "ExecMainStatus"), "3");
+    assert.equal(await unitProperty(guest, "baton", "NRestarts"), restarts);
+    assert.equal(await unitProperty(guest, "app", "ActiveState"), "inactive");
   });
 
   await step("the journal of systemd has the lines with their priorities and fields", async () => {
@@ -93,7 +93,7 @@ Deno.test("systemd: however the agent exits, its services stop, and the unit res
 
   await step("uninstall leaves no unit", async () => {
     await guest.run("baton uninstall", SLOW_MS);
-    assert.equal(await shown(guest, "baton", "LoadState"), "not-found");
+    assert.equal(await unitProperty(guest, "baton", "LoadState"), "not-found");
   });
 
   await step("a package: its unit starts, an upgrade restarts only the agent, and a purge stops all", async () => {
@@ -104,14 +104,14 @@ Deno.test("systemd: however the agent exits, its services stop, and the unit res
     await guest.run("rm /run/broken /usr/local/bin/baton && sed -i '/^monitors:/,$d' /etc/baton/cluster.yaml");
     await installed("1.0.0");
     await guest.run("systemctl enable --now baton", SLOW_MS);
-    run = await runsAnew(guest, "app", run);
-    const agent = await shown(guest, "baton", "MainPID");
+    run = await waitForRestart(guest, "app", run);
+    const agent = await unitProperty(guest, "baton", "MainPID");
     assert.match(await installed("1.1.0"), /the agent has restarted; web kept running/);
-    assert.notEqual(await shown(guest, "baton", "MainPID"), agent);
-    assert.equal(await shown(guest, "app", "InvocationID"), run);
+    assert.notEqual(await unitProperty(guest, "baton", "MainPID"), agent);
+    assert.equal(await unitProperty(guest, "app", "InvocationID"), run);
     await guest.run("dpkg --purge baton && test ! -e /var/lib/baton", SLOW_MS);
-    assert.equal(await shown(guest, "app", "ActiveState"), "inactive");
-    assert.equal(await shown(guest, "baton", "LoadState"), "not-found");
+    assert.equal(await unitProperty(guest, "app", "ActiveState"), "inactive");
+    assert.equal(await unitProperty(guest, "baton", "LoadState"), "not-found");
   });
 });
 

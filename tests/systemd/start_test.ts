@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { userData } from "../../core/features/cloudformation/user_data.ts";
 import { startContainers } from "../guests/container.ts";
 import type { Guest } from "../guests/guest.ts";
-import { follow } from "../guests/recipe.ts";
+import { runRecipeCommands } from "../guests/recipe.ts";
 import { ADDRESS, HOME, onServers, type SetUp, SLOW_MS } from "../guests/shared/new_user.ts";
 
 const EXECUTABLE = Deno.env.get("BATON_EXECUTABLE")!;
@@ -102,7 +102,7 @@ Deno.test("redis: the recipe as written promotes the replica after a move and af
     const file = await init("--recipe redis");
     await Promise.all([a, b].map(async (guest) => {
       await guest.run("printf '%s\\n' 'requirepass s3cret' 'masterauth s3cret' >>/etc/redis/redis.conf");
-      await follow(file, "On all servers", guest, HOME);
+      await runRecipeCommands(file, "On all servers", guest, HOME);
       await guest.run(`cd ${HOME} && /host/baton install --now`, SLOW_MS);
     }));
     const ask = (words: string) => `sh /root/redis -h ${ADDRESS} ${words}`;

@@ -65,7 +65,7 @@ export function testTypos(name: string, backEnd: BackEnd, keys = /./): void {
     await site.manage();
     const guest = site.guests.guest(1);
     const yaml = await guest.run(`cat ${FILE}`);
-    const isWell = async () => site.client.servedSince(nowMs() - 2_000) && await site.manager.isReady();
+    const isHealthy = async () => site.client.servedSince(nowMs() - 2_000) && await site.manager.isReady();
     const generation = () => guest.run("grep -o '\"generation\":[0-9]*' /var/lib/baton/applied.json || true");
     const harmful: string[] = [];
     await site.rest();
@@ -74,7 +74,7 @@ export function testTypos(name: string, backEnd: BackEnd, keys = /./): void {
       const { status, out } = await reload(guest, text);
       const tookMs = nowMs() - fromMs, isCommitted = await generation() !== before;
       if (isCommitted) await sleep(WATCH_MS);
-      const hasRecovered = await until(key in UNKNOWABLE ? WATCH_MS : RECOVERY_MS, isWell, 250);
+      const hasRecovered = await until(key in UNKNOWABLE ? WATCH_MS : RECOVERY_MS, isHealthy, 250);
       const gaps = outages(site.client.servedMs, fromMs, nowMs(), site.client.pace.outageMs);
       const downMs = gaps.reduce((sum, gap) => sum + gap.toMs - gap.fromMs, 0);
       const fate = status === 0 ? "accepted" : isCommitted ? "failed after its commit" : "refused";

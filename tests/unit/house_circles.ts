@@ -6,12 +6,12 @@ import { importsOf } from "./house_source.ts";
  * Returns the import cycles among `sources` (path -> text), each as a sorted list of its members. `unitOf` names the
  * member that a file belongs to: by default, the file itself. Strongly connected components, after Tarjan (1972).
  */
-export function circles(sources: ReadonlyMap<string, string>, unitOf = (path: string) => path): string[][] {
-  const arrows = new Map<string, string[]>();
+export function importCycles(sources: ReadonlyMap<string, string>, unitOf = (path: string) => path): string[][] {
+  const edges = new Map<string, string[]>();
   for (const [path, source] of sources) {
     const targets = importsOf(source).map(({ specifier }) => posix.join(posix.dirname(path), specifier));
     const units = targets.filter((target) => sources.has(target)).map(unitOf);
-    arrows.set(unitOf(path), [...new Set([...arrows.get(unitOf(path)) ?? [], ...units])]);
+    edges.set(unitOf(path), [...new Set([...edges.get(unitOf(path)) ?? [], ...units])]);
   }
   const found: string[][] = [];
   const order = new Map<string, number>();
@@ -22,7 +22,7 @@ export function circles(sources: ReadonlyMap<string, string>, unitOf = (path: st
     order.set(path, own);
     stack.push(path);
     let earliest = own;
-    for (const target of arrows.get(path) ?? []) {
+    for (const target of edges.get(path) ?? []) {
       if (!order.has(target)) earliest = Math.min(earliest, visit(target));
       else if (stack.includes(target)) earliest = Math.min(earliest, order.get(target)!);
     }
@@ -32,6 +32,6 @@ export function circles(sources: ReadonlyMap<string, string>, unitOf = (path: st
     }
     return earliest;
   };
-  for (const path of arrows.keys()) if (!order.has(path)) visit(path);
+  for (const path of edges.keys()) if (!order.has(path)) visit(path);
   return found;
 }

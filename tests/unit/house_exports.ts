@@ -15,25 +15,25 @@ const DYNAMIC = /\bimport\(\s*["'](\.[^"'\n]+)["']/g;
 const WHOLE = "*";
 
 /** Maps a file's path to its exported names, and each name to the files that import it. */
-type Taken = Map<string, Map<string, string[]>>;
+type Importers = Map<string, Map<string, string[]>>;
 
 /**
  * Returns the unused exports of `sources` (path -> text), as `path: name`. A test counts as a user only of exports from
  * the tests, or of exports that their own file uses too: code that only a test calls is dead in the program.
  */
 export function deadExports(sources: ReadonlyMap<string, string>): string[] {
-  const taken: Taken = new Map();
+  const taken: Importers = new Map();
   for (const [path, source] of sources) noteImports(path, blankComments(source), taken);
   return [...sources].flatMap(([path, source]) => {
     if (path.endsWith(".d.ts")) return [];
     const code = bareCode(source);
     return [...code.matchAll(EXPORT)].map((match) => match[1] ?? "")
-      .filter((name) => !usedAtHome(code, name) && !usedElsewhere(path, name, taken))
+      .filter((name) => !usedInOwnFile(code, name) && !usedElsewhere(path, name, taken))
       .map((name) => `${path}: ${name}`);
   });
 }
 
-function usedAtHome(code: string, name: string): boolean {
+function usedInOwnFile(code: string, name: string): boolean {
   let uses = 0;
   for (let at = code.indexOf(name); at >= 0; at = code.indexOf(name, at + name.length)) {
     if (!/[\w$]/.test(code.charAt(at - 1) + code.charAt(at + name.length)) && ++uses > 1) return true;
@@ -41,7 +41,7 @@ function usedAtHome(code: string, name: string): boolean {
   return false;
 }
 
-function usedElsewhere(path: string, name: string, taken: Taken): boolean {
+function usedElsewhere(path: string, name: string, taken: Importers): boolean {
   const users = [name, WHOLE].flatMap((each) => taken.get(path)?.get(each) ?? []);
   return users.some((user) => path.startsWith("tests/") || !isTest(user));
 }
@@ -51,7 +51,7 @@ function isTest(path: string): boolean {
   return path.startsWith("tests/") && !path.startsWith("tests/sim/");
 }
 
-function noteImports(path: string, source: string, taken: Taken): void {
+function noteImports(path: string, source: string, taken: Importers): void {
   const note = (specifier: string, names: readonly string[]) => {
     const target = posix.join(posix.dirname(path), specifier);
     const of = taken.get(target) ?? new Map<string, string[]>();

@@ -44,7 +44,7 @@ const DURATIONS = "core/base/durations.ts";
 const PURE_BASE = [DURATIONS, "core/base/defined.ts"];
 
 /** The packages that each package may import. Everything else is forbidden. */
-const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
+const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/cluster": {},
   "core/problems": { "core/cluster": "all" },
   "core/operations": { "core/base": PURE_BASE, "core/cluster": "types" },
@@ -172,13 +172,13 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
 
 /** The top-level directories to which the rules apply. */
 export const DIRECTORIES: readonly string[] = [
-  ...new Set([...Object.keys(ARROWS).map((pkg) => pkg.split("/")[0] ?? ""), "tests"]),
+  ...new Set([...Object.keys(ALLOWED_IMPORTS).map((pkg) => pkg.split("/")[0] ?? ""), "tests"]),
 ];
 
 /**
  * The packages that may use each third-party dependency, so that a new use is a deliberate decision. Tests may use all.
  */
-const PACKAGES: Readonly<Record<string, readonly string[]>> = {
+const DEPENDENCY_USERS: Readonly<Record<string, readonly string[]>> = {
   "@aws-sdk/client-dynamodb": ["core/aws"],
   "@aws-sdk/client-ec2": ["core/aws"],
   "@aws-sdk/client-route-53": ["core/aws"],
@@ -280,9 +280,9 @@ const UNGUARDED_FILES = [
 const BARE_CALLBACKS = /(?<![.\w]|async )(?:setTimeout|setInterval|queueMicrotask)\s*\(|\.addEventListener\s*\(/g;
 
 /** Matches code that is too slow for `tests/unit`: processes, sockets, and real clusters. */
-const UNQUICK =
+const SLOW_CODE =
   /\bDeno\s*\.\s*(?:Command|listen\w*|serve|connect\w*)\b|\b(?:createServer|createSocket|startSandbox|freePorts|(?<!\.)exec)\s*\(|\bAgent\s*\.\s*start\s*\(/g;
-const UNQUICK_HELPERS = ["tests/unit/agent/helpers.ts"];
+const SLOW_HELPERS = ["tests/unit/agent/helpers.ts"];
 /**
  * Matches code that sets an environment variable. Only `VARIABLES` may, for tests that have their process to
  * themselves.
@@ -290,7 +290,7 @@ const UNQUICK_HELPERS = ["tests/unit/agent/helpers.ts"];
 const SETS_VARIABLES = /\bDeno\s*\.\s*env\s*\.\s*(?:set|delete)\s*\(/g;
 const VARIABLES = "tests/environment/variables.ts";
 /** The tests that may use `VARIABLES`, because nothing else runs in their process meanwhile. */
-const ALONE =
+const ISOLATED_TESTS =
   /^tests\/(?:environment|e2e|independent|protocols)\/|^tests\/integration\/(?:aws\/helpers|preflight\/bench)\.ts$/;
 
 /**
@@ -320,7 +320,7 @@ const CONSOLE_PACKAGES = ["core/cli", "packaging", "tests", "bench"];
 const VAGUE_DOCSTRING = /(?<=\/\*\*(?:\s*\n\s*\*)? )What\b/g;
 
 // The words are split so that this file does not break its own rules.
-const NOBODY_NAMED = new RegExp(`\\b${"who" + "ever"}\\b`, "gi");
+const VAGUE_PRONOUN = new RegExp(`\\b${"who" + "ever"}\\b`, "gi");
 const UNFINISHED = new RegExp(`\\b(?:${["TO" + "DO", "FIX" + "ME", "X" + "XX"].join("|")})\\b`, "g");
 
 /** Matches the directory of a feature, and captures its name. */
@@ -357,7 +357,7 @@ export function violations(path: string, source: string): string[] {
   }
   forbid(source, UNFINISHED, "marks unfinished work");
   forbid(source, VAGUE_DOCSTRING, "begins a docstring; say what kind of thing it is");
-  forbid(source, NOBODY_NAMED, "names nobody; say which server, process or person it is");
+  forbid(source, VAGUE_PRONOUN, "names nobody; say which server, process or person it is");
   if (PURE_PACKAGES.includes(pkg) || PURE_BASE.includes(path)) forbid(code, IMPURE, "has no place in the engine");
   if (pkg === STATE_PACKAGE && path !== STATE_HOLDER) {
     for (const { 0: body, index } of code.matchAll(CLASS)) {
@@ -381,8 +381,8 @@ export function violations(path: string, source: string): string[] {
     }
     if (path !== MACHINE_CHOICE) forbid(code, REAL_MACHINES, `is made in ${MACHINE_CHOICE} only`);
   }
-  if (path.startsWith("tests/unit/") && !UNQUICK_HELPERS.includes(path)) {
-    forbid(code, UNQUICK, "is not for tests/unit; tests/integration has the same rooms");
+  if (path.startsWith("tests/unit/") && !SLOW_HELPERS.includes(path)) {
+    forbid(code, SLOW_CODE, "is not for tests/unit; tests/integration has the same rooms");
   }
   if (pkg.startsWith("core/") && path !== "core/base/held_files.ts") {
     forbid(code, /\bDeno\.rename\(/g, "fails on Windows while a file is open; use core/base/held_files.ts");
@@ -408,19 +408,19 @@ function importProblem(path: string, pkg: string, { specifier, typeOnly }: Impor
   if (specifier.startsWith(".")) {
     if (!/\.(?:tsx?|js|mjs|json|yaml|sh)$/.test(specifier)) return `${specifier} has no extension`;
     const target = posix.normalize(posix.join(posix.dirname(path), specifier));
-    return arrowProblem(path, pkg, target, typeOnly);
+    return packageImportProblem(path, pkg, target, typeOnly);
   }
   if (specifier.startsWith("node:")) return PURE_PACKAGES.includes(pkg) ? `the engine imports ${specifier}` : undefined;
   if (/^[a-z]+:/.test(specifier)) return `${specifier} belongs into the import map of deno.json`;
   if (pkg === "tests") return undefined;
   const name = specifier.split("/").slice(0, specifier.startsWith("@") ? 2 : 1).join("/");
-  return PACKAGES[name]?.some((user) => user === pkg || (user === "core/features" && FEATURE.test(path)))
+  return DEPENDENCY_USERS[name]?.some((user) => user === pkg || (user === "core/features" && FEATURE.test(path)))
     ? undefined
     : `${pkg} imports the package ${name}`;
 }
 
-function arrowProblem(path: string, pkg: string, target: string, typeOnly: boolean): string | undefined {
-  if (target === VARIABLES && path !== VARIABLES && !ALONE.test(path)) {
+function packageImportProblem(path: string, pkg: string, target: string, typeOnly: boolean): string | undefined {
+  if (target === VARIABLES && path !== VARIABLES && !ISOLATED_TESTS.test(path)) {
     return `${target} is for tests that have their process for themselves`;
   }
   if (pkg === "tests" || pkg === "main.ts") return undefined;
@@ -439,7 +439,7 @@ function arrowProblem(path: string, pkg: string, target: string, typeOnly: boole
       : other === feature || NEEDS[feature]?.includes(other);
     return allowed ? undefined : `${pkg} may not import ${target}`;
   }
-  const access = ARROWS[pkg]?.[targetPackage];
+  const access = ALLOWED_IMPORTS[pkg]?.[targetPackage];
   if (access === "all" || (access === "types" && typeOnly)) return undefined;
   if (Array.isArray(access) && access.includes(target)) return undefined;
   return access === "types"

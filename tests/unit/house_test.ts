@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
-import { circles } from "./house_circles.ts";
+import { importCycles } from "./house_circles.ts";
 import { deadExports } from "./house_exports.ts";
 import { DIRECTORIES, packageOfFile, violations } from "./house_rules.ts";
 import { bareCode, importsOf } from "./house_source.ts";
@@ -88,14 +88,14 @@ Deno.test("architecture: every export is used, and not only by tests", async () 
 });
 
 Deno.test("architecture: no two files import each other, not even for types", async () => {
-  assert.deepEqual(circles(await allTexts()), []);
+  assert.deepEqual(importCycles(await allTexts()), []);
 });
 
 Deno.test("architecture: no two packages import each other, and no two features", async () => {
   const sources = new Map([...await allTexts()].filter(([path]) => !/^(?:tests|bench)\//.test(path)));
-  assert.deepEqual(circles(sources, packageOf), []);
+  assert.deepEqual(importCycles(sources, packageOf), []);
   const features = [...sources].filter(([path]) => /^core\/features\/\w+\//.test(path));
-  assert.deepEqual(circles(new Map(features), (path) => path.split("/")[2]!), []);
+  assert.deepEqual(importCycles(new Map(features), (path) => path.split("/")[2]!), []);
 });
 
 Deno.test("architecture: each package imports only from the layers that docs/architecture.md draws below it", async () => {
@@ -126,8 +126,8 @@ Deno.test("architecture: a cycle between packages is found although no files for
     "core/base/c.ts": `import type { D } from "../os/windows/d.ts";`,
     "core/os/windows/d.ts": "",
   }));
-  assert.deepEqual(circles(sources), []);
-  assert.deepEqual(circles(sources, packageOf), [["core/base", "core/os"]]);
+  assert.deepEqual(importCycles(sources), []);
+  assert.deepEqual(importCycles(sources, packageOf), [["core/base", "core/os"]]);
 });
 
 Deno.test("architecture: an import cycle is found, even if it is indirect or only for types", () => {
@@ -138,7 +138,7 @@ Deno.test("architecture: an import cycle is found, even if it is indirect or onl
     "core/aws/d.ts": "",
     "core/aws/e.ts": `import { c } from "./c.ts";`,
   }));
-  assert.deepEqual(circles(sources), [["core/aws/c.ts", "core/os/a.ts", "core/os/b.ts"]]);
+  assert.deepEqual(importCycles(sources), [["core/aws/c.ts", "core/os/a.ts", "core/os/b.ts"]]);
 });
 
 Deno.test("architecture: a dead export is distinguished from one that is used in its own file, elsewhere, or through a namespace import", () => {

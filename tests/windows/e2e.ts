@@ -4,8 +4,8 @@ import { boot, DRIVE, launchDeno } from "./lab/windows.ts";
 
 await boot({ privateFiles: true });
 /** Stubs for the Linux programs that many tests use as a service. */
-const STAND_INS = { true: "exit /b 0", false: "exit /b 1", touch: "echo. >%1", rm: "if exist %2 del %2" };
-for (const [name, line] of Object.entries(STAND_INS)) {
+const STUBS = { true: "exit /b 0", false: "exit /b 1", touch: "echo. >%1", rm: "if exist %2 del %2" };
+for (const [name, line] of Object.entries(STUBS)) {
   await Deno.writeTextFile(`${DRIVE}/windows/system32/${name}.cmd`, `@${line}\r\n`);
 }
 const LIBRARIES = "--preload=./tests/windows/lab/libraries.ts";

@@ -6,7 +6,7 @@ import { taskOptions } from "../../sandbox/demo/task_options.ts";
 import { BUILD_MS } from "../lab/cache.ts";
 import { run } from "../lab/commands.ts";
 import { runTestFiles } from "../lab/test_counts.ts";
-import { ensureTools, unfit } from "../lab/tools.ts";
+import { ensureTools, whyUnsupported } from "../lab/tools.ts";
 import { e2eFiles } from "./e2e_files.ts";
 import { inRoot, WINE_CRASHED, wineRoot } from "./lab/root.ts";
 
@@ -95,7 +95,8 @@ function wantedFiles(): string[] {
 
 async function main(): Promise<number> {
   const files = wantedFiles();
-  const wrong = unfit() ?? (files.length === 0 ? `no test file has "${options.only}" in its name` : undefined) ??
+  const wrong = whyUnsupported() ??
+    (files.length === 0 ? `no test file has "${options.only}" in its name` : undefined) ??
     (/^(?:[1-9]|1\d|20)$/.test(options.endure ?? "1") ? undefined : "--endure is a whole number from 1 to 20") ??
     (/^[1-9]$/.test(options.jobs) ? undefined : "--jobs is a whole number from 1 to 9") ??
     (/^[1-9]\d?$/.test(options.kills) ? undefined : "--kills is a whole number from 1 to 99");

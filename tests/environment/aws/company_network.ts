@@ -11,7 +11,7 @@ import type { Sandbox } from "../../../sandbox/mod.ts";
 import { certificates } from "../../integration/plugins/certificates.ts";
 
 /** How the proxy responds to a CONNECT: it opens the tunnel, stays silent, or sends this status line. */
-export type ProxyMood = "connects" | "is silent" | `HTTP/1.1 ${number} ${string}`;
+export type ProxyBehavior = "connects" | "is silent" | `HTTP/1.1 ${number} ${string}`;
 
 /** The network. Dispose of it with `await using`. */
 export interface CompanyNetwork extends AsyncDisposable {
@@ -21,8 +21,8 @@ export interface CompanyNetwork extends AsyncDisposable {
   ca: string;
   directory: string;
   /** The target and credentials of each CONNECT request. */
-  heard: { target: string; authorization: string | undefined }[];
-  mood: ProxyMood;
+  connectRequests: { target: string; authorization: string | undefined }[];
+  behavior: ProxyBehavior;
   /** Environment variables that name the endpoints. They include no credentials. */
   env: Record<string, string>;
 }
@@ -53,8 +53,8 @@ export async function companyNetwork(sandbox: Sandbox): Promise<CompanyNetwork> 
     proxy: "",
     ca: join(directory, "ca.pem"),
     directory,
-    heard: [],
-    mood: "connects",
+    connectRequests: [],
+    behavior: "connects",
     env,
     [Symbol.asyncDispose]: async () => {
       for (const socket of sockets) socket.destroy();
@@ -66,9 +66,9 @@ export async function companyNetwork(sandbox: Sandbox): Promise<CompanyNetwork> 
   proxy.on("connect", (request: IncomingMessage, client: Duplex) => {
     sockets.add(client);
     client.on("error", () => client.destroy());
-    network.heard.push({ target: request.url ?? "", authorization: request.headers["proxy-authorization"] });
-    if (network.mood === "is silent") return;
-    if (network.mood !== "connects") return void client.end(`${network.mood}\r\n\r\n`);
+    network.connectRequests.push({ target: request.url ?? "", authorization: request.headers["proxy-authorization"] });
+    if (network.behavior === "is silent") return;
+    if (network.behavior !== "connects") return void client.end(`${network.behavior}\r\n\r\n`);
     const server = connect(frontPort, "127.0.0.1", () => {
       client.write("HTTP/1.1 200 Connection established\r\n\r\n");
       join2(client, server, sockets);

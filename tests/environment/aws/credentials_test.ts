@@ -87,12 +87,12 @@ Deno.test(
 );
 
 Deno.test("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE=IPv6 is obeyed by both clients of the metadata service", async () => {
-  const asked: string[] = [];
+  const hosts: string[] = [];
   // On EC2 this address is real, so the test must not connect to it. Both clients connect through an HTTP agent.
   const { createConnection } = http.Agent.prototype;
   using _restore = { [Symbol.dispose]: () => http.Agent.prototype.createConnection = createConnection };
   http.Agent.prototype.createConnection = ({ host }) => {
-    asked.push(host);
+    hosts.push(host);
     const socket = new Socket();
     queueMicrotask(() => socket.destroy(Object.assign(new Error("refused"), { code: "ECONNREFUSED" })));
     return socket;
@@ -110,15 +110,15 @@ Deno.test("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE=IPv6 is obeyed by both clients
   await withEnv(env, async () => {
     const ours = await faultOf(createImds().instanceId({ signal }));
     assert.match(ours.message, /http:\/\/\[fd00:ec2::254\]/);
-    assert.deepEqual(new Set(asked.splice(0)), new Set(["fd00:ec2::254"]));
+    assert.deepEqual(new Set(hosts.splice(0)), new Set(["fd00:ec2::254"]));
     const sdk = new Ec2Sdk({ region: "ap-northeast-1", callTimeoutMs: 3_000 });
     try {
       await faultOf(createEc2(sdk).vpcCidrs("vpc-1234abcd", { signal }));
     } finally {
       sdk.close();
     }
-    assert.ok(asked.some((host) => host.includes("fd00:ec2::254")), `asked: ${asked.join()}`);
-    assert.ok(!asked.some((host) => host.includes("169.254")), `asked: ${asked.join()}`);
+    assert.ok(hosts.some((host) => host.includes("fd00:ec2::254")), `asked: ${hosts.join()}`);
+    assert.ok(!hosts.some((host) => host.includes("169.254")), `asked: ${hosts.join()}`);
   });
   await withEnv({ ...env, AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE: "ipv5" }, async () => {
     const fault = await faultOf(createImds().instanceId({ signal }));

@@ -23,7 +23,7 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 const ROLE = "arn:aws:iam::222233334444:role/baton-routes";
 const ZONE = "Z0000000000000000001";
-const NO_WAY = {
+const NO_PROXY_VARIABLES = {
   HTTPS_PROXY: null,
   https_proxy: null,
   NO_PROXY: null,
@@ -39,7 +39,7 @@ function withCompany(
 ): Promise<void> {
   return withBench(async (bench) => {
     await using network = await companyNetwork(bench.sandbox);
-    await withEnv({ ...network.env, ...NO_WAY, ...env(network) }, () => work(network, bench));
+    await withEnv({ ...network.env, ...NO_PROXY_VARIABLES, ...env(network) }, () => work(network, bench));
   }, {
     env: {},
     options: {
@@ -50,7 +50,7 @@ function withCompany(
 }
 
 /** Calls each AWS service through its own client. */
-async function askAll({ signal }: Bench, way?: AwsWay): Promise<void> {
+async function callAllServices({ signal }: Bench, way?: AwsWay): Promise<void> {
   const settings = { region: "ap-northeast-1", ...(way === undefined ? {} : { way }) };
   const sdk = new Ec2Sdk({ ...settings, callTimeoutMs: 8_000 });
   try {
@@ -67,15 +67,16 @@ async function askAll({ signal }: Bench, way?: AwsWay): Promise<void> {
 }
 
 const EVERY = ["ec2.aws.test:443", "route53.aws.test:443", "s3.aws.test:443", "sts.aws.test:443"];
-const asked = ({ heard }: CompanyNetwork) => [...new Set(heard.map(({ target }) => target))].sort();
+const tunnelTargets = ({ connectRequests }: CompanyNetwork) =>
+  [...new Set(connectRequests.map(({ target }) => target))].sort();
 
 Deno.test("every AWS client uses HTTPS_PROXY, with its password, and AWS_CA_BUNDLE from the environment", () =>
   withCompany(
     ({ proxy, ca }) => ({ HTTPS_PROXY: proxy.replace("//", "//us%40er:pass@"), AWS_CA_BUNDLE: ca }),
     async (network, bench) => {
-      await askAll(bench);
-      assert.deepEqual(asked(network), EVERY);
-      assert.ok(network.heard.every(({ authorization }) => authorization === `Basic ${btoa("us@er:pass")}`));
+      await callAllServices(bench);
+      assert.deepEqual(tunnelTargets(network), EVERY);
+      assert.ok(network.connectRequests.every(({ authorization }) => authorization === `Basic ${btoa("us@er:pass")}`));
     },
   ));
 
@@ -84,8 +85,8 @@ Deno.test("proxy and caBundle in cluster.yaml override the environment", () =>
     https_proxy: "http://127.0.0.1:1",
     AWS_CA_BUNDLE: join(directory, "nosuchfile"),
   }), async (network, bench) => {
-    await askAll(bench, { proxy: network.proxy, caBundle: network.ca });
-    assert.deepEqual(asked(network), EVERY);
+    await callAllServices(bench, { proxy: network.proxy, caBundle: network.ca });
+    assert.deepEqual(tunnelTargets(network), EVERY);
   }));
 
 Deno.test("the SDK's own credential requests use the proxy too (a profile with a role)", () =>
@@ -100,7 +101,7 @@ Deno.test("the SDK's own credential requests use the proxy too (a profile with a
         sdk.close();
       }
     });
-    assert.deepEqual(asked(network), ["ec2.aws.test:443", "sts.aws.test:443"]);
+    assert.deepEqual(tunnelTargets(network), ["ec2.aws.test:443", "sts.aws.test:443"]);
   }));
 
 Deno.test("a DynamoDB witness uses the proxy too", () =>
@@ -108,16 +109,16 @@ Deno.test("a DynamoDB witness uses the proxy too", () =>
     const settings = { region: "ap-northeast-1", imds: createImds(), endpoint: "https://dynamodb.aws.test" };
     // The sandbox has no DynamoDB, so only the CONNECT request can be checked.
     await faultOf(new DynamoItems({ table: "votes", keyAttribute: "id" }, settings).get("k", signal));
-    assert.ok(asked(network).includes("dynamodb.aws.test:443"), asked(network).join());
+    assert.ok(tunnelTargets(network).includes("dynamodb.aws.test:443"), tunnelTargets(network).join());
   }));
 
 Deno.test("NODE_EXTRA_CA_CERTS is used too; without the CA, the fault blames the certificate and not the network", () =>
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async (network, bench) => {
-    const fault = await faultOf(askAll(bench));
+    const fault = await faultOf(callAllServices(bench));
     assert.equal(classify(fault.cause).kind, "tls");
     assert.match(fault.message, /the certificate of the EC2 endpoint of ap-northeast-1 is not trusted/);
     assert.match(fault.remedy, /aws\.caBundle/);
-    await withEnv({ NODE_EXTRA_CA_CERTS: network.ca }, () => askAll(bench));
+    await withEnv({ NODE_EXTRA_CA_CERTS: network.ca }, () => callAllServices(bench));
   }));
 
 Deno.test("NO_PROXY bypasses the proxy for its hosts, and `proxy: none` for all hosts", () =>
@@ -128,11 +129,11 @@ Deno.test("NO_PROXY bypasses the proxy for its hosts, and `proxy: none` for all 
       bench,
     ) => {
       // Only the proxy can resolve the name, so a direct connection fails.
-      assert.equal(classify((await faultOf(askAll(bench))).cause).kind, "unreachable");
-      assert.deepEqual(asked(network), []);
+      assert.equal(classify((await faultOf(callAllServices(bench))).cause).kind, "unreachable");
+      assert.deepEqual(tunnelTargets(network), []);
       await withEnv({ NO_PROXY: null }, async () => {
-        assert.equal(classify((await faultOf(askAll(bench, { proxy: "none" }))).cause).kind, "unreachable");
-        assert.deepEqual(asked(network), []);
+        assert.equal(classify((await faultOf(callAllServices(bench, { proxy: "none" }))).cause).kind, "unreachable");
+        assert.deepEqual(tunnelTargets(network), []);
       });
     },
   ));
@@ -141,8 +142,8 @@ Deno.test("the proxy tunnel can be tested without an AWS client", () =>
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async (network) => {
     const { proxy, ...way } = proxySettings();
     assert.ok(await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443) >= 0);
-    assert.deepEqual(asked(network), ["ec2.aws.test:443"]);
-    network.mood = "HTTP/1.1 403 Forbidden";
+    assert.deepEqual(tunnelTargets(network), ["ec2.aws.test:443"]);
+    network.behavior = "HTTP/1.1 403 Forbidden";
     await assert.rejects(tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443), /ec2\.aws\.test:443.*403/);
   }));
 
@@ -150,7 +151,7 @@ Deno.test("a proxy failure is reported as such, without the proxy's password", (
   withCompany(({ ca }) => ({ AWS_CA_BUNDLE: ca }), async (network, bench) => {
     const assertProxyFault = async (proxy: string, message: RegExp) => {
       await withEnv({ HTTPS_PROXY: proxy.replace("//", "//user:geheim@") }, async () => {
-        const fault = await faultOf(askAll(bench));
+        const fault = await faultOf(callAllServices(bench));
         assert.equal(classify(fault.cause).kind, "proxy", fault.message);
         assert.match(fault.message, message);
         assert.match(fault.message, /DescribeVpcs of vpc-1234abcd failed at the proxy/);
@@ -162,9 +163,9 @@ Deno.test("a proxy failure is reported as such, without the proxy's password", (
       "http://127.0.0.1:1",
       /http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\) can't be reached: .*ECONNREFUSED/,
     );
-    network.mood = "HTTP/1.1 407 Proxy Authentication Required";
+    network.behavior = "HTTP/1.1 407 Proxy Authentication Required";
     await assertProxyFault(network.proxy, /ec2\.aws\.test:443: HTTP\/1\.1 407/);
-    network.mood = "is silent";
+    network.behavior = "is silent";
     await assertProxyFault(network.proxy, /did not respond within 3 s/);
   }));
 
@@ -173,14 +174,14 @@ Deno.test("the fault for an empty or missing CA file names the file and the sett
     await Deno.writeTextFile(join(directory, "empty.pem"), "nothing\n");
     await withEnv({ AWS_CA_BUNDLE: join(directory, "nosuchfile") }, async () => {
       assert.match(
-        (await faultOf(askAll(bench))).message,
+        (await faultOf(callAllServices(bench))).message,
         /the CA file .*nosuchfile \(set in AWS_CA_BUNDLE\) can't be read/,
       );
     });
-    const fault = await faultOf(askAll(bench, { caBundle: join(directory, "empty.pem") }));
+    const fault = await faultOf(callAllServices(bench, { caBundle: join(directory, "empty.pem") }));
     assert.match(fault.message, /empty\.pem \(set in aws\.caBundle\) contains no PEM certificate/);
     await withEnv({ HTTPS_PROXY: "ftp://proxy" }, async () => {
-      await wording(t, (await faultOf(askAll(bench))).message);
+      await wording(t, (await faultOf(callAllServices(bench))).message);
     });
   }));
 
@@ -190,7 +191,12 @@ Deno.test("a store on localhost bypasses the proxy, but still uses the private C
   const answer = () => new Response("text", { headers: { ETag: '"1"' } });
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, cert, key, onListen: () => {} }, answer);
   try {
-    const env = { ...NO_WAY, AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "b", AWS_CONFIG_FILE: "/dev/null" };
+    const env = {
+      ...NO_PROXY_VARIABLES,
+      AWS_ACCESS_KEY_ID: "a",
+      AWS_SECRET_ACCESS_KEY: "b",
+      AWS_CONFIG_FILE: "/dev/null",
+    };
     await withEnv({ ...env, AWS_SHARED_CREDENTIALS_FILE: "/dev/null" }, async () => {
       const way = { proxy: "http://127.0.0.1:1", caBundle: join(directory, "ca.pem") };
       const endpoint = `https://localhost:${server.addr.port}`;

@@ -32,15 +32,15 @@ import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
 const SELF = "server1";
 /** Far longer than any wait should take. */
-const PATIENCE_MS = 120_000;
+const WAIT_TIMEOUT_MS = 120_000;
 
 /** A machine without a real dead man's switch, whose interfaces a test may change. */
 export class Machine extends SimulatedOs {
   /** A hook that replaces the list of network interfaces. */
-  see: (nics: Nic[], signal: AbortSignal) => Nic[] | Promise<Nic[]> = (nics) => nics;
+  overrideNics: (nics: Nic[], signal: AbortSignal) => Nic[] | Promise<Nic[]> = (nics) => nics;
 
   override async nics(signal: AbortSignal): Promise<Nic[]> {
-    return await this.see(await super.nics(signal), signal);
+    return await this.overrideNics(await super.nics(signal), signal);
   }
 
   override deadMansSwitch(): Promise<DeadMansSwitch> {
@@ -164,12 +164,12 @@ function benchOf(agent: Agent, sandbox: Sandbox, machine: Machine): GuideBench {
   const explain = (name: string) => renderExplanation(explanation(name), style);
   const until = async (what: string, met: () => boolean) => {
     for (const startedMs = performance.now(); !met();) {
-      if (performance.now() - startedMs > PATIENCE_MS) {
+      if (performance.now() - startedMs > WAIT_TIMEOUT_MS) {
         const names = ["failover1", "awsvip1", "awsvipw1", "awseip1", "awseipw1", "awsazw1"];
         const explanations = names.flatMap((name) => explainName(agent.view(), name, Date.now())).map((each) =>
           renderExplanation(each, style)
         );
-        assert.fail(`not within ${PATIENCE_MS} ms: ${what}\n${explanations.join("\n\n")}`);
+        assert.fail(`not within ${WAIT_TIMEOUT_MS} ms: ${what}\n${explanations.join("\n\n")}`);
       }
       await new Promise((resolve) => setTimeout(resolve, 20));
     }

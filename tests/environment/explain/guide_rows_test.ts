@@ -34,7 +34,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     setting: {
       ...vip(),
       env: { PATH: NO_PROGRAMS },
-      prepare: ({ machine }) => machine.see = (_nics, signal) => new LinuxOs().nics(signal),
+      prepare: ({ machine }) => machine.overrideNics = (_nics, signal) => new LinuxOs().nics(signal),
     },
     name: "awsvip1",
     message: /\(99 : .*\bprogram ip\b/,
@@ -101,7 +101,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     setting: {
       ...vip(),
       prepare: ({ machine }) =>
-        machine.see = (nics) =>
+        machine.overrideNics = (nics) =>
           nics.map((nic) => ({ ...nic, addresses: [...nic.addresses, { ip: "10.1.0.20", prefix: 24 }] })),
     },
     name: "awsvip1",

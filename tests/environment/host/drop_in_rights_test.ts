@@ -9,7 +9,7 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 /** The longest acceptable delay of a heartbeat. */
-const LATE_MS = 50;
+const MAX_HEARTBEAT_DELAY_MS = 50;
 /** Other load on the machine can delay one attempt, but is unlikely to delay all of them. */
 const ATTEMPTS = 3;
 
@@ -48,7 +48,7 @@ Deno.test("many concurrent queries about the machine delay no heartbeat", async 
     await Promise.all(Array.from({ length: 60 }, ask));
     return { status: "normal", message: "asked" };`);
   let latenessMs = Infinity;
-  for (let attempt = 0; attempt < ATTEMPTS && latenessMs > LATE_MS; attempt++) {
+  for (let attempt = 0; attempt < ATTEMPTS && latenessMs > MAX_HEARTBEAT_DELAY_MS; attempt++) {
     await DropInAgent.with({ "a.js": source }, async (agent) => {
       const plugin = await agent.load("a", "monitor");
       const os = {
@@ -65,7 +65,7 @@ Deno.test("many concurrent queries about the machine delay no heartbeat", async 
       });
     });
   }
-  assert.ok(latenessMs <= LATE_MS, `a heartbeat was ${Math.round(latenessMs)} ms late`);
+  assert.ok(latenessMs <= MAX_HEARTBEAT_DELAY_MS, `a heartbeat was ${Math.round(latenessMs)} ms late`);
 });
 
 Deno.test("a check changes neither the machine nor EC2", async (t) => {
@@ -87,8 +87,8 @@ Deno.test("a check changes neither the machine nor EC2", async (t) => {
   );
   await DropInAgent.with({ "a.js": source }, async (agent) => {
     const plugin = await agent.load("a", "monitor");
-    for (const way of ["removeAddress", "stopService", "replaceRoute", "assuming"]) {
-      const { status, message } = await agent.check(plugin, 30_000, { way });
+    for (const method of ["removeAddress", "stopService", "replaceRoute", "assuming"]) {
+      const { status, message } = await agent.check(plugin, 30_000, { way: method });
       assert.equal(status, "unknown");
       await wording(t, message);
     }
@@ -121,7 +121,7 @@ Deno.test("a regular expression that never ends kills its drop-in, and delays no
        token: { type: "strings", description: "x", secret: true, pattern: { test: /^b+$/, expected: "some b" } } }`,
   );
   let latenessMs = Infinity;
-  for (let attempt = 0; attempt < ATTEMPTS && latenessMs > LATE_MS; attempt++) {
+  for (let attempt = 0; attempt < ATTEMPTS && latenessMs > MAX_HEARTBEAT_DELAY_MS; attempt++) {
     await DropInAgent.with({ "a.js": source }, async (agent) => {
       const plugin = await agent.load("a", "monitor");
       const validate = (options: Record<string, unknown>) => plugin.remote!.validate!(options);
@@ -133,7 +133,7 @@ Deno.test("a regular expression that never ends kills its drop-in, and delays no
       });
     });
   }
-  assert.ok(latenessMs <= LATE_MS, `a heartbeat was ${Math.round(latenessMs)} ms late`);
+  assert.ok(latenessMs <= MAX_HEARTBEAT_DELAY_MS, `a heartbeat was ${Math.round(latenessMs)} ms late`);
 });
 
 Deno.test("drop-ins that are only inspected leave no process, and have the same limits", async () => {

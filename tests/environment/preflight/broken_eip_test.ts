@@ -1,12 +1,12 @@
 /** What preflight finds in a cluster with an Elastic IP, on the machine, and in the credentials. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { assertFound, type Break, notWell, onBench, type Wanted } from "../../integration/preflight/bench.ts";
+import { assertFound, type Breakage, onBench, problemsOf, type Wanted } from "../../integration/preflight/bench.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-function finds(what: string, broken: Break, ...wanted: Wanted[]) {
+function finds(what: string, broken: Breakage, ...wanted: Wanted[]) {
   Deno.test(`preflight of an Elastic IP finds ${what}`, (t) =>
     onBench("eip", broken, async (bench) => await wording(t, assertFound(await bench.run(), ...wanted))));
 }
@@ -14,7 +14,7 @@ function finds(what: string, broken: Break, ...wanted: Wanted[]) {
 Deno.test("preflight of the guide's cluster with an Elastic IP finds no problem, and moves nothing", () =>
   onBench("eip", {}, async ({ sandbox, run }) => {
     const before = structuredClone(sandbox.region);
-    assert.deepEqual(notWell(await run()), []);
+    assert.deepEqual(problemsOf(await run()), []);
     assert.deepEqual(sandbox.region, before);
     for (const action of ["AssociateAddress", "DisassociateAddress", "StopInstances"]) {
       const tried = sandbox.calls.list({ action });
@@ -71,7 +71,7 @@ finds("an access key in place of a role", {
 
 Deno.test("preflight of an Elastic IP finds that there are no credentials", () =>
   onBench("eip", { env: { AWS_EC2_METADATA_DISABLED: "true" } }, async ({ run }) => {
-    const found = notWell(await run({ thorough: false }));
+    const found = problemsOf(await run({ thorough: false }));
     assert.ok(
       found.some(({ status, subject, remedy }) =>
         status === "error" && subject === "credentials" && /IAM role.* attach/.test(remedy)
@@ -106,18 +106,18 @@ Deno.test("preflight prints no secret", () =>
   ));
 
 Deno.test("preflight shows how AWS is reached, and finds a missing proxy and missing certificates", async (t) => {
-  const way = async (env: Record<string, string>, file: [string, string][] = []) => {
+  const accessFinding = async (env: Record<string, string>, file: [string, string][] = []) => {
     let summary = "";
-    await onBench("eip", { env: { ...NO_WAY, ...env }, file }, async ({ run }) => {
+    await onBench("eip", { env: { ...NO_PROXY_VARIABLES, ...env }, file }, async ({ run }) => {
       const { findings } = await run({ thorough: false });
       const found = findings.find(({ subject }) => subject === "route to AWS")!;
       summary = `${found.status} ${found.code ?? ""} ${found.message}; ${found.remedy}`;
     });
     return summary;
   };
-  await wording(t, await way({}));
+  await wording(t, await accessFinding({}));
   const proxied = { HTTPS_PROXY: "http://user:geheim@127.0.0.1:1", NO_PROXY: "internal.test" };
-  const shown = await way(proxied);
+  const shown = await accessFinding(proxied);
   assert.match(
     shown,
     /through the proxy http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\), except for internal\.test \(NO_PROXY\)/,
@@ -128,14 +128,14 @@ Deno.test("preflight shows how AWS is reached, and finds a missing proxy and mis
     "timeout: 3s, proxy: none, caBundle: ca.pem }\nservers",
   ]];
   assert.match(
-    await way(proxied, named),
+    await accessFinding(proxied, named),
     /^error 5 the CA file .*\/ca\.pem \(set in aws\.caBundle\) can't be read/,
   );
   // This endpoint must be reached through the proxy, which does not exist.
   await onBench("eip", {
-    env: { ...NO_WAY, HTTPS_PROXY: "http://127.0.0.1:1", AWS_ENDPOINT_URL_EC2: "https://ec2.aws.test" },
+    env: { ...NO_PROXY_VARIABLES, HTTPS_PROXY: "http://127.0.0.1:1", AWS_ENDPOINT_URL_EC2: "https://ec2.aws.test" },
   }, async ({ run }) => {
-    const found = notWell(await run({ thorough: false }));
+    const found = problemsOf(await run({ thorough: false }));
     assert.ok(
       found.some(({ subject, code, message, remedy }) =>
         subject === "EC2 endpoint" && code === 47 && /127\.0\.0\.1:1 \(HTTPS_PROXY\) can't be reached/.test(message) &&
@@ -146,7 +146,7 @@ Deno.test("preflight shows how AWS is reached, and finds a missing proxy and mis
   });
 });
 
-const NO_WAY = {
+const NO_PROXY_VARIABLES = {
   HTTPS_PROXY: "",
   https_proxy: "",
   NO_PROXY: "",

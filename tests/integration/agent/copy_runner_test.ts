@@ -12,7 +12,7 @@ import type { CopyLook, MirroredData } from "../../../core/plugin/mirrored.ts";
 import { dataRecord } from "../../../core/agent/schemas.ts";
 
 /** A fake mirror, and all reports that the engine has received about it. */
-class Played implements AsyncDisposable {
+class FakeMirror implements AsyncDisposable {
   seen: CopyLook = { volume: "vol1", state: "up-to-date", together: ["server2"], frozen: false };
   /** Runs during each poll, after the state was read. */
   during: () => Promise<void> = () => Promise.resolve();
@@ -21,7 +21,7 @@ class Played implements AsyncDisposable {
   /** The effect of a command to mark the replica as outdated. */
   outdated: Partial<CopyLook> = {};
   readonly calls: string[] = [];
-  readonly heard: Replica[] = [];
+  readonly reported: Replica[] = [];
   readonly runner: ReplicaRunner;
   readonly #stop = new AbortController();
   readonly signal = this.#stop.signal;
@@ -54,17 +54,17 @@ class Played implements AsyncDisposable {
       resumeRequests: new ResumeRequests(directory),
       context: () => ({}) as PluginContext,
       cleared: Promise.resolve(),
-      handle: (event) => event.type === "copy" && this.heard.push(event.copy),
+      handle: (event) => event.type === "copy" && this.reported.push(event.copy),
       reportFailure: ({ message }) => assert.match(message, /too busy/),
     });
   }
 
-  static async start(during?: Played["during"]): Promise<Played> {
-    const played = new Played(await Deno.makeTempDir({ prefix: "baton-copy-" }));
-    if (during) played.during = during;
-    played.#running = played.runner.run(played.signal);
-    await played.until(() => played.heard.length > 0);
-    return played;
+  static async start(during?: FakeMirror["during"]): Promise<FakeMirror> {
+    const fake = new FakeMirror(await Deno.makeTempDir({ prefix: "baton-copy-" }));
+    if (during) fake.during = during;
+    fake.#running = fake.runner.run(fake.signal);
+    await fake.until(() => fake.reported.length > 0);
+    return fake;
   }
 
   /** Changes the mirror's state and triggers a poll, as the mirror's DRBD handler does. */
@@ -80,7 +80,7 @@ class Played implements AsyncDisposable {
   async until(condition: () => boolean): Promise<void> {
     const untilMs = performance.now() + 120_000;
     while (!condition()) {
-      assert.ok(performance.now() < untilMs, `in vain; heard: ${JSON.stringify(this.heard)}`);
+      assert.ok(performance.now() < untilMs, `in vain; heard: ${JSON.stringify(this.reported)}`);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }
@@ -93,16 +93,16 @@ class Played implements AsyncDisposable {
 }
 
 Deno.test("replica: the initial state and each change are reported once", async () => {
-  await using mirror = await Played.start();
-  assert.deepEqual(mirror.heard, [{ volume: "vol1", state: "up-to-date", together: ["server2"] }]);
+  await using mirror = await FakeMirror.start();
+  assert.deepEqual(mirror.reported, [{ volume: "vol1", state: "up-to-date", together: ["server2"] }]);
   await mirror.see({ state: "diskless", together: [] });
-  await mirror.until(() => mirror.heard.length === 2);
-  assert.deepEqual(mirror.heard[1], { volume: "vol1", state: "diskless", together: [] });
+  await mirror.until(() => mirror.reported.length === 2);
+  assert.deepEqual(mirror.reported[1], { volume: "vol1", state: "diskless", together: [] });
   assert.deepEqual(mirror.calls, ["bringUp"]);
 });
 
 Deno.test("replica: the mirror is brought up as soon as self-fencing has stopped its group", async () => {
-  await using mirror = await Played.start();
+  await using mirror = await FakeMirror.start();
   await mirror.until(() => mirror.calls.length === 1);
   await new Promise((resolve) => setTimeout(resolve, 0));
   mirror.runner.selfFenced();
@@ -111,9 +111,9 @@ Deno.test("replica: the mirror is brought up as soon as self-fencing has stopped
 });
 
 Deno.test("replica: a poll that began before the mirror held back writes is discarded", async () => {
-  await using mirror = await Played.start();
+  await using mirror = await FakeMirror.start();
   await mirror.see({ together: [] });
-  await mirror.until(() => mirror.heard.length === 2);
+  await mirror.until(() => mirror.reported.length === 2);
   // The next poll sees both replicas, but the other one is lost before that poll finishes.
   mirror.during = async () => {
     mirror.during = () => Promise.resolve();
@@ -121,18 +121,18 @@ Deno.test("replica: a poll that began before the mirror held back writes is disc
     await mirror.ask("one");
   };
   await mirror.see({ together: ["server2"] });
-  await mirror.until(() => mirror.heard.length === 3);
-  const { lostAt: since, ...seen } = mirror.heard[2]!;
+  await mirror.until(() => mirror.reported.length === 3);
+  const { lostAt: since, ...seen } = mirror.reported[2]!;
   assert.ok(since && dataRecord.safeParse({ epoch: 1, generation: 1, current: {}, since }).success, since);
   assert.deepEqual(seen, { volume: "vol1", state: "up-to-date", together: [], held: 1 });
 });
 
 Deno.test("replica: a command resumes writes only for the replica loss that it names", async () => {
-  await using mirror = await Played.start();
+  await using mirror = await FakeMirror.start();
   await mirror.see({ together: [], frozen: true });
-  await mirror.until(() => mirror.heard.at(-1)?.held === 1);
+  await mirror.until(() => mirror.reported.at(-1)?.held === 1);
   await mirror.ask("later");
-  await mirror.until(() => mirror.heard.at(-1)?.held === 2);
+  await mirror.until(() => mirror.reported.at(-1)?.held === 2);
   await mirror.runner.resumeWrites(1, mirror.signal);
   assert.ok(!mirror.calls.includes("resumeWrites"));
   // The handler exits without having seen the answer, so the agent resumes the mirror directly.
@@ -140,27 +140,27 @@ Deno.test("replica: a command resumes writes only for the replica loss that it n
   await Deno.remove(join(mirror.directory, "asked.later"));
   await resumed;
   assert.deepEqual(mirror.calls, ["bringUp", "resumeWrites"]);
-  assert.equal(mirror.heard.at(-1)?.held, undefined);
+  assert.equal(mirror.reported.at(-1)?.held, undefined);
 });
 
 Deno.test("replica: a replica that could not be marked as outdated is reported to the engine again", async () => {
-  await using mirror = await Played.start();
+  await using mirror = await FakeMirror.start();
   const alone = { volume: "vol1", state: "up-to-date", together: [] } as const;
   await mirror.see({ together: [] });
-  await mirror.until(() => mirror.heard.length === 2);
+  await mirror.until(() => mirror.reported.length === 2);
   await mirror.runner.outdate(mirror.signal);
   await mirror.see({});
-  await mirror.until(() => mirror.heard.length === 3);
-  assert.deepEqual(mirror.heard[2], alone);
+  await mirror.until(() => mirror.reported.length === 3);
+  assert.deepEqual(mirror.reported[2], alone);
   mirror.outdated = { state: "outdated" };
   await mirror.runner.outdate(mirror.signal);
-  assert.deepEqual(mirror.heard.slice(3), [{ ...alone, state: "outdated" }]);
+  assert.deepEqual(mirror.reported.slice(3), [{ ...alone, state: "outdated" }]);
 });
 
 Deno.test("replica: no poll runs while writes are resumed, so a loss at that moment counts as a new one", async () => {
-  await using mirror = await Played.start();
+  await using mirror = await FakeMirror.start();
   await mirror.see({ together: [], frozen: true });
-  await mirror.until(() => mirror.heard.at(-1)?.held === 1);
+  await mirror.until(() => mirror.reported.at(-1)?.held === 1);
   let polls = 0;
   mirror.whileResuming = async () => {
     mirror.during = () => Promise.resolve(void polls++);
@@ -171,13 +171,13 @@ Deno.test("replica: no poll runs while writes are resumed, so a loss at that mom
   };
   await mirror.runner.resumeWrites(1, mirror.signal);
   assert.ok(polls > 0);
-  assert.equal(mirror.heard.at(-1)?.held, undefined);
+  assert.equal(mirror.reported.at(-1)?.held, undefined);
 });
 
 Deno.test("replica: the poll after a command finishes before another one begins", async () => {
-  await using mirror = await Played.start();
+  await using mirror = await FakeMirror.start();
   await mirror.see({ together: [], frozen: true });
-  await mirror.until(() => mirror.heard.at(-1)?.held === 1);
+  await mirror.until(() => mirror.reported.at(-1)?.held === 1);
   let activePolls = 0;
   mirror.whileResuming = () => mirror.see({});
   mirror.during = async () => {
@@ -190,8 +190,8 @@ Deno.test("replica: the poll after a command finishes before another one begins"
 
 Deno.test("replica: a failed first poll reports no unnamed replica, which other servers could not parse", async () => {
   let polls = 0;
-  await using mirror = await Played.start(() =>
+  await using mirror = await FakeMirror.start(() =>
     polls++ === 0 ? Promise.reject(new Error("too busy")) : Promise.resolve()
   );
-  assert.equal(mirror.heard[0].volume, "vol1");
+  assert.equal(mirror.reported[0].volume, "vol1");
 });

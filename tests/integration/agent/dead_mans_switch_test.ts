@@ -65,9 +65,9 @@ timerTest("self-fencing postpones the switch by one tolerated stall at a time, a
   // The last deadline that the switch was given has not passed yet.
   await sleep(600);
   assert.equal(os.hurried, 0);
-  const letGo = guard.hold();
+  const release = guard.hold();
   await eventually("it is told again and again", () => os.alive.length >= 3);
-  letGo();
+  release();
   assert.equal(os.hurried, 1, "should it fire now, the stop time runs already");
   const reported = os.alive.length;
   assert.deepEqual([...new Set(os.alive)], [90]);
@@ -78,7 +78,7 @@ timerTest("self-fencing postpones the switch by one tolerated stall at a time, a
 });
 
 /** A machine whose switches can be killed from outside. */
-class Deadly extends FakeOs {
+class KillableSwitchOs extends FakeOs {
   readonly ends: (() => void)[] = [];
 
   override async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
@@ -90,7 +90,7 @@ class Deadly extends FakeOs {
 }
 
 timerTest("a killed switch is re-armed while the lease lasts, and no longer", async () => {
-  const os = new Deadly();
+  const os = new KillableSwitchOs();
   const { lease, guard, contexts } = guarded(os);
   await guard.arm(signal);
   os.ends[0]!();
@@ -109,7 +109,7 @@ timerTest("a killed switch is re-armed while the lease lasts, and no longer", as
 });
 
 timerTest("a switch that has fired while the agent runs is not re-armed, although the lease lasts", async () => {
-  const os = new Deadly();
+  const os = new KillableSwitchOs();
   const { guard, contexts } = guarded(os);
   await guard.arm(signal);
   os.fire();
@@ -123,7 +123,7 @@ timerTest("a switch that has fired while the agent runs is not re-armed, althoug
 
 timerTest("a pause keeps the switch armed and informs it, and can't be resumed once the switch is due", async () => {
   const calls: string[] = [];
-  const os = new class extends Deadly {
+  const os = new class extends KillableSwitchOs {
     override async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
       const words = ["hurry", "fenced", "calm"].map((word) => [word, () => calls.push(word)]);
       return { ...await super.deadMansSwitch(plan), ...Object.fromEntries(words) };
@@ -132,11 +132,11 @@ timerTest("a pause keeps the switch armed and informs it, and can't be resumed o
   const { lease, guard, contexts } = guarded(os);
   await guard.arm(signal);
   lease.leftMs = -1_000;
-  const letGo = guard.hold();
+  const release = guard.hold();
   guard.fenced();
   os.ends[0]!();
   await sleep(1_000);
-  letGo();
+  release();
   lease.leftMs = 500;
   assert.equal(guard.resume(), true);
   assert.deepEqual([calls, os.alive.at(-1)], [["hurry", "fenced", "hurry", "fenced", "calm"], 590]);
@@ -147,28 +147,28 @@ timerTest("a pause keeps the switch armed and informs it, and can't be resumed o
 });
 
 /** A machine that temporarily can't start processes. */
-class Poor extends Deadly {
-  poor = false;
-  asked = 0;
+class ProcessLimitOs extends KillableSwitchOs {
+  atLimit = false;
+  attempts = 0;
 
   override deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
-    this.asked += 1;
-    return this.poor ? Promise.reject(new Error("no memory")) : super.deadMansSwitch(plan);
+    this.attempts += 1;
+    return this.atLimit ? Promise.reject(new Error("no memory")) : super.deadMansSwitch(plan);
   }
 }
 
 timerTest(
   "a killed switch that can't be restarted is reported once, and retried until it starts",
   async () => {
-    const os = new Poor();
+    const os = new ProcessLimitOs();
     const reported: JournalEvent[] = [];
     const { guard, contexts } = guarded(os, reported);
     await guard.arm(signal);
-    os.poor = true;
+    os.atLimit = true;
     os.ends[0]!();
-    await eventually("two more attempts", () => os.asked === 3);
+    await eventually("two more attempts", () => os.attempts === 3);
     assert.deepEqual(reported, [{ kind: "switch-lost", group: "g", message: "no memory" }]);
-    os.poor = false;
+    os.atLimit = false;
     await eventually("a new one", () => os.ends.length === 2);
     await eventually("it is reported", () => os.alive.length === 2);
     await guard.disarm();
@@ -177,16 +177,16 @@ timerTest(
 );
 
 timerTest("a group that is down needs no new switch", async () => {
-  const os = new Poor();
+  const os = new ProcessLimitOs();
   const { guard, contexts } = guarded(os);
   await guard.arm(signal);
-  os.poor = true;
+  os.atLimit = true;
   os.ends[0]!();
-  await eventually("an attempt", () => os.asked === 2);
+  await eventually("an attempt", () => os.attempts === 2);
   await guard.disarm();
-  os.poor = false;
+  os.atLimit = false;
   await sleep(300);
-  assert.equal(os.asked, 2);
+  assert.equal(os.attempts, 2);
   contexts.close();
 });
 
@@ -243,7 +243,7 @@ timerTest("a switch that is disarmed while it is being armed stays off", async (
 });
 
 /** A machine on which no switch can leave the cgroup of the agent. */
-class Closed extends FakeOs {
+class ConfinedOs extends FakeOs {
   override async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
     return { ...await super.deadMansSwitch(plan), tied: "it may not" };
   }
@@ -251,7 +251,7 @@ class Closed extends FakeOs {
 
 timerTest("a switch that would die with the agent's cgroup is reported once", async () => {
   const reported: JournalEvent[] = [];
-  const { guard, contexts } = guarded(new Closed(), reported);
+  const { guard, contexts } = guarded(new ConfinedOs(), reported);
   for (let time = 0; time < 2; time++) {
     await guard.arm(signal);
     await guard.disarm();
@@ -266,12 +266,12 @@ timerTest(
     const { os, lease, guard, contexts } = guarded(new FakeOs(), [], { ...TIMING, leaseMs: 8_000 });
     await guard.arm(signal);
     lease.leftMs = 0;
-    const letGo = guard.hold();
+    const release = guard.hold();
     guard.fenced();
     await sleep(1_000);
     assert.equal(os.alive.at(-1), 90, "until the freeze is confirmed");
     guard.paused();
-    letGo();
+    release();
     await sleep(3_000);
     lease.leftMs = 500;
     assert.deepEqual([guard.resume(), os.alive.slice(-2)], [true, [8_090, 590]]);

@@ -276,12 +276,12 @@ timerTest(
     let suspendedMs = 0;
     let hangs = false;
     let heartbeats = 0;
-    let letGo = () => {};
+    let release = () => {};
     const codes: string[] = [];
     const { engine, driver, done } = real({
       record: (reasons) => reasons.forEach(({ code }) => codes.push(code)),
       clock: { nowMs: () => performance.now(), suspendedMs: () => suspendedMs },
-      save: () => hangs ? new Promise((resolve) => letGo = resolve) : Promise.resolve(),
+      save: () => hangs ? new Promise((resolve) => release = resolve) : Promise.resolve(),
       send: () => heartbeats += 1,
     });
     driver.handle(tick);
@@ -301,7 +301,7 @@ timerTest(
     await eventually("down", () => codes.includes("emergency-stopped"));
     hangs = false;
     const stopped = driver.stop();
-    letGo();
+    release();
     await stopped;
   },
 );

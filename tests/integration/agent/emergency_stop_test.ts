@@ -24,7 +24,7 @@ import { contextsOn, eventually, type FakeOs, group, resource } from "../../unit
 /** Factors that scale the time budget for retries on an overloaded machine, where programs start that much later. */
 const FACTORS = [1, 4, 8] as const;
 /** If the machine stalled for this long, the attempt says nothing about self-fencing. */
-const LATE_MS = 100;
+const MAX_STALL_MS = 100;
 const TIMING = TIMING_PRESETS.standard;
 const VIP = "10.1.0.20";
 
@@ -51,7 +51,7 @@ async function withBench(work: (bench: Bench) => Promise<void>, extras: GroupOrd
     try {
       return await withTime({ ...TIMING, stopMs: TIMING.stopMs * factor }, work, extras);
     } catch (error) {
-      if (factor === FACTORS.at(-1) || watch.passedMs - watch.ownMs < LATE_MS) throw error;
+      if (factor === FACTORS.at(-1) || watch.passedMs - watch.ownMs < MAX_STALL_MS) throw error;
     }
   }
 }

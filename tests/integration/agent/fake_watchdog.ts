@@ -38,7 +38,7 @@ export class FakeWatchdog {
   }
 
   /** The calls of `wdctl`. */
-  async asked(): Promise<string[]> {
+  async wdctlCalls(): Promise<string[]> {
     return (await Deno.readTextFile(join(this.dir, "wdctl.log")).catch(() => "")).trim().split("\n").filter(Boolean);
   }
 

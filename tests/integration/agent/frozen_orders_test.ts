@@ -31,7 +31,7 @@ Deno.test("a thaw finds the switch disarmed, even if the freeze has not reached 
 });
 
 /** A watchdog that can be made to refuse groups, or to keep them waiting. */
-function moody() {
+function controllableWatchdog() {
   let answer = () => Promise.resolve();
   const watchdog = { hold: () => answer(), release: () => {} } as unknown as Watchdog;
   return { watchdog, is: (next: () => Promise<void>) => void (answer = next) };
@@ -39,7 +39,7 @@ function moody() {
 
 Deno.test("a switch that is armed without its watchdog is disarmed again, because the group stays frozen", async () => {
   const os = new FakeOs();
-  const { watchdog, is } = moody();
+  const { watchdog, is } = controllableWatchdog();
   await withOrders(
     recording([], ["app"]),
     async ({ order, orders, answers }) => {
@@ -57,7 +57,7 @@ Deno.test("a switch that is armed without its watchdog is disarmed again, becaus
 
 Deno.test("a stop that interrupts the arming of a switch proceeds under that switch", async () => {
   const os = new FakeOs();
-  const { watchdog, is } = moody();
+  const { watchdog, is } = controllableWatchdog();
   await withOrders(
     recording(os.calls, ["app"]),
     async ({ order, orders, answers }) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../core/base/fault.ts";
-import { down, recording, selfFencing, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { down, recording, selfFencing, unabortable, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { eventually, FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
@@ -43,10 +43,10 @@ timerTest(
 
 timerTest("self-fencing reports within its budget even if everything ignores its signal", async () => {
   for (const budgetMs of [200, 500]) {
-    const deaf = ["ip", "disk", "app"].map((name) =>
-      resource(name, { address: name === "ip", activate: stubborn(400), deactivate: stubborn(2 * budgetMs) })
+    const ignoringAbort = ["ip", "disk", "app"].map((name) =>
+      resource(name, { address: name === "ip", activate: unabortable(400), deactivate: unabortable(2 * budgetMs) })
     );
-    await withOrders(deaf, async ({ order, answers }) => {
+    await withOrders(ignoringAbort, async ({ order, answers }) => {
       void order(up("app"));
       await sleep(5);
       const startedMs = performance.now();
@@ -61,7 +61,7 @@ timerTest("self-fencing reports within its budget even if everything ignores its
 
 timerTest("an address that hangs does not keep the rest of a group alive", async () => {
   const calls: string[] = [];
-  const resources = [resource("ip", { address: true, deactivate: stubborn(500) }), ...recording(calls, ["app"])];
+  const resources = [resource("ip", { address: true, deactivate: unabortable(500) }), ...recording(calls, ["app"])];
   await withOrders(resources, async ({ order, answers }) => {
     await order(selfFencing(400));
     assert.deepEqual(calls, ["down app emergency-stop"]);
@@ -122,7 +122,7 @@ timerTest(
   async () => {
     let on = false;
     const late = resource("app", {
-      activate: stubborn(300, () => on = true),
+      activate: unabortable(300, () => on = true),
       deactivate: () => Promise.resolve(void (on = false)),
     });
     await withOrders([late], async ({ order, answers }) => {
@@ -138,7 +138,7 @@ timerTest(
 );
 
 timerTest("a resource does not count as stopped while its activation is still running", async () => {
-  const late = resource("app", { activate: stubborn(900) }, { activateTimeoutMs: 20, deactivateTimeoutMs: 100 });
+  const late = resource("app", { activate: unabortable(900) }, { activateTimeoutMs: 20, deactivateTimeoutMs: 100 });
   await withOrders([late], async ({ order, answers }) => {
     await order(up("app"));
     await order(down("app"));
@@ -156,7 +156,7 @@ timerTest(
     const os = new FakeOs();
     let hangs = true;
     const app = resource("app", {
-      deactivate: () => hangs ? stubborn(1_500)() : Promise.resolve(),
+      deactivate: () => hangs ? unabortable(1_500)() : Promise.resolve(),
       guard: () => Promise.resolve([["off"]]),
     });
     await withOrders([app], async ({ order, answers }) => {

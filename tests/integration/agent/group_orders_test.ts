@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { GroupOrder } from "../../../core/agent/groups/group_orders.ts";
 import { retryDelayMs } from "../../../core/cluster/groups/try_pause.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { down, recording, selfFencing, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { down, recording, selfFencing, unabortable, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
@@ -170,7 +170,7 @@ timerTest("two activations in a row never start two switches, however long one t
 timerTest(
   "a stop is announced to the history, except for resources that only a cloud API call takes away",
   async () => {
-    const hangs = { address: true, cloudOnly: true, deactivate: stubborn(600) };
+    const hangs = { address: true, cloudOnly: true, deactivate: unabortable(600) };
     const resources = [...recording([], ["app"]), resource("eip", hangs)];
     await withOrders(resources, async ({ order, changes }) => {
       await order(up("app"));

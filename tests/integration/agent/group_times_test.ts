@@ -158,12 +158,12 @@ timerTest("only a lease moves the deadline, and a confirmation replaces a switch
   await using bench = await armed({});
   const { guard, told: updates, lease, os } = bench;
   lease.leftMs = -1;
-  const letGo = guard.hold();
+  const release = guard.hold();
   await sleep(10_000);
   guard.updateLease();
   os.fire();
   await sleep(1);
-  letGo();
+  release();
   assert.deepEqual(updates, ["by 29510"]);
   lease.leftMs = 7_000;
   await guard.confirm(signal);

@@ -16,15 +16,19 @@ export function line(number: number): HistoryRecord {
 }
 
 /** The arguments of a test. */
-export interface Seen {
+export interface HistoryFixture {
   file: HistoryFile;
   problems: (HistoryTrouble["kind"] | null)[];
   aside: string[];
 }
 
 /** Runs `work` with a history in `dir`, and closes it. */
-export async function withFile(dir: string, more: Partial<HistoryFileParts>, work: (seen: Seen) => Promise<void>) {
-  const problems: Seen["problems"] = [];
+export async function withFile(
+  dir: string,
+  more: Partial<HistoryFileParts>,
+  work: (seen: HistoryFixture) => Promise<void>,
+) {
+  const problems: HistoryFixture["problems"] = [];
   const aside: string[] = [];
   const file = new HistoryFile({
     dir,

@@ -38,15 +38,18 @@ Deno.test("history file: the thread finds a group's changes in its own records a
     withFile(dir, {}, async ({ file }) => {
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
       file.add({ ...line(1), event: { type: "reason", reason: online } });
-      const asked = { group: "web", reference: "server1", query: { limit: 10 } };
-      await eventually("it is there", async () => (await file.changes({ ...asked, others: [] }, signal)).length === 1);
+      const request = { group: "web", reference: "server1", query: { limit: 10 } };
+      await eventually(
+        "it is there",
+        async () => (await file.changes({ ...request, others: [] }, signal)).length === 1,
+      );
       const later: HistoryRecord = {
         ...line(2),
         atMs: 9_000,
         event: { type: "reason", reason: { ...online, epoch: 4 } },
       };
       const changes = await file.changes(
-        { ...asked, others: [{ ...later, server: "server2", incarnation: "two" }] },
+        { ...request, others: [{ ...later, server: "server2", incarnation: "two" }] },
         signal,
       );
       assert.deepEqual(changes.map(({ to }) => to?.server), ["server1", "server2"]);
@@ -58,11 +61,11 @@ Deno.test("history file: the thread builds an outage report from records, even w
     withFile(dir, {}, async ({ file }) => {
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
       const records: HistoryRecord[] = [{ ...line(1), event: { type: "reason", reason: online } }];
-      const asked = { records, reference: "server1", wanted: { group: "web", nowMs: 1_000 } };
-      const { story, reference } = await file.findOutageReport(asked, signal);
+      const request = { records, reference: "server1", wanted: { group: "web", nowMs: 1_000 } };
+      const { story, reference } = await file.findOutageReport(request, signal);
       assert.deepEqual([story?.to, reference], [{ server: "server1", epoch: 3 }, "server1"]);
       file.end();
-      await assert.rejects(file.findOutageReport(asked, signal), /the history is closed/);
+      await assert.rejects(file.findOutageReport(request, signal), /the history is closed/);
     })
   ));
 

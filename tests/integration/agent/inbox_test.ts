@@ -21,7 +21,7 @@ const nameOf = (event: Event) =>
   event.type === "heartbeat"
     ? `${event.heartbeat.from} ${event.heartbeat.incarnation} ${event.heartbeat.sequence}`
     : event.type;
-const heard = (...args: Parameters<typeof heartbeatOf>): Event => ({
+const heartbeatEvent = (...args: Parameters<typeof heartbeatOf>): Event => ({
   type: "heartbeat",
   heartbeat: heartbeatOf(...args),
 });
@@ -33,23 +33,23 @@ function inbox(): { box: Inbox; taken: string[] } {
 
 Deno.test("inbox: only the latest waiting heartbeat of each incarnation is delivered, in the position of the first", async () => {
   const { box, taken } = inbox();
-  const life = (incarnation: string) => ({ incarnation });
-  box.put(heard("server2", 1, life("a")));
-  box.put(heard("server3", 7, life("b")));
-  box.put(heard("server2", 3, life("a")));
-  box.put(heard("server2", 2, life("a")));
-  box.put(heard("server2", 1, life("c")));
+  const ofIncarnation = (incarnation: string) => ({ incarnation });
+  box.put(heartbeatEvent("server2", 1, ofIncarnation("a")));
+  box.put(heartbeatEvent("server3", 7, ofIncarnation("b")));
+  box.put(heartbeatEvent("server2", 3, ofIncarnation("a")));
+  box.put(heartbeatEvent("server2", 2, ofIncarnation("a")));
+  box.put(heartbeatEvent("server2", 1, ofIncarnation("c")));
   assert.deepEqual(taken, []);
   await setImmediate();
   assert.deepEqual(taken, ["server2 a 3", "server3 b 7", "server2 c 1"]);
-  box.put(heard("server2", 4, life("a")));
+  box.put(heartbeatEvent("server2", 4, ofIncarnation("a")));
   await setImmediate();
   assert.deepEqual(taken.slice(3), ["server2 a 4"]);
 });
 
 Deno.test("inbox: another step takes the waiting events, results first, and they are not delivered again", async () => {
   const { box, taken } = inbox();
-  box.put(heard("server2", 1, { incarnation: "a" }));
+  box.put(heartbeatEvent("server2", 1, { incarnation: "a" }));
   box.put(ANSWER);
   assert.deepEqual(box.take().map(nameOf), ["swept", "server2 a 1"]);
   await setImmediate();
@@ -199,7 +199,7 @@ Deno.test("inbox: a heartbeat is flagged as unchanged if its state equals the la
     const signs = { server1: { incarnation: "x", sentMs: 1 } };
     const all = [{}, {}, { groups: other }, {}, {}, { signs }, { incarnation: "b" }];
     for (const [index, more] of all.entries()) {
-      box.put(heard("server2", index, { incarnation: "a", groups: same, ...more }));
+      box.put(heartbeatEvent("server2", index, { incarnation: "a", groups: same, ...more }));
       await setImmediate();
     }
     assert.deepEqual(flags.flatMap((flag, index) => flag ? [index] : []), decideMs === 0 ? [] : [1, 4]);

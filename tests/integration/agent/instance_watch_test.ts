@@ -11,15 +11,15 @@ Deno.test("instances: an unknown ID hides no other, a failure drops stale states
   const topology = vipTopology();
   await using bench = await createSandboxBench(topology);
   const [other, own] = topology.servers.map(({ instanceId }) => instanceId);
-  const heard: Record<string, LastHeard> = {
+  const lastContact: Record<string, LastHeard> = {
     server1: { incarnation: "a", instance: other, silentMs: 8 },
     forgotten: { incarnation: "b", instance: "i-00000000000000bad", silentMs: null },
     nameless: { incarnation: "c", instance: undefined, silentMs: null },
   };
   const events: Event[] = [];
-  const watch = new InstanceWatch([...Object.keys(heard), "unheard"], {
+  const watch = new InstanceWatch([...Object.keys(lastContact), "unheard"], {
     contexts: { of: () => bench.context({}), imds: bench.context({}).imds },
-    lastHeard: (server) => heard[server],
+    lastHeard: (server) => lastContact[server],
     isolated: () => false,
     handle: (event) => void events.push(event),
   }, { shortestMs: 10, longestMs: 3_600_000 });

@@ -23,7 +23,7 @@ const KEY = new TextEncoder().encode("k".repeat(64));
 
 interface End {
   wire: Interconnect;
-  heard: Heartbeat[];
+  received: Heartbeat[];
   troubles: JournalEvent[];
 }
 
@@ -35,7 +35,7 @@ async function open(
   key = KEY,
   more: Partial<InterconnectSettings> = {},
 ): Promise<End> {
-  const heard: Heartbeat[] = [];
+  const received: Heartbeat[] = [];
   const troubles: JournalEvent[] = [];
   const settings: InterconnectSettings = {
     cluster: "c",
@@ -43,16 +43,16 @@ async function open(
     keys: new KeyRing([key]),
     own,
     peers: new Map([[peer, theirs]]),
-    onHeartbeat: (heartbeat) => heard.push(heartbeat),
+    onHeartbeat: (heartbeat) => received.push(heartbeat),
     onUnclear: () => {},
     onTrouble: (journalEvent) => troubles.push(journalEvent),
     ...more,
   };
-  return { wire: await Interconnect.open(settings), heard, troubles };
+  return { wire: await Interconnect.open(settings), received, troubles };
 }
 
 /** Returns a packet with the header that another process of `from` would give it. */
-function headed(from: string, to: string, body: Uint8Array, key = KEY): Uint8Array {
+function packetFrom(from: string, to: string, body: Uint8Array, key = KEY): Uint8Array {
   return new PacketFilter("c", from, [to], new KeyRing([key])).wrap(to, body);
 }
 
@@ -87,11 +87,11 @@ Deno.test("every heartbeat goes over every path, both ways, and each path shows 
     assert.deepEqual(one.wire.paths().map(({ heardMs }) => heardMs), [null, null]);
     one.wire.send(heartbeatOf("server1", 1));
     two.wire.send(heartbeatOf("server2", 9));
-    await eventually("both copies", () => one.heard.length === 2 && two.heard.length === 2);
+    await eventually("both copies", () => one.received.length === 2 && two.received.length === 2);
     const heartbeatWithKeys = (from: string, sequence: number) =>
       heartbeatOf(from, sequence, { keys: new KeyRing([KEY]).ids });
-    assert.deepEqual(one.heard, [heartbeatWithKeys("server2", 9), heartbeatWithKeys("server2", 9)]);
-    assert.deepEqual(two.heard, [heartbeatWithKeys("server1", 1), heartbeatWithKeys("server1", 1)]);
+    assert.deepEqual(one.received, [heartbeatWithKeys("server2", 9), heartbeatWithKeys("server2", 9)]);
+    assert.deepEqual(two.received, [heartbeatWithKeys("server1", 1), heartbeatWithKeys("server1", 1)]);
     for (const { wire } of [one, two]) {
       assert.deepEqual(wire.paths().map(({ path }) => path), [0, 1]);
       for (const { heardMs } of wire.paths()) assert.ok(performance.now() - heardMs! < 2_000);
@@ -106,7 +106,7 @@ Deno.test("with one path cut heartbeats still arrive, and the status shows which
   try {
     for (let sequence = 1; sequence <= 3; sequence++) {
       one.wire.send(heartbeatOf("server1", sequence));
-      await eventually("a heartbeat", () => two.heard.length === sequence);
+      await eventually("a heartbeat", () => two.received.length === sequence);
     }
     assert.notEqual(two.wire.paths()[0]!.heardMs, null);
     assert.equal(two.wire.paths()[1]!.heardMs, null);
@@ -151,12 +151,12 @@ Deno.test("a flood of garbage is reported once for each kind and disrupts nothin
     const foreign = Array.from(
       { length: 50 },
       (_, index) =>
-        headed("server1", "server2", pack(otherKey, "c", "server2", heartbeatOf("server1", index)), otherKey),
+        packetFrom("server1", "server2", pack(otherKey, "c", "server2", heartbeatOf("server1", index)), otherKey),
     );
     await sendRaw(ports[2]!, [...garbage, ...foreign]);
     await eventually("both kinds of trouble", () => two.troubles.length >= 2);
     one.wire.send(heartbeatOf("server1", 1));
-    await eventually("the heartbeat", () => two.heard.length === 2);
+    await eventually("the heartbeat", () => two.received.length === 2);
     assert.deepEqual(two.troubles, [refused({ kind: "other-version" }), refused({ kind: "no-key" })]);
   }));
 
@@ -164,35 +164,35 @@ Deno.test("replayed heartbeats are dropped silently", () =>
   pair(async (one, two, ports) => {
     // Both prove that they are alive.
     const recorded: Uint8Array[] = [];
-    const ear = createSocket("udp4");
-    await new Promise<void>((resolve) => ear.bind(0, "127.0.0.1", () => resolve()));
-    ear.on("message", (packet: Uint8Array) => recorded.push(packet));
-    const spy = await open("server1", [at(0)], "server2", [at(ports[2]!), at(ear.address().port)]);
+    const recorder = createSocket("udp4");
+    await new Promise<void>((resolve) => recorder.bind(0, "127.0.0.1", () => resolve()));
+    recorder.on("message", (packet: Uint8Array) => recorded.push(packet));
+    const spy = await open("server1", [at(0)], "server2", [at(ports[2]!), at(recorder.address().port)]);
     try {
       two.wire.send(heartbeatOf("server2", 5));
       const acks = { server2: { incarnation: "server2-1", sentMs: 5, taken: true } };
       for (let sequence = 1; sequence <= 20; sequence++) spy.wire.send(heartbeatOf("server1", sequence, { acks }));
-      await eventually("the heartbeats", () => recorded.length === 20 && two.heard.length >= 20);
-      const before = two.heard.length;
+      await eventually("the heartbeats", () => recorded.length === 20 && two.received.length >= 20);
+      const before = two.received.length;
       for (let times = 0; times < 100; times++) await sendRaw(ports[2]!, recorded);
       spy.wire.send(heartbeatOf("server1", 21, { acks }));
-      await eventually("the next heartbeat", () => two.heard.at(-1)?.sequence === 21);
-      assert.equal(two.heard.length, before + 1);
+      await eventually("the next heartbeat", () => two.received.at(-1)?.sequence === 21);
+      assert.equal(two.received.length, before + 1);
       assert.deepEqual([two.troubles, one.troubles], [[], []]);
     } finally {
       await spy.wire.close();
-      await new Promise<void>((resolve) => ear.close(() => resolve()));
+      await new Promise<void>((resolve) => recorder.close(() => resolve()));
     }
   }));
 
 Deno.test("a server that is not in cluster.yaml is ignored, whatever key it has", () =>
   pair(async (_one, two, ports) => {
     await sendRaw(ports[2]!, [
-      headed("server7", "server2", pack(KEY, "c", "server2", heartbeatOf("server7"))),
+      packetFrom("server7", "server2", pack(KEY, "c", "server2", heartbeatOf("server7"))),
     ]);
     await eventually("trouble", () => two.troubles.length === 1);
     assert.deepEqual(two.troubles, [refused({ kind: "no-peer", peer: "server7" })]);
-    assert.deepEqual(two.heard, []);
+    assert.deepEqual(two.received, []);
   }));
 
 Deno.test("a heartbeat that acknowledges an unsent one is left to the engine to reject, and does not prove its sender alive", () =>
@@ -201,11 +201,11 @@ Deno.test("a heartbeat that acknowledges an unsent one is left to the engine to 
     two.wire.send(heartbeatOf("server2", 5));
     const ack = (sentMs: number, incarnation = "server2-1") => ({ server2: { incarnation, sentMs, taken: true } });
     one.wire.send(heartbeatOf("server1", 1, { acks: ack(5.001) }));
-    await eventually("the heartbeat", () => two.heard.length > 0);
+    await eventually("the heartbeat", () => two.received.length > 0);
     assert.equal(heardMs(), null);
     // Nothing is known here about an earlier incarnation.
     one.wire.send(heartbeatOf("server1", 2, { acks: ack(1e9, "server2-0") }));
-    await eventually("the next heartbeat", () => two.heard.at(-1)?.sequence === 2);
+    await eventually("the next heartbeat", () => two.received.at(-1)?.sequence === 2);
     assert.notEqual(heardMs(), null);
   }));
 
@@ -224,10 +224,10 @@ Deno.test("a heartbeat that is not acknowledged is sent again within its interva
   try {
     one.wire.send(heartbeatOf("server1", 1, { sentMs: 100 }));
     two.wire.send(heartbeatOf("server2", 1, { sentMs: 7, acks: ack("server1", 100) }));
-    await eventually("the acknowledgement", () => one.heard.length === 1 && packets === 1);
+    await eventually("the acknowledgement", () => one.received.length === 1 && packets === 1);
     one.wire.send(heartbeatOf("server1", 2, { sentMs: 1_000, acks: ack("server2", 7) }));
     await eventually("its copies", () => packets === 1 + MAX_TRANSMISSIONS);
-    assert.deepEqual(two.heard.map(({ sequence }) => sequence), [1, 2], "a copy is no news");
+    assert.deepEqual(two.received.map(({ sequence }) => sequence), [1, 2], "a copy is no news");
 
     overloaded = true;
     one.wire.send(heartbeatOf("server1", 3, { sentMs: 1_200, acks: ack("server2", 7) }));
@@ -254,11 +254,11 @@ Deno.test("an isolated server sends nothing, receives nothing and answers no RPC
     two.wire.send(heartbeatOf("server2", 1));
     await wording(t, await rejectionOf(ask(one, "server2")));
     await assert.rejects(ask(two, "server1"));
-    assert.deepEqual([one.heard.length, two.heard.length], [0, 0]);
+    assert.deepEqual([one.received.length, two.received.length], [0, 0]);
     isolated = false;
     one.wire.send(heartbeatOf("server1", 2));
     two.wire.send(heartbeatOf("server2", 2));
-    await eventually("both are heard", () => one.heard.length === 1 && two.heard.length === 1);
+    await eventually("both are heard", () => one.received.length === 1 && two.received.length === 1);
     const answered = await two.wire.ask("server1", question, "hello", AbortSignal.timeout(60_000));
     assert.equal(answered, "hello");
   } finally {
@@ -288,7 +288,7 @@ Deno.test("an oversized heartbeat is not sent, and is reported once however its 
       one.wire.send(heartbeatOf("server1", 1, { incarnation: "x".repeat(300_000 + more) }));
     }
     one.wire.send(heartbeatOf("server1", 2));
-    await eventually("the small one", () => two.heard.length === 2);
+    await eventually("the small one", () => two.received.length === 2);
     assert.deepEqual(one.troubles, [{ kind: "heartbeat-too-large", maxBytes: 60_000, times: 1 }]);
   }));
 
@@ -330,7 +330,7 @@ Deno.test("a path uses a socket of its own address family", async () => {
   const two = await open("server2", [at(b)], "server1", [at(a)]);
   try {
     one.wire.send(heartbeatOf("server1"));
-    await eventually("the heartbeat", () => two.heard.length === 1);
+    await eventually("the heartbeat", () => two.received.length === 1);
     assert.deepEqual(one.troubles, []);
   } finally {
     await one.wire.close();
@@ -348,27 +348,31 @@ Deno.test("a large state is omitted for a server that has it, and sent again aft
   let sequence = 0;
   const send = () =>
     one.wire.send(heartbeatOf("server1", ++sequence, { sentMs: sequence * intervalMs, groups, acks: ackOf(one) }));
-  const ackOf = ({ heard }: End) =>
+  const ackOf = ({ received }: End) =>
     Object.fromEntries(
-      heard.slice(-1).map((
+      received.slice(-1).map((
         { from, incarnation, sentMs, acks },
       ) => [from, { incarnation, sentMs, taken: Object.keys(acks).length > 0 }]),
     );
   const exchange = async () => {
     send();
-    await eventually("server2 hears it", () => two.heard.at(-1)?.sequence === sequence);
+    await eventually("server2 hears it", () => two.received.at(-1)?.sequence === sequence);
     two.wire.send(heartbeatOf("server2", sequence, { sentMs: sequence, acks: ackOf(two) }));
-    await eventually("server1 hears the answer", () => one.heard.at(-1)?.sequence === sequence);
+    await eventually("server1 hears the answer", () => one.received.at(-1)?.sequence === sequence);
   };
   try {
     for (let round = 0; round < 5; round++) await exchange();
-    assert.deepEqual(two.heard.at(-1)!.groups, groups);
+    assert.deepEqual(two.received.at(-1)!.groups, groups);
     await two.wire.close();
     two = await open("server2", [b], "server1", [a]);
     // Two of these have only the digest. Then the last acknowledgement is too old.
     for (let round = 0; round < 3; round++) send();
-    await eventually("the new server2 hears the last one", () => two.heard.at(-1)?.sequence === sequence);
-    assert.deepEqual([two.heard.map((heard) => heard.sequence), two.heard[0]!.groups, two.troubles], [[8], groups, []]);
+    await eventually("the new server2 hears the last one", () => two.received.at(-1)?.sequence === sequence);
+    assert.deepEqual([two.received.map((received) => received.sequence), two.received[0]!.groups, two.troubles], [
+      [8],
+      groups,
+      [],
+    ]);
   } finally {
     await one.wire.close();
     await two.wire.close();

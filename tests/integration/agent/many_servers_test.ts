@@ -194,7 +194,7 @@ Deno.test("32 servers: heartbeats that all arrive at once are all received", asy
   const heartbeats = runWhole().latest;
   const ports = freePorts(MAX_SERVERS);
   const at = (index: number) => [{ host: "127.0.0.1", port: ports[index]! }];
-  const heard = new Map(SERVERS.map((server) => [server, new Set<string>()]));
+  const received = new Map(SERVERS.map((server) => [server, new Set<string>()]));
   const troubles: JournalEvent[] = [];
   const wires: Interconnect[] = [];
   try {
@@ -206,7 +206,7 @@ Deno.test("32 servers: heartbeats that all arrive at once are all received", asy
           keys: new KeyRing([KEY]),
           own: at(index),
           peers: new Map(SERVERS.flatMap((name, other) => name === me ? [] : [[name, at(other)]])),
-          onHeartbeat: ({ from }) => void heard.get(me)!.add(from),
+          onHeartbeat: ({ from }) => void received.get(me)!.add(from),
           onUnclear: () => {},
           onTrouble: (journalEvent) => void troubles.push(journalEvent),
         }),
@@ -214,7 +214,7 @@ Deno.test("32 servers: heartbeats that all arrive at once are all received", asy
     }
     // Send synchronously, so that no server reads before the last has sent.
     for (const [index, wire] of wires.entries()) wire.send(heartbeats.get(SERVERS[index]!)!);
-    await eventually("all are heard", () => [...heard.values()].every(({ size }) => size === MAX_SERVERS - 1));
+    await eventually("all are heard", () => [...received.values()].every(({ size }) => size === MAX_SERVERS - 1));
     assert.deepEqual(troubles, []);
   } finally {
     for (const wire of wires) await wire.close();

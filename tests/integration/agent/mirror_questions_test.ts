@@ -40,12 +40,12 @@ async function firstQuestion(questions: ResumeRequests): Promise<string> {
 Deno.test("mirror: the handler approves only after the agent has", async () => {
   await withDirectory(async (directory, questions) => {
     await questions.open();
-    const asked = ask(directory, 60);
+    const exitStatus = ask(directory, 60);
     const id = await firstQuestion(questions);
-    const early = await Promise.race([asked, new Promise((resolve) => setTimeout(() => resolve("waits"), 300))]);
+    const early = await Promise.race([exitStatus, new Promise((resolve) => setTimeout(() => resolve("waits"), 300))]);
     assert.equal(early, "waits");
     await questions.allow([id], 30_000, signal);
-    assert.equal(await asked, 4);
+    assert.equal(await exitStatus, 4);
     const left = Array.from(Deno.readDirSync(directory), ({ name }) => name).sort();
     assert.deepEqual(left, ["agent", "handler"]);
   });
@@ -156,8 +156,8 @@ Deno.test("mirror: the handler works without access to other processes or a rand
     const withoutProc = HANDLER.replace(/\/proc\/(?!uptime)/g, `${directory}/denied/`);
     await Deno.writeTextFile(join(directory, "handler"), withoutProc);
     await questions.open();
-    const asked = ask(directory, 60);
+    const exitStatus = ask(directory, 60);
     await questions.allow([await firstQuestion(questions)], 30_000, signal);
-    assert.equal(await asked, 4);
+    assert.equal(await exitStatus, 4);
   });
 });

@@ -55,9 +55,9 @@ timerTest("checks never overlap, and do not pile up behind a slow one", async ()
 timerTest(
   "a check without an answer in time is unknown with code 6, whether it honours its signal or not",
   async () => {
-    const honest = ({ signal }: { signal: AbortSignal }) =>
+    const honoursSignal = ({ signal }: { signal: AbortSignal }) =>
       new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
-    for (const check of [honest, () => new Promise<never>(() => {})]) {
+    for (const check of [honoursSignal, () => new Promise<never>(() => {})]) {
       const [verdict] = await verdictsOf(monitor(check, { timeoutMs: 20 }), 1);
       assert.equal(verdict!.status, "unknown");
       assert.equal(verdict!.code, 6);
@@ -268,15 +268,15 @@ timerTest(
 
 timerTest("an event brings forward the checks up to the first error, and no later one", async () => {
   const [contexts, statuses] = [contextsOn(new FakeOs()), []];
-  let isWell = true;
-  const config = monitor(() => Promise.resolve(isWell ? normal("well") : { status: "error", message: "gone" }), {
+  let isHealthy = true;
+  const config = monitor(() => Promise.resolve(isHealthy ? normal("well") : { status: "error", message: "gone" }), {
     intervalMs: 60_000,
     retries: 1,
     followsEvents: true,
   });
   const ended = Promise.withResolvers();
   config.plugin.events = async function* () {
-    for (isWell of [true, false, false]) {
+    for (isHealthy of [true, false, false]) {
       await sleep(10);
       yield;
     }

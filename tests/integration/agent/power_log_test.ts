@@ -57,17 +57,17 @@ Deno.test("power log: a watcher is notified when actions expire", async () => {
     await log.recordAction("reboot");
     await log.recordAction("reboot");
     nowMs += POWER_WINDOW_MS - 1_000;
-    const heard: number[] = [];
+    const notified: number[] = [];
     const stop = new AbortController();
-    const watching = log.watch((count) => heard.push(count), stop.signal);
+    const watching = log.watch((count) => notified.push(count), stop.signal);
     nowMs += 2_000;
     await watching;
-    assert.deepEqual(heard, [0]);
+    assert.deepEqual(notified, [0]);
     await log.recordAction("reboot");
-    const aborted = log.watch((count) => heard.push(count), stop.signal);
+    const aborted = log.watch((count) => notified.push(count), stop.signal);
     stop.abort();
     await aborted;
-    assert.deepEqual(heard, [0]);
+    assert.deepEqual(notified, [0]);
   });
 });
 
@@ -89,9 +89,9 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
       `shutdown ${clause(asked("emergency-stop"))} with 0 noted`,
       `reboot ${clause(asked("monitor"))} with 1 noted`,
     ]);
-    const sick = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
+    const hangingLog = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
     const watch = new Stopwatch();
-    await new PowerActions({ os }, sick, () => [350]).execute({
+    await new PowerActions({ os }, hangingLog, () => [350]).execute({
       do: "power",
       action: "reboot",
       reason: asked("sick"),

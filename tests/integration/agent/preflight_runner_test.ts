@@ -65,8 +65,8 @@ Deno.test("an operator's preflight of all servers through one agent shows what w
     const one = await startAgent(dir, "server1", yaml);
     const two = await startAgent(dir, "server2", yaml);
     try {
-      const heard = (agent: Agent) => agent.view().paths.every(({ silentMs }) => silentMs !== null);
-      await eventually("both hear each other", () => heard(one.agent) && heard(two.agent));
+      const isConnected = (agent: Agent) => agent.view().paths.every(({ silentMs }) => silentMs !== null);
+      await eventually("both hear each other", () => isConnected(one.agent) && isConnected(two.agent));
       await Deno.remove(join(two.home, "services", "db"));
 
       const found = await one.agent.api.preflight(true);
@@ -167,8 +167,8 @@ Deno.test("a peer's malformed response is rejected, and overlong text is truncat
   assert.equal(reply.report?.findings.length, 300);
   assert.equal(reply.report?.findings[0]?.message.length, 600);
   assert.ok(Math.abs(reply.offsetMs) < 1_000);
-  for (const strange of [null, {}, { wallMs: "now" }, { wallMs: 1, state: { version: 1 } }]) {
-    assert.equal(preflightRpc.answered.safeParse(strange).success, false);
+  for (const malformed of [null, {}, { wallMs: "now" }, { wallMs: 1, state: { version: 1 } }]) {
+    assert.equal(preflightRpc.answered.safeParse(malformed).success, false);
   }
   assert.equal(await queryPreflight(() => Promise.reject(new Error("no"))), "no");
 });

@@ -60,9 +60,9 @@ Deno.test("the preview's second file may lack a vote, so it is not trusted, even
     await put(dir, LATEST, previewText(3).replace('"epoch":3', '"epoch":4'));
     await put(dir, BEFORE, previewText(2));
     assert.match((await storedState(dir, OWNER)).damage.join(), /state\.json is corrupt/);
-    for (const complaint of ["state-unreadable", "state-missing"]) {
+    for (const expectedKind of ["state-unreadable", "state-missing"]) {
       const { state, remembers, warnings } = await recall(dir);
-      assert.deepEqual([state, remembers, warnings.map(({ kind }) => kind)], [translated(2), false, [complaint]]);
+      assert.deepEqual([state, remembers, warnings.map(({ kind }) => kind)], [translated(2), false, [expectedKind]]);
     }
   }));
 

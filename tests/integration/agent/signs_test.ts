@@ -28,28 +28,28 @@ const wording = wordingOf(import.meta);
 const KEY = new TextEncoder().encode("k".repeat(64));
 const OTHER = new TextEncoder().encode("x".repeat(64));
 /** The largest packet that a low-MTU path delivers, in bytes. */
-const NARROW = 548;
+const MAX_PACKET_BYTES = 548;
 const REASON = Array.from({ length: 60 }, (_, n) => `reason ${n * 7919}`).join(" ");
 
 interface End {
   wire: Interconnect;
-  heard: Heartbeat[];
+  received: Heartbeat[];
   unclear: UnclearEvent[];
 }
 
 async function open(me: string, own: Endpoint, peer: string, theirs: Endpoint, key = KEY): Promise<End> {
-  const [heard, unclear]: [Heartbeat[], UnclearEvent[]] = [[], []];
+  const [received, unclear]: [Heartbeat[], UnclearEvent[]] = [[], []];
   const wire = await Interconnect.open({
     cluster: "c",
     me,
     keys: new KeyRing([key]),
     own: [own],
     peers: new Map([[peer, [theirs]]]),
-    onHeartbeat: (heartbeat) => heard.push(heartbeat),
+    onHeartbeat: (heartbeat) => received.push(heartbeat),
     onUnclear: (event) => unclear.push(event),
     onTrouble: () => {},
   });
-  return { wire, heard, unclear };
+  return { wire, received, unclear };
 }
 
 /** Returns a heartbeat that is too large for a low-MTU path. */
@@ -95,24 +95,24 @@ Deno.test("different keys: each server reports that the other is present but unr
     assert.deepEqual([one.unclear[0]!.server, one.unclear[0]!.cause], ["server2", "key"]);
     assert.match(two.unclear[0]!.message, /127\.0\.0\.1 .*\bkey\b/);
     assert.equal(one.unclear[0]!.echo, undefined, "that is no proof, whichever server it is");
-    assert.deepEqual([...one.heard, ...two.heard], []);
+    assert.deepEqual([...one.received, ...two.received], []);
   });
 });
 
 Deno.test("a heartbeat-like packet from outside the configured servers marks no server as present", async () => {
   const [port] = freePorts(1) as [number];
   const one = await open("server1", { host: "127.0.0.1", port }, "server2", { host: "127.0.0.2", port });
-  const stranger = createSocket("udp4");
+  const outsider = createSocket("udp4");
   await closing([one.wire], async () => {
-    await new Promise<void>((resolve) => stranger.bind(0, "127.0.0.3", () => resolve()));
+    await new Promise<void>((resolve) => outsider.bind(0, "127.0.0.3", () => resolve()));
     const packet = new TextEncoder().encode(`BTN2${"x".repeat(100)}`);
-    for (let times = 0; times < 20; times++) stranger.send(packet, port, "127.0.0.1");
-    stranger.close();
+    for (let times = 0; times < 20; times++) outsider.send(packet, port, "127.0.0.1");
+    outsider.close();
     const two = await open("server2", { host: "127.0.0.2", port }, "server1", { host: "127.0.0.1", port });
     await closing([two.wire], () =>
       eventually("what is good arrives after it", () => {
         two.wire.send(heartbeatOf("server2", 1));
-        return one.heard.length > 0;
+        return one.received.length > 0;
       }));
     assert.deepEqual(one.unclear, []);
   });
@@ -138,14 +138,17 @@ Deno.test("a second machine with a server's name is reported with its address, a
     assert.deepEqual([onDuplicate!.server, onDuplicate!.cause], ["server2", "name"]);
     await wording(t, masked(onDuplicate!.message));
     assert.deepEqual(onDuplicate!.echo, { incarnation: "the second", sentMs: 7 }, "it repeats what was sent: a proof");
-    assert.ok(two.heard.every(({ incarnation }) => incarnation === "server1-1"), "nothing of the second is taken in");
+    assert.ok(
+      two.received.every(({ incarnation }) => incarnation === "server1-1"),
+      "nothing of the second is taken in",
+    );
     assert.deepEqual(one.unclear, []);
   });
 });
 
 Deno.test("a path that drops large packets: signs pass and are verified, and stop once heartbeats pass again", async () => {
   const [a, b] = freePorts(2).map((port) => ({ host: "127.0.0.1", port })) as [Endpoint, Endpoint];
-  let most = NARROW;
+  let most = MAX_PACKET_BYTES;
   const path = await narrowPath(a, b, () => most);
   const one = await open("server1", a, "server2", path.two);
   const two = await open("server2", b, "server1", path.one);
@@ -157,7 +160,7 @@ Deno.test("a path that drops large packets: signs pass and are verified, and sto
       two.wire.send(large("server2", sequence));
       return [one, two].every(({ unclear }) => unclear.some(({ echo }) => echo));
     });
-    assert.deepEqual([...one.heard, ...two.heard], [], "no heartbeat has passed");
+    assert.deepEqual([...one.received, ...two.received], [], "no heartbeat has passed");
     const proof = one.unclear.findLast(({ echo }) => echo)!;
     assert.deepEqual([proof.server, proof.cause, proof.echo!.incarnation], ["server2", "size", "server1-1"]);
     assert.ok(proof.echo!.sentMs <= sequence);
@@ -171,14 +174,14 @@ Deno.test("a path that drops large packets: signs pass and are verified, and sto
     await eventually("heartbeats pass again", () => {
       one.wire.send(large("server1", ++sequence, ack("server2")));
       two.wire.send(large("server2", sequence, ack("server1")));
-      return one.heard.length > 10 && two.heard.length > 10;
+      return one.received.length > 10 && two.received.length > 10;
     });
     const before = one.unclear.length + two.unclear.length;
     for (let more = 0; more < 20; more++) {
-      const heard = two.heard.length;
+      const receivedBefore = two.received.length;
       one.wire.send(large("server1", ++sequence, ack("server2")));
       two.wire.send(large("server2", sequence, ack("server1")));
-      await eventually("the next one", () => two.heard.length > heard);
+      await eventually("the next one", () => two.received.length > receivedBefore);
     }
     assert.ok(one.unclear.length + two.unclear.length - before <= 1, "who is acknowledged sends no signs");
   });
@@ -197,10 +200,10 @@ Deno.test("a server that starts after its peer receives the peer's heartbeats, a
     const two = await open("server2", b, "server1", a);
     await closing([two.wire], async () => {
       for (let more = 0; more < 10; more++) {
-        const before = two.heard.length;
+        const before = two.received.length;
         await eventually("one more is heard", () => {
-          if (two.heard.length === before) one.wire.send(large("server1", ++sequence));
-          return two.heard.length > before;
+          if (two.received.length === before) one.wire.send(large("server1", ++sequence));
+          return two.received.length > before;
         });
       }
       assert.deepEqual(two.unclear, []);
@@ -220,7 +223,7 @@ Deno.test("a sign is small, and valid only for one server of one cluster with on
     bytes: 900,
   };
   const packet = packBeacon(KEY, sign);
-  assert.ok(isBeacon(packet) && packet.length < NARROW - 100);
+  assert.ok(isBeacon(packet) && packet.length < MAX_PACKET_BYTES - 100);
   assert.deepEqual(unpackBeacon(KEY, "c", "server2", packet), sign);
   assert.equal(unpackBeacon(OTHER, "c", "server2", packet), undefined);
   assert.equal(unpackBeacon(KEY, "d", "server2", packet), undefined);

@@ -36,12 +36,12 @@ Deno.test("the state of another version is refused with both versions, and nothi
       await wording(t, masked(error.message));
       assert.deepEqual(contentOf(dir), before);
     };
-    const anew = async () => {
+    const reset = async () => {
       for (const name of Object.keys(contentOf(dir))) await Deno.remove(join(dir, name));
       await saveThree(dir);
     };
     for (const path of [first, second]) {
-      await anew();
+      await reset();
       const text = await Deno.readTextFile(path);
       await Deno.writeTextFile(path, text.replace('"format":1', '"format":99,"baton":"9.1.0"'));
       // Tear the other file, which would normally get it set aside.
@@ -50,15 +50,15 @@ Deno.test("the state of another version is refused with both versions, and nothi
         /Baton 9\.1\.0.* 99\b/,
       );
     }
-    await anew();
+    await reset();
     await rewrite(second, (state) => state.pins = { g: { server1: { number: 1, boot: "b", until: 7 } } });
     await refused(
       /"pins\.g\.server1\.until"/,
     );
-    await anew();
+    await reset();
     await rewrite(second, (state) => state.intents = { g: { version: 3, run: true, by: "Zoë", until: { ms: 7 } } });
     await refused(/`intents\.g\.until`/);
-    await anew();
+    await reset();
     await rewrite(first, (state) => state.voteRecords = []);
     await refused(/voteRecords/);
   }));

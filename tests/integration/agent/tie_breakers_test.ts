@@ -21,21 +21,21 @@ interface Asked {
 
 async function ask(
   tieBreakers: QuorumConfig[],
-  work: (asked: Asked) => Promise<void>,
+  work: (runner: Asked) => Promise<void>,
   tieBreaker: "any" | "all" = "any",
 ) {
   const contexts = contextsOn(new FakeOs());
   const answers: Answer[] = [];
   const notes: Reason[] = [];
-  const asked = new TieBreakers({ quorum: tieBreakers, tieBreaker }, contexts, {
+  const runner = new TieBreakers({ quorum: tieBreakers, tieBreaker }, contexts, {
     answer: (startedMs, reached, message) => void answers.push({ startedMs, reached, message }),
     record: (reasons) => void notes.push(...reasons),
   });
-  asked.start();
+  runner.start();
   try {
-    await work({ answers, states: asked.states, notes });
+    await work({ answers, states: runner.states, notes });
   } finally {
-    await asked.close();
+    await runner.close();
     contexts.close();
   }
   const count = answers.length;
@@ -89,11 +89,11 @@ timerTest(
     const clock = new SystemClock(() => performance.now() + 1_000_000 - backMs, { nowMs: () => NaN, noiseMs: 0 });
     const contexts = contextsOn(new FakeOs());
     const agesMs: number[] = [];
-    const asked = new TieBreakers({ quorum: [tieBreaker("nat", reached)], tieBreaker: "any" }, contexts, {
+    const runner = new TieBreakers({ quorum: [tieBreaker("nat", reached)], tieBreaker: "any" }, contexts, {
       answer: (startedMs) => void agesMs.push(clock.nowMs() - startedMs),
       record: () => {},
     }, () => clock.nowMs());
-    asked.start();
+    runner.start();
     try {
       await eventually("answers", () => agesMs.length >= 2);
       backMs = 60_000;
@@ -101,7 +101,7 @@ timerTest(
       await eventually("more answers", () => agesMs.length >= count + 3);
       assert.ok(agesMs.every((ms) => ms >= 0 && ms < 10_000), `ages in ms: ${agesMs.join(", ")}`);
     } finally {
-      await asked.close();
+      await runner.close();
       contexts.close();
     }
   },
@@ -213,24 +213,24 @@ timerTest("new tie-breakers are probed alongside the current ones until they res
   const contexts = contextsOn(new FakeOs());
   const seen: string[] = [];
   const named = (message: string) => () => Promise.resolve(normal(message));
-  const asked = new TieBreakers({ quorum: [tieBreaker("old", named("old"))], tieBreaker: "any" }, contexts, {
+  const runner = new TieBreakers({ quorum: [tieBreaker("old", named("old"))], tieBreaker: "any" }, contexts, {
     answer: (_startedMs, _reached, message) => void seen.push(message),
     record: () => {},
   });
-  asked.start();
+  runner.start();
   try {
     await eventually("the first answers", () => seen.length >= 2);
     const next = { quorum: [tieBreaker("new", named("new"))], tieBreaker: "any" as const };
-    const others = await asked.stage(next, new AbortController().signal);
+    const others = await runner.stage(next, new AbortController().signal);
     assert.ok(seen.every((message) => /old/.test(message)), seen.join());
     others.commit();
     assert.match(seen.at(-1)!, /new/);
-    assert.deepEqual(asked.states.map(({ name }) => name), ["new"]);
+    assert.deepEqual(runner.states.map(({ name }) => name), ["new"]);
     const count = seen.length;
     await eventually("more answers", () => seen.length >= count + 3);
     assert.ok(seen.slice(count).every((message) => /new/.test(message)), seen.join());
   } finally {
-    await asked.close();
+    await runner.close();
     contexts.close();
   }
 });
@@ -238,23 +238,23 @@ timerTest("new tie-breakers are probed alongside the current ones until they res
 timerTest("new tie-breakers that don't respond replace nothing, and the reason is reported", async () => {
   const contexts = contextsOn(new FakeOs());
   const seen: boolean[] = [];
-  const asked = new TieBreakers({ quorum: [tieBreaker("old", reached)], tieBreaker: "any" }, contexts, {
+  const runner = new TieBreakers({ quorum: [tieBreaker("old", reached)], tieBreaker: "any" }, contexts, {
     answer: (_startedMs, reached) => void seen.push(reached),
     record: () => {},
   });
-  asked.start();
+  runner.start();
   try {
     const next = { quorum: [tieBreaker("new", silent)], tieBreaker: "any" as const };
     await assert.rejects(
-      asked.stage(next, new AbortController().signal, 100),
+      runner.stage(next, new AbortController().signal, 100),
       /server1 .*new tie-breakers \(.*is silent.*\)/,
     );
     const count = seen.length;
     await eventually("the old one is still asked", () => seen.length >= count + 2);
     assert.ok(seen.every((one) => one));
-    assert.deepEqual(asked.states.map(({ name }) => name), ["old"]);
+    assert.deepEqual(runner.states.map(({ name }) => name), ["old"]);
   } finally {
-    await asked.close();
+    await runner.close();
     contexts.close();
   }
 });
@@ -308,14 +308,14 @@ timerTest(
           })
         );
       }, { timeoutMs: 60_000 });
-    let asked = 0;
+    let probes = 0;
     const tieBreakers = new TieBreakers({ quorum: [slow("old", () => false)], tieBreaker: "any" }, contexts, {
       answer: () => {},
       record: () => {},
     });
     tieBreakers.start();
     await eventually("the old one is asked", () => running === 1);
-    const next = { quorum: [slow("new", () => asked++ === 0)], tieBreaker: "any" as const };
+    const next = { quorum: [slow("new", () => probes++ === 0)], tieBreaker: "any" as const };
     const others = await tieBreakers.stage(next, new AbortController().signal);
     await eventually("the new one is asked again", () => running === 2);
     others.commit();

@@ -6,15 +6,16 @@ import { UnprovenIncarnations } from "../../../core/agent/interconnect/unproven_
 
 const PLACES = 4;
 const TURN_MS = 5_000;
-const MAX_LIVES = 64;
+const MAX_INCARNATIONS = 64;
 /** The packet limit for one incarnation: 25 a second, and a burst of 50. */
 const inSeconds = (seconds: number) => 25 * seconds + 50;
 
 /** Returns a deterministic pseudo-random incarnation ID. */
-const lifeOf = (number: number) => createHash("sha256").update(`life ${number}`).digest().toString("latin1", 0, 8);
+const incarnationOf = (number: number) =>
+  createHash("sha256").update(`life ${number}`).digest().toString("latin1", 0, 8);
 
 /** Returns a seeded random number generator. */
-function drawn(seed: number): (below: number) => number {
+function seededRandom(seed: number): (below: number) => number {
   let times = 0;
   return (below) => createHash("sha256").update(`${seed} ${++times}`).digest().readUInt32BE() % below;
 }
@@ -33,28 +34,28 @@ function replayed(
     perSecond?: number;
     everyMs?: number;
   },
-): { waitedMs: number; came: number; most: number; seconds: number } {
-  const lives = Array.from({ length: recorded }, (_, at) => lifeOf(at));
+): { waitedMs: number; admitted: number; most: number; seconds: number } {
+  const incarnations = Array.from({ length: recorded }, (_, at) => incarnationOf(at));
   const stepMs = 1_000 / perSecond;
-  let came = 0;
+  let admitted = 0;
   let most = 0;
   for (let nowMs = 0; nowMs <= startsMs + forMs; nowMs += stepMs) {
-    for (const life of lives) if (trials.takeTurn(life, nowMs)) came++;
+    for (const candidate of incarnations) if (trials.takeTurn(candidate, nowMs)) admitted++;
     // After the replayed packets, so that those take any free slot first.
     const speaks = nowMs >= startsMs && (nowMs - startsMs) % everyMs < stepMs;
-    if (speaks && trials.takeTurn(lifeOf(-1), nowMs)) {
-      return { waitedMs: nowMs - startsMs, came, most, seconds: nowMs / 1_000 };
+    if (speaks && trials.takeTurn(incarnationOf(-1), nowMs)) {
+      return { waitedMs: nowMs - startsMs, admitted, most, seconds: nowMs / 1_000 };
     }
     most = Math.max(most, trials.size);
   }
-  return { waitedMs: Infinity, came, most, seconds: (startsMs + forMs) / 1_000 };
+  return { waitedMs: Infinity, admitted, most, seconds: (startsMs + forMs) / 1_000 };
 }
 
 for (const recorded of [3, 4, 12, 60, 63]) {
   const boundMs = Math.floor(recorded / PLACES) * TURN_MS;
   Deno.test(`trials: with ${recorded} old incarnations replayed endlessly, a new one has its turn within ${boundMs} ms`, () => {
     for (const startsMs of [0, 2_300, 61_700]) {
-      const { waitedMs, came, most, seconds } = replayed(new UnprovenIncarnations(), {
+      const { waitedMs, admitted, most, seconds } = replayed(new UnprovenIncarnations(), {
         recorded,
         startsMs,
         forMs: 200_000,
@@ -62,38 +63,38 @@ for (const recorded of [3, 4, 12, 60, 63]) {
       // It sends every 200 ms, and each turn begins with a packet.
       const lateMs = 400 + 20 * Math.ceil(boundMs / TURN_MS);
       assert.ok(waitedMs <= boundMs + lateMs, `${waitedMs} ms after ${startsMs} ms`);
-      assert.ok(came <= PLACES * inSeconds(seconds), `${came} in ${seconds} s`);
-      assert.ok(most <= MAX_LIVES, `${most}`);
+      assert.ok(admitted <= PLACES * inSeconds(seconds), `${admitted} in ${seconds} s`);
+      assert.ok(most <= MAX_INCARNATIONS, `${most}`);
     }
   });
 }
 
 Deno.test("trials: a lone incarnation keeps its turn, and one that has fallen silent gives up its slot", () => {
   const trials = new UnprovenIncarnations();
-  for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(lifeOf(0), nowMs), `${nowMs} ms`);
-  for (let at = 1; at < MAX_LIVES; at++) trials.takeTurn(lifeOf(at), 60_000);
-  assert.equal(trials.size, MAX_LIVES);
-  assert.ok(trials.takeTurn(lifeOf(100), 75_000), "nobody else has spoken since");
+  for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(incarnationOf(0), nowMs), `${nowMs} ms`);
+  for (let at = 1; at < MAX_INCARNATIONS; at++) trials.takeTurn(incarnationOf(at), 60_000);
+  assert.equal(trials.size, MAX_INCARNATIONS);
+  assert.ok(trials.takeTurn(incarnationOf(100), 75_000), "nobody else has spoken since");
   assert.equal(trials.size, 1);
 });
 
 Deno.test("trials: an incarnation that keeps sending is unaffected when another falls silent and is forgotten", () => {
   const trials = new UnprovenIncarnations();
-  assert.ok(trials.takeTurn(lifeOf(1), 0));
-  for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(lifeOf(0), nowMs), `${nowMs} ms`);
+  assert.ok(trials.takeTurn(incarnationOf(1), 0));
+  for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(incarnationOf(0), nowMs), `${nowMs} ms`);
   assert.equal(trials.size, 1);
-  assert.ok(trials.takeTurn(lifeOf(1), 60_000), "it comes back");
+  assert.ok(trials.takeTurn(incarnationOf(1), 60_000), "it comes back");
 });
 
 Deno.test("trials: turns rotate evenly, even if some send more", () => {
   const trials = new UnprovenIncarnations();
   const turns = new Map<number, number>();
-  const lives = Array.from({ length: 20 }, (_, at) => lifeOf(at));
+  const incarnations = Array.from({ length: 20 }, (_, at) => incarnationOf(at));
   for (let nowMs = 0; nowMs < 400_000; nowMs += 100) {
-    for (const [at, life] of lives.entries()) {
+    for (const [at, candidate] of incarnations.entries()) {
       // The first ten send ten times as much.
       for (let times = 0; times < (at < 10 ? 10 : 1); times++) {
-        if (trials.takeTurn(life, nowMs) && times === 0) turns.set(at, (turns.get(at) ?? 0) + 1);
+        if (trials.takeTurn(candidate, nowMs) && times === 0) turns.set(at, (turns.get(at) ?? 0) + 1);
       }
     }
   }
@@ -107,9 +108,9 @@ Deno.test("trials: excess incarnations use no more memory, get no more packets i
     const recorded = 128;
     const forMs = 4 * 160_000;
     const settings = { recorded, startsMs: 30_000, forMs, perSecond: 5, everyMs: 2_000 };
-    const { waitedMs, came, most, seconds } = replayed(new UnprovenIncarnations(drawn(seed)), settings);
-    assert.ok(most <= MAX_LIVES, `${most}`);
-    assert.ok(came <= PLACES * inSeconds(seconds), `${came} in ${seconds} s`);
+    const { waitedMs, admitted, most, seconds } = replayed(new UnprovenIncarnations(seededRandom(seed)), settings);
+    assert.ok(most <= MAX_INCARNATIONS, `${most}`);
+    assert.ok(admitted <= PLACES * inSeconds(seconds), `${admitted} in ${seconds} s`);
     if (waitedMs < forMs) turns++;
   }
   // About half of the senders are remembered in each of the four rounds.
@@ -118,10 +119,10 @@ Deno.test("trials: excess incarnations use no more memory, get no more packets i
 
 Deno.test("trials: a new incarnation in every packet uses no more memory, and gets no more packets in", () => {
   const trials = new UnprovenIncarnations();
-  let came = 0;
-  for (let number = 0; number < 20_000; number++) if (trials.takeTurn(lifeOf(number), number / 2)) came++;
-  assert.equal(trials.size, MAX_LIVES);
-  assert.ok(came <= PLACES * inSeconds(10), `${came}`);
+  let admitted = 0;
+  for (let number = 0; number < 20_000; number++) if (trials.takeTurn(incarnationOf(number), number / 2)) admitted++;
+  assert.equal(trials.size, MAX_INCARNATIONS);
+  assert.ok(admitted <= PLACES * inSeconds(10), `${admitted}`);
 });
 
 Deno.test("trials: the packet filter verifies a restarted server while 12 of its earlier incarnations are replayed", () => {

@@ -55,7 +55,7 @@ async function withWatchdog(
 Deno.test("watchdog: its timeout is set and read back before any group runs, without starting the device", () =>
   withWatchdog({}, async ({ fake, watchdog, reported }) => {
     await watchdog.prepare();
-    const asked = await fake.asked();
+    const asked = await fake.wdctlCalls();
     assert.equal(asked.length, 1);
     assert.match(asked[0]!, /^-s 4 \/.*\/dev\/watchdog$/);
     assert.equal(await fake.written(), "");
@@ -155,7 +155,7 @@ Deno.test("watchdog: a server that wakes up counts from when self-fencing began,
 Deno.test("watchdog: a nowayout device is fed for as long as the agent runs, and its timeout is not touched", () =>
   withWatchdog({ nowayout: "1", timeout: "3" }, async ({ fake, watchdog, reported, leases, run }) => {
     await watchdog.prepare();
-    assert.deepEqual(await fake.asked(), []);
+    assert.deepEqual(await fake.wdctlCalls(), []);
     assert.deepEqual(reported, [{ kind: "watchdog-unstoppable", device: "/dev/watchdog" }]);
     leases.set("g", 60_000);
     await watchdog.hold("g", signal);

@@ -280,11 +280,11 @@ timerTest(
     let inFlight = 0;
     let most = 0;
     const order: string[] = [];
-    const doors = new Map([["a", Promise.withResolvers<void>()], ["b", Promise.withResolvers<void>()]]);
+    const gates = new Map([["a", Promise.withResolvers<void>()], ["b", Promise.withResolvers<void>()]]);
     const call = async (group: string, what: string) => {
       if (group === "a") most = Math.max(most, ++inFlight);
       order.push(`${group} ${what}`);
-      await doors.get(group)!.promise;
+      await gates.get(group)!.promise;
       if (group === "a") inFlight--;
     };
     await on({
@@ -300,10 +300,10 @@ timerTest(
       read("a");
       write(null, "a");
       read("b");
-      doors.get("b")!.resolve();
+      gates.get("b")!.resolve();
       await eventually("b is answered", () => answers.length === 1);
       assert.deepEqual(answers.map(({ group, request }) => [group, request]), [["b", 3]]);
-      doors.get("a")!.resolve();
+      gates.get("a")!.resolve();
       await eventually("a is answered", () => answers.length === 3);
       assert.deepEqual(answers.slice(1).map(({ request, outcome }) => [request, outcome.kind]), [[1, "none"], [
         2,
@@ -316,8 +316,8 @@ timerTest(
 );
 
 timerTest("requests that overflow the queue are answered too, each once", async () => {
-  const door = Promise.withResolvers<null>();
-  await on({ read: () => door.promise }, async ({ read, answers }) => {
+  const gate = Promise.withResolvers<null>();
+  await on({ read: () => gate.promise }, async ({ read, answers }) => {
     for (let question = 0; question < 12; question++) read();
     assert.equal(answers.length, 0, "nothing is answered within the step that asks");
     await eventually("those that can't wait are answered", () => answers.length === 7);
@@ -326,7 +326,7 @@ timerTest("requests that overflow the queue are answered too, each once", async 
         outcome.kind === "unreached" && /requests for group g are still waiting/.test(outcome.message)
       ),
     );
-    door.resolve(null);
+    gate.resolve(null);
     await eventually("all are answered", () => answers.length === 12);
     assert.deepEqual(answers.map(({ request }) => request).sort((a, b) => a - b), [...Array(12)].map((_, n) => n + 1));
   });

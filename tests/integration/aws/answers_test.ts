@@ -5,7 +5,7 @@ import { S3Objects } from "../../../core/aws/s3_client.ts";
 import monitor from "../../../plugins/aws-az.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
-import { wayTo } from "../../conformance/sandbox_way.ts";
+import { accessTo } from "../../conformance/sandbox_way.ts";
 
 Deno.test("s3: a write has the checksum that a bucket with Object Lock wants", async () => {
   await using bench = await createSandboxBench(vipTopology());
@@ -16,7 +16,7 @@ Deno.test("s3: a write has the checksum that a bucket with Object Lock wants", a
       headers: { ETag: '"1"' },
     });
   });
-  const settings = { imds: bench.context({}).imds, way: wayTo(bench.sandbox, "server2") };
+  const settings = { imds: bench.context({}).imds, way: accessTo(bench.sandbox, "server2") };
   const objects = new S3Objects("votes", { ...settings, endpoint: `http://127.0.0.1:${locked.addr.port}` });
   assert.match(JSON.stringify(await objects.put("g", null, "{}", new AbortController().signal)), /1/);
 });

@@ -130,13 +130,13 @@ Deno.test("a lease that ends while credentials are fetched stops the change befo
   withBench(async (bench) => {
     await bench.sdk.load();
     const role = "/latest/meta-data/iam/security-credentials/baton-server";
-    let asked = 0;
+    let leaseChecks = 0;
     const ec2 = bench.leased(() => {
-      asked++;
+      leaseChecks++;
       return bench.sandbox.imds("server1").requests.has(role) ? 20 : 1_000;
     });
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
-    assert(asked >= 2, "the lease is looked at again when the credentials are there");
+    assert(leaseChecks >= 2, "the lease is looked at again when the credentials are there");
     assert.equal(fault.symptom, "no-lease");
     assert.match(fault.message, / 20 ms\b/);
     assert.equal(bench.sandbox.calls.list().length, 0);
@@ -146,8 +146,8 @@ Deno.test("a lease that ends while credentials are fetched stops the change befo
 Deno.test("a lease that ends while the request is prepared stops it right before the socket write", () =>
   withBench(async (bench) => {
     await bench.sdk.prepare(bench.signal);
-    let asked = 0;
-    const ec2 = bench.leased(() => ++asked < 3 ? 1_000 : 20);
+    let leaseChecks = 0;
+    const ec2 = bench.leased(() => ++leaseChecks < 3 ? 1_000 : 20);
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
     assert.equal(fault.symptom, "no-lease");
     assert.match(fault.message, / 20 ms\b/);

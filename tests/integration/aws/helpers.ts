@@ -9,7 +9,7 @@ import type { Ec2 } from "../../../core/aws/ec2.ts";
 import { Ec2Sdk, type Ec2SdkSettings } from "../../../core/aws/ec2_sdk.ts";
 import type { AwsInstead } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { wayTo } from "../../conformance/sandbox_way.ts";
+import { accessTo } from "../../conformance/sandbox_way.ts";
 import { withEnv } from "../../environment/variables.ts";
 import { type Sandbox, type SandboxOptions, startSandbox, type Topology, vipTopology } from "../../../sandbox/mod.ts";
 
@@ -40,7 +40,7 @@ export async function withBench(
 ): Promise<void> {
   const sandbox = await startSandbox(settings.topology ?? vipTopology(), settings.options);
   const { env } = settings;
-  const way = env === undefined ? { way: wayTo(sandbox, "server1", settings.instead) } : {};
+  const way = env === undefined ? { way: accessTo(sandbox, "server1", settings.instead) } : {};
   // Long enough for a busy machine. A test about a deadline sets its own.
   const sdk = new Ec2Sdk({ callTimeoutMs: 10_000, ...way, ...settings.sdk });
   const { signal } = new AbortController();

@@ -12,7 +12,7 @@ import { connections } from "../../../core/aws/tunnel.ts";
 import type { AwsWay } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { faultOf } from "./helpers.ts";
-import { FAR, type SlowEndpoint, slowEndpoint } from "./slow_endpoint.ts";
+import { PROXIED_HOST, type SlowEndpoint, slowEndpoint } from "./slow_endpoint.ts";
 
 const REPLACED = "<ReplaceRouteResponse><requestId>1</requestId><return>true</return></ReplaceRouteResponse>";
 const CHANGED =
@@ -20,24 +20,24 @@ const CHANGED =
 const ROUTE = { tableId: "rtb-0000a002", destination: "10.1.0.20/32", eniId: "eni-5a3a7902" };
 
 /** The transports to the endpoint. Each has different steps before its connection is ready. */
-const WAYS = ["plain", "TLS", "proxy"] as const;
-type Way = typeof WAYS[number];
+const TRANSPORTS = ["plain", "TLS", "proxy"] as const;
+type Transport = typeof TRANSPORTS[number];
 
 /** Returns an HTTP agent like that of the AWS clients, and a function that sends one request with it. */
-function agentOf(endpoint: SlowEndpoint, way: Way, maxSockets = 16) {
-  const proxy = way === "proxy" ? endpoint.proxy : "none";
+function agentOf(endpoint: SlowEndpoint, transport: Transport, maxSockets = 16) {
+  const proxy = transport === "proxy" ? endpoint.proxy : "none";
   const options = { connectMs: 2_000, keepAlive: true, maxSockets };
   const found = connections({ proxy, caBundle: endpoint.ca }, options);
-  const agent: Agent = way === "plain" ? found.httpAgent : found.httpsAgent;
+  const agent: Agent = transport === "plain" ? found.httpAgent : found.httpsAgent;
   const to = {
     plain: { host: "127.0.0.1", port: endpoint.plainPort },
     TLS: { host: "localhost", port: endpoint.tlsPort },
-    proxy: { host: FAR, port: 443 },
-  }[way];
+    proxy: { host: PROXIED_HOST, port: 443 },
+  }[transport];
   const send = (checkLease: () => void, path: string) =>
     new Promise<void>((resolve, reject) => {
       const sent = withPreWriteCheck(checkLease, () =>
-        (way === "plain" ? request : secureRequest)({ ...to, path, method: "POST", agent }, (answer) => {
+        (transport === "plain" ? request : secureRequest)({ ...to, path, method: "POST", agent }, (answer) => {
           answer.resume();
           answer.on("end", resolve);
         }));
@@ -60,11 +60,11 @@ function lease() {
 
 const refused = (send: Promise<void>, refusal: Fault) => assert.rejects(send, (error) => error === refusal);
 
-for (const way of ["TLS", "proxy"] as const) {
-  for (const stage of way === "TLS" ? ["beforeTls"] as const : ["beforeConnected", "beforeTls"] as const) {
-    Deno.test(`final lease check: nothing is sent if the lease ends while ${way} is connecting (${stage})`, async () => {
+for (const transport of ["TLS", "proxy"] as const) {
+  for (const stage of transport === "TLS" ? ["beforeTls"] as const : ["beforeConnected", "beforeTls"] as const) {
+    Deno.test(`final lease check: nothing is sent if the lease ends while ${transport} is connecting (${stage})`, async () => {
       await using endpoint = await slowEndpoint(REPLACED);
-      const { agent, send } = agentOf(endpoint, way);
+      const { agent, send } = agentOf(endpoint, transport);
       const { state, refusal, look: checkLease } = lease();
       endpoint[stage] = () => {
         assert.equal(state.looked, 0, "the look comes last");
@@ -72,41 +72,41 @@ for (const way of ["TLS", "proxy"] as const) {
         return Promise.resolve();
       };
       await refused(send(checkLease, "/one"), refusal);
-      assert.deepEqual([state.looked, endpoint.heard], [1, ""]);
+      assert.deepEqual([state.looked, endpoint.received], [1, ""]);
       // With a valid lease the request is sent, however slow the connection is.
       endpoint[stage] = () => new Promise((resolve) => setTimeout(resolve, 100));
       state.over = false;
       await send(checkLease, "/two");
-      assert.match(endpoint.heard, /^POST \/two HTTP\/1\.1\r\n/);
+      assert.match(endpoint.received, /^POST \/two HTTP\/1\.1\r\n/);
       agent.destroy();
     });
   }
 }
 
-for (const way of WAYS) {
-  Deno.test(`final lease check: no byte of a refused request reaches a new or a reused connection (${way})`, async () => {
+for (const transport of TRANSPORTS) {
+  Deno.test(`final lease check: no byte of a refused request reaches a new or a reused connection (${transport})`, async () => {
     await using endpoint = await slowEndpoint(REPLACED);
-    const { agent, send } = agentOf(endpoint, way);
+    const { agent, send } = agentOf(endpoint, transport);
     const { state, refusal, look: checkLease } = lease();
     state.over = true;
     await refused(send(checkLease, "/one"), refusal);
-    assert.equal(endpoint.heard, "");
+    assert.equal(endpoint.received, "");
     state.over = false;
     await send(checkLease, "/two");
     // The connection returns to the pool in the next turn of the event loop.
     await new Promise((resolve) => setTimeout(resolve, 20));
-    const heard = endpoint.heard;
+    const heard = endpoint.received;
     assert.match(heard, /^POST \/two /);
     assert.equal(Object.values(agent.freeSockets).flat().length, 1, "one is kept");
     state.over = true;
     await refused(send(checkLease, "/three"), refusal);
-    assert.equal(endpoint.heard, heard);
+    assert.equal(endpoint.received, heard);
     agent.destroy();
   });
 
-  Deno.test(`final lease check: a request that waits for a busy connection (${way}) is checked when its turn comes`, async () => {
+  Deno.test(`final lease check: a request that waits for a busy connection (${transport}) is checked when its turn comes`, async () => {
     await using endpoint = await slowEndpoint(REPLACED);
-    const { agent, send } = agentOf(endpoint, way, 1);
+    const { agent, send } = agentOf(endpoint, transport, 1);
     const first = lease();
     const second = lease();
     const asked = Promise.withResolvers<void>();
@@ -123,8 +123,8 @@ for (const way of WAYS) {
     second.state.over = true;
     answer.resolve();
     await Promise.all([one, two]);
-    assert.match(endpoint.heard, /^POST \/one /);
-    assert.doesNotMatch(endpoint.heard, /two/);
+    assert.match(endpoint.received, /^POST \/one /);
+    assert.doesNotMatch(endpoint.received, /two/);
     // The refused request has freed its connection slot.
     await send(first.look, "/three");
     agent.destroy();
@@ -141,11 +141,11 @@ Deno.test("final lease check: a connection timeout and a broken connection fail 
   never.resolve();
   endpoint.beforeTls = () => Promise.reject(new Error("down")).catch(() => void agent.destroy());
   await assert.rejects(send(checkLease, "/two"), { code: "ECONNRESET" });
-  assert.deepEqual([state.looked, endpoint.heard], [0, ""]);
+  assert.deepEqual([state.looked, endpoint.received], [0, ""]);
 });
 
 /** Returns the settings with which a client reaches the endpoint over TLS. */
-function wayTo({ tlsPort, ca }: SlowEndpoint): AwsWay {
+function accessTo({ tlsPort, ca }: SlowEndpoint): AwsWay {
   const url = `https://localhost:${tlsPort}`;
   return {
     proxy: "none",
@@ -170,15 +170,15 @@ async function throughTls(
     leftMs = 20;
     return Promise.resolve();
   };
-  const fault = await faultOf(change(wayTo(endpoint), () => leftMs));
+  const fault = await faultOf(change(accessTo(endpoint), () => leftMs));
   assert.equal(fault.symptom, "no-lease");
   assert.match(fault.message, / 20 ms\b/);
   assert.equal(fault.uncertain, true);
-  assert.equal(endpoint.heard, "");
+  assert.equal(endpoint.received, "");
   leftMs = 5_000;
   endpoint.beforeTls = () => new Promise((resolve) => setTimeout(resolve, 100));
-  await change(wayTo(endpoint), () => leftMs);
-  assert.match(endpoint.heard, /^POST /);
+  await change(accessTo(endpoint), () => leftMs);
+  assert.match(endpoint.received, /^POST /);
 }
 
 Deno.test("final lease check: an EC2 change is not sent if its lease ends during the TLS handshake, and is sent otherwise", () =>

@@ -9,7 +9,7 @@ const FOUR = "10.0.110.50";
 const SIX = "fd00:1::50";
 
 /** The guide's topology, plus a third server in the first one's subnet and an IPv6 block for that subnet. */
-function sixTopology() {
+function ipv6Topology() {
   const topology = vipTopology({ servers: ["server1", "server2", "server3"] });
   topology.region.subnets.find((one) => one.id === "subnet-0000002a")!.ipv6CidrBlocks = ["fd00:1::/64"];
   return topology;
@@ -35,7 +35,7 @@ for (const ip of [FOUR, SIX]) {
       for (let round = 0; round < 2; round++) await ec2.unassignAddress({ eniId: ENI, vpcId: VPC, ip }, { signal });
       assert.deepEqual(holders(bench, ip), []);
       assert.equal(await ec2.interfaceWithAddress({ vpcId: VPC, ip }, { signal }), null);
-    }, { topology: sixTopology() }));
+    }, { topology: ipv6Topology() }));
 
   Deno.test(`${ip} can't be moved without a lease, but can be removed without one`, () =>
     withBench(async (bench) => {
@@ -47,7 +47,7 @@ for (const ip of [FOUR, SIX]) {
       assert.deepEqual(holders(bench, ip), [PEER]);
       await leased(() => 0).unassignAddress({ eniId: PEER, vpcId: VPC, ip }, { signal });
       assert.deepEqual(holders(bench, ip), []);
-    }, { topology: sixTopology() }));
+    }, { topology: ipv6Topology() }));
 }
 
 Deno.test("an address of another subnet, an unknown interface and a primary address are refused with EC2's message", () =>
@@ -61,7 +61,7 @@ Deno.test("an address of another subnet, an unknown interface and a primary addr
     );
     assert.match((await assign("eni-00000009", FOUR)).message, /networkInterface ID 'eni-00000009' does not exist/);
     assert.match((await assign(ENI, "10.0.110.101")).message, /already in use/);
-  }, { topology: sixTopology() }));
+  }, { topology: ipv6Topology() }));
 
 Deno.test("the source/destination check is switched under the lease, and blocks of a subnet are read", () =>
   withBench(async ({ sandbox, ec2, leased, signal }) => {
@@ -74,7 +74,7 @@ Deno.test("the source/destination check is switched under the lease, and blocks 
       (await faultOf(ec2.subnetCidrs("subnet-00000009", { signal }))).message,
       /subnet ID 'subnet-00000009'/,
     );
-  }, { topology: sixTopology() }));
+  }, { topology: ipv6Topology() }));
 
 Deno.test("an Elastic IP can be associated with a secondary private address", () =>
   withBench(async (bench) => {
@@ -83,7 +83,7 @@ Deno.test("an Elastic IP can be associated with a secondary private address", ()
     await ec2.assignAddress({ eniId: ENI, vpcId: VPC, ip: FOUR }, { signal });
     await ec2.associateAddress({ allocationId: "eipalloc-1234abcd", eniId: ENI, privateIp: FOUR }, { signal });
     assert.equal((await ec2.elasticIp("eipalloc-1234abcd", { signal })).privateIp, FOUR);
-  }, { topology: sixTopology() }));
+  }, { topology: ipv6Topology() }));
 
 Deno.test("route tables can be read by ID, and one that does not exist is just omitted", () =>
   withBench(async ({ ec2, signal }) => {

@@ -5,7 +5,7 @@ import "../../../core/aws/sdk_route53.ts";
 import { type HostedZone, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import type { AwsWay } from "../../../core/aws/proxy_settings.ts";
 import { faultOf } from "./helpers.ts";
-import { wayTo } from "../../conformance/sandbox_way.ts";
+import { accessTo } from "../../conformance/sandbox_way.ts";
 
 const ZONE = "Z0000000000000000001";
 const NAME = "db.example.com.";
@@ -45,7 +45,7 @@ async function withZone(
   });
   const { signal } = new AbortController();
   try {
-    const way = wayTo(sandbox, "server1");
+    const way = accessTo(sandbox, "server1");
     await work(new Route53Records(ZONE, { imds, way }), sandbox, signal, way);
   } finally {
     await sandbox.close();

@@ -5,35 +5,35 @@ import { join } from "node:path";
 import { certificates } from "../plugins/certificates.ts";
 
 /** A host name that only the proxy can resolve. */
-export const FAR = "ec2.aws.test";
+export const PROXIED_HOST = "ec2.aws.test";
 
 /** A hook that runs while the client waits for the next step. The step proceeds when it resolves. */
-export type Slow = () => Promise<void>;
+export type DelayHook = () => Promise<void>;
 
 /** Dispose of it with `await using`. */
 export interface SlowEndpoint extends AsyncDisposable {
   plainPort: number;
-  /** Speaks TLS, as `localhost` and as `FAR`. */
+  /** Speaks TLS, as `localhost` and as `PROXIED_HOST`. */
   tlsPort: number;
   proxy: string;
   /** The file with the certificate of the CA. */
   ca: string;
   /** The requests so far, decrypted. */
-  heard: string;
+  received: string;
   /** Before the first byte of TLS is answered. */
-  beforeTls: Slow;
+  beforeTls: DelayHook;
   /** Before the proxy says that it is connected. */
-  beforeConnected: Slow;
+  beforeConnected: DelayHook;
   /** Before a request is answered. */
-  beforeAnswer: Slow;
+  beforeAnswer: DelayHook;
 }
 
-const AT_ONCE: Slow = () => Promise.resolve();
+const AT_ONCE: DelayHook = () => Promise.resolve();
 
 /** Starts an endpoint that answers each request with `body`. */
 export async function slowEndpoint(body: string): Promise<SlowEndpoint> {
   const directory = await Deno.makeTempDir({ prefix: "baton-slow-" });
-  const { cert, key } = await certificates(directory, `localhost,DNS:${FAR}`);
+  const { cert, key } = await certificates(directory, `localhost,DNS:${PROXIED_HOST}`);
   const sockets = new Set<Socket>();
   const take = (socket: Socket) => {
     sockets.add(socket);
@@ -45,7 +45,7 @@ export async function slowEndpoint(body: string): Promise<SlowEndpoint> {
     let request = "";
     socket.on("data", async (part: Uint8Array) => {
       const text = new TextDecoder().decode(part);
-      endpoint.heard += text;
+      endpoint.received += text;
       request += text;
       const head = request.indexOf("\r\n\r\n");
       const length = Number(/content-length: *(\d+)/i.exec(request)?.[1] ?? 0);
@@ -90,7 +90,7 @@ export async function slowEndpoint(body: string): Promise<SlowEndpoint> {
     tlsPort: await listening(front),
     proxy: `http://127.0.0.1:${await listening(proxy)}`,
     ca: join(directory, "ca.pem"),
-    heard: "",
+    received: "",
     beforeTls: AT_ONCE,
     beforeConnected: AT_ONCE,
     beforeAnswer: AT_ONCE,

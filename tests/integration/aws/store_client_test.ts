@@ -7,7 +7,7 @@ import "../../../core/aws/sdk_dynamodb.ts";
 import "../../../core/aws/sdk_s3.ts";
 import { StoreSdk } from "../../../core/aws/store_sdk.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { givenKeys } from "../../conformance/sandbox_way.ts";
+import { accessWithStaticKeys } from "../../conformance/sandbox_way.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -40,7 +40,7 @@ async function answering(answer: (request: Request) => Response, work: (store: S
     return answer(request);
   });
   const endpoint = `http://127.0.0.1:${server.addr.port}`;
-  const settings = { region: "eu-west-1", endpoint, imds, way: givenKeys(endpoint, "eu-west-1") };
+  const settings = { region: "eu-west-1", endpoint, imds, way: accessWithStaticKeys(endpoint, "eu-west-1") };
   try {
     await work({
       s3: new S3Objects("votes", settings),
@@ -203,7 +203,7 @@ Deno.test("requests adapt to a service whose clock is an hour off; a service tha
   const theirTime = () => new Date(Date.now() + HOUR_MS);
   const refused = () =>
     xml(403, "RequestTimeTooSkewed", "The difference is too large", { Date: theirTime().toUTCString() });
-  const picky = (request: Request) => {
+  const checkingDate = (request: Request) => {
     const [, y, mo, d, h, mi, s] = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(
       request.headers.get("x-amz-date")!,
     )!;
@@ -212,7 +212,7 @@ Deno.test("requests adapt to a service whose clock is an hour off; a service tha
       ? new Response(null, { headers: { ETag: '"2"', Date: theirTime().toUTCString() } })
       : refused();
   };
-  await answering(picky, async ({ s3, requests, signal }) => {
+  await answering(checkingDate, async ({ s3, requests, signal }) => {
     assert.equal(await s3.put("k", null, "text", signal), '"2"');
     assert.equal(requests.length, 2);
     assert.equal(await s3.put("k", '"2"', "text", signal), '"2"');

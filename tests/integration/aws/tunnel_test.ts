@@ -13,13 +13,13 @@ const wording = wordingOf(import.meta);
  * Opens a tunnel through a proxy that sends `answer`. Returns the result, the request, and whether the client closed
  * the connection.
  */
-async function asks(answer: string): Promise<{ outcome: string; asked: string; closed: boolean }> {
+async function tunnelThrough(answer: string): Promise<{ outcome: string; request: string; closed: boolean }> {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const served = (async () => {
     using connection = await listener.accept();
     const buffer = new Uint8Array(4_096);
     const length = await connection.read(buffer) ?? 0;
-    const asked = new TextDecoder().decode(buffer.subarray(0, length));
+    const request = new TextDecoder().decode(buffer.subarray(0, length));
     const bytes = new TextEncoder().encode(answer);
     try {
       for (let sent = 0; sent < bytes.length;) sent += await connection.write(bytes.subarray(sent));
@@ -29,9 +29,9 @@ async function asks(answer: string): Promise<{ outcome: string; asked: string; c
       const ended = connection.read(buffer).then((read) => read === null, () => true);
       const closed = await Promise.race([ended, late.promise]);
       clearTimeout(timer);
-      return { asked, closed };
+      return { request, closed };
     } catch {
-      return { asked, closed: true };
+      return { asked: request, closed: true };
     }
   })();
   const { proxy, ...way } = proxySettings({ proxy: `http://127.0.0.1:${listener.addr.port}` }, () => undefined);
@@ -44,21 +44,21 @@ const OK = "HTTP/1.1 200 Connection established\r\n";
 const headOf = (length: number) => `${OK}X: ${"x".repeat(length - OK.length - 3)}`;
 
 Deno.test("a proxy gets a CONNECT request, and the tunnel opens", async () => {
-  const { outcome, asked, closed } = await asks(`${OK}Via: 1.1 proxy\r\n\r\n`);
+  const { outcome, request, closed } = await tunnelThrough(`${OK}Via: 1.1 proxy\r\n\r\n`);
   assert.equal(outcome, "connected");
-  assert.match(asked, /^CONNECT ec2\.aws\.test:443 HTTP\/1\.1\r\nHost: ec2\.aws\.test:443\r\n/);
+  assert.match(request, /^CONNECT ec2\.aws\.test:443 HTTP\/1\.1\r\nHost: ec2\.aws\.test:443\r\n/);
   assert.ok(closed);
 });
 
 Deno.test("a proxy's response headers may be long but not endless, and a rejected connection is closed", async (t) => {
-  assert.equal((await asks(`${headOf(16_000)}\r\n\r\n`)).outcome, "connected");
-  const endless = await asks(headOf(16_385));
+  assert.equal((await tunnelThrough(`${headOf(16_000)}\r\n\r\n`)).outcome, "connected");
+  const endless = await tunnelThrough(headOf(16_385));
   assert.ok(endless.closed);
   await wording(t, endless.outcome);
 });
 
 Deno.test("a tunnel is rejected if the proxy sends data after its response headers", async (t) => {
-  const { outcome, closed } = await asks(`${OK}\r\nSSH-2.0`);
+  const { outcome, closed } = await tunnelThrough(`${OK}\r\nSSH-2.0`);
   assert.ok(closed);
   await wording(t, outcome);
 });

@@ -12,7 +12,7 @@ import { askDirectly } from "../../../sandbox/demo/ask_directly.ts";
 
 const [url = "", secure = ""] = Deno.args;
 const signal = AbortSignal.timeout(20_000);
-const ways: Record<string, () => Promise<unknown>> = {
+const clients: Record<string, () => Promise<unknown>> = {
   agent: async () => (await askAgent(url, { method: "POST", body: "x", timeoutMs: 5_000 })).text,
   plugin: async () => (await requestHttp(url, {}, signal)).text,
   tieBreaker: async () => (await sendProbe({ url, method: "GET", contains: "yes" }, signal)).found,
@@ -26,7 +26,7 @@ const ways: Record<string, () => Promise<unknown>> = {
   // The server has no TLS. Only where the connection goes matters.
   securely: () => requestHttp(secure, {}, signal),
 };
-for (const [name, ask] of Object.entries(ways)) {
+for (const [name, ask] of Object.entries(clients)) {
   const result = await ask().catch((error: Error) => `failed: ${error.message}`);
   console.log(`${name} ${String(result)}`);
 }

@@ -5,7 +5,7 @@ import { directFetch, TooLarge } from "../../../core/base/direct_request.ts";
 const HOST = "127.0.0.1";
 
 /** Fetches from a server that responds with `handler`, with a limit of 100 bytes. */
-async function askOf(handler: Deno.ServeHandler<Deno.NetAddr>, from?: string) {
+async function fetchFrom(handler: Deno.ServeHandler<Deno.NetAddr>, from?: string) {
   await using server = Deno.serve({ hostname: HOST, port: 0, onListen: () => {} }, handler);
   const request = { from, maxBytes: 100, signal: AbortSignal.timeout(20_000) };
   const { status, bytes } = await directFetch({ host: HOST, port: server.addr.port }, "/", request);
@@ -14,19 +14,19 @@ async function askOf(handler: Deno.ServeHandler<Deno.NetAddr>, from?: string) {
 
 Deno.test("direct fetch: the request comes from the given address", async () => {
   const sender: Deno.ServeHandler<Deno.NetAddr> = (_, { remoteAddr }) => new Response(remoteAddr.hostname);
-  assert.deepEqual(await askOf(sender, "127.0.0.7"), [200, "127.0.0.7"]);
-  await assert.rejects(askOf(sender, "192.0.2.1"), { message: /^[^:]*address[^:]*$/i });
+  assert.deepEqual(await fetchFrom(sender, "127.0.0.7"), [200, "127.0.0.7"]);
+  await assert.rejects(fetchFrom(sender, "192.0.2.1"), { message: /^[^:]*address[^:]*$/i });
 });
 
 Deno.test("direct fetch: a redirect is returned, not followed", async () => {
-  assert.deepEqual(await askOf(() => Response.redirect(`http://${HOST}/elsewhere`, 307)), [307, ""]);
+  assert.deepEqual(await fetchFrom(() => Response.redirect(`http://${HOST}/elsewhere`, 307)), [307, ""]);
 });
 
 Deno.test("direct fetch: the size limit applies to a response, even a compressed one", async () => {
-  assert.deepEqual(await askOf(() => new Response("x".repeat(100))), [200, "x".repeat(100)]);
-  await assert.rejects(askOf(() => new Response("x".repeat(101))), TooLarge);
+  assert.deepEqual(await fetchFrom(() => new Response("x".repeat(100))), [200, "x".repeat(100)]);
+  await assert.rejects(fetchFrom(() => new Response("x".repeat(101))), TooLarge);
   const packed = Uint8Array.from(gzipSync("x".repeat(10_000)));
-  await assert.rejects(askOf(() => new Response(packed, { headers: { "Content-Encoding": "gzip" } })), TooLarge);
+  await assert.rejects(fetchFrom(() => new Response(packed, { headers: { "Content-Encoding": "gzip" } })), TooLarge);
 });
 
 Deno.test("direct fetch: a missing CA file is blamed on the local server", async () => {
@@ -42,9 +42,9 @@ Deno.test("direct fetch: an aborted request closes its connection, and rejects w
   using listener = Deno.listen({ hostname: HOST, port: 0 });
   const caller = new AbortController();
   const request = { from: undefined, maxBytes: 100, signal: caller.signal };
-  const asked = directFetch({ host: HOST, port: listener.addr.port }, "/", request);
+  const fetching = directFetch({ host: HOST, port: listener.addr.port }, "/", request);
   const connection = await listener.accept();
   caller.abort(new Error("given up"));
-  await assert.rejects(asked, { message: "given up" });
+  await assert.rejects(fetching, { message: "given up" });
   await connection.readable.pipeTo(new WritableStream(), { signal: AbortSignal.timeout(20_000) });
 });

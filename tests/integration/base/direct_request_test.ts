@@ -13,7 +13,7 @@ Deno.test("a direct request never goes to a proxy, however the environment names
       env: { ...proxy.env, NO_COLOR: "1" },
     }).output();
     const lines = new TextDecoder().decode(stdout).trim().split("\n");
-    assert.deepEqual(proxy.heard, []);
+    assert.deepEqual(proxy.requests, []);
     assert.deepEqual(
       lines.slice(0, -1),
       ['agent "yes"', 'plugin "yes"', "tieBreaker true", 'etcd "yes"', 'metadata "yes"', 'channel "yes"', "demo yes"],

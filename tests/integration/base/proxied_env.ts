@@ -3,7 +3,7 @@
 /** The proxy. */
 export class RecordingProxy {
   /** The first line and the headers of each request. */
-  readonly heard: string[] = [];
+  readonly requests: string[] = [];
   readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   readonly #ended = this.#serve();
 
@@ -25,7 +25,7 @@ export class RecordingProxy {
       const bytes = new Uint8Array(8_192);
       const length = await connection.read(bytes) ?? 0;
       // Ignore empty connections: the port may have been another test's before.
-      if (length > 0) this.heard.push(new TextDecoder().decode(bytes.subarray(0, length)));
+      if (length > 0) this.requests.push(new TextDecoder().decode(bytes.subarray(0, length)));
       await connection.write(new TextEncoder().encode("HTTP/1.1 502 no\r\nContent-Length: 0\r\n\r\n")).catch(() => {});
       connection.close();
     }

@@ -7,21 +7,27 @@ import { Waiting } from "../../../core/cli/waiting.ts";
 import { Probe } from "../../../core/features/drill/probe.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
-import { Recorded } from "../../unit/history/recorded.ts";
+import { RecordedCluster } from "../../unit/history/recorded.ts";
 import { untilClosed } from "../../until_closed.ts";
 
-const WISH: DrillParams = { group: "web", how: "move", consentPower: false, maxOutageMs: 300, promisedMs: 60_000 };
+const DRILL_REQUEST: DrillParams = {
+  group: "web",
+  how: "move",
+  consentPower: false,
+  maxOutageMs: 300,
+  promisedMs: 60_000,
+};
 
 const NEVER = new AbortController().signal;
 
 /** A fake agent whose group goes down with the drill, and comes up when it is moved back. */
 function agent() {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2 tie-breaker", "group web", "start all", "run 15s");
   const line = { kind: "drill", group: "web", by: "ann", how: "move", carrier: "server1", forMs: null } as const;
   cluster.recorders.get("server1")!.reason(info(line));
   cluster.play("move web server2", "run 3s");
-  const asked: string[] = [];
+  const requests: string[] = [];
   const seen = { epoch: 1, online: true };
   const client = {
     status: () => {
@@ -33,19 +39,24 @@ function agent() {
       return Promise.resolve({ carrier: "server1", to: "server2", isolationMs: null, shortened: false });
     },
     operate: (operation: string, { group, to }: Record<string, unknown>) => {
-      asked.push(`${operation} ${group} ${to}`);
+      requests.push(`${operation} ${group} ${to}`);
       Object.assign(seen, { epoch: 2, online: true });
       return Promise.resolve({});
     },
     history: () => Promise.resolve({ server: "server1", nowMs: Date.now(), records: cluster.records, missing: [] }),
     waiting: new Waiting(true),
   } as unknown as Parameters<typeof runDrill>[0];
-  return { client, asked, seen, cluster };
+  return { client, asked: requests, seen, cluster };
 }
 
 Deno.test("drill: a group that stays down for too long is moved back, once", async () => {
   const { client, asked } = agent();
-  const { movedBack, carrier: activeServer, whyReport, probe } = await runDrill(client, WISH, undefined, NEVER);
+  const { movedBack, carrier: activeServer, whyReport, probe } = await runDrill(
+    client,
+    DRILL_REQUEST,
+    undefined,
+    NEVER,
+  );
   assert.deepEqual([movedBack, activeServer, probe], [true, "server1", null]);
   assert.deepEqual(asked, ["move web server1"]);
   assert.equal(whyReport!.story!.drill!.by, "ann");
@@ -68,7 +79,7 @@ Deno.test("drill: does not begin while clients are not served, whether the probe
   for (const text of [`tcp:127.0.0.1:${port}`, "false"]) {
     const { client, seen } = agent();
     await assert.rejects(
-      runDrill(client, WISH, new Probe(text), NEVER),
+      runDrill(client, DRILL_REQUEST, new Probe(text), NEVER),
       /drill refused: the probe .* is already failing/,
     );
     assert.ok(seen.online);
@@ -166,7 +177,7 @@ Deno.test("drill: the result of fencing comes from this drill, not from an earli
     for (const reason of reasons) cluster.recorders.get("server2")!.reason(reason);
     const begin = client.drill;
     client.drill = (asked) => begin(asked).finally(() => Object.assign(seen, { epoch: 2, online: true }));
-    return (await runDrill(client, { ...WISH, how: "power" }, undefined, NEVER)).fencing;
+    return (await runDrill(client, { ...DRILL_REQUEST, how: "power" }, undefined, NEVER)).fencing;
   };
   assert.deepEqual(await fencingAfter(drill, confirmed, drill, failed), { confirmed: false, message: "denied" });
   assert.deepEqual(await fencingAfter(drill, failed, confirmed), { confirmed: true, message: "off" });

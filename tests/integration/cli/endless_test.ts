@@ -7,7 +7,7 @@ import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { batonCommand } from "../../baton.ts";
 
 /** A command that has not exited by then counts as hanging. */
-const LONG_MS = 20_000;
+const EXIT_TIMEOUT_MS = 20_000;
 
 function recordOf(server: string, number: number): HistoryRecord {
   const event = { type: "connection-closed", peer: "server3" } as const;
@@ -16,15 +16,20 @@ function recordOf(server: string, number: number): HistoryRecord {
 
 /** A fake agent that returns something new for each request. */
 function agent() {
-  let asked = 0;
+  let requests = 0;
   return Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
-    asked += 1;
+    requests += 1;
     if (new URL(request.url).pathname === "/api/v1/status") {
       const status = statusOf();
-      const servers = status.view.servers.map((one) => ({ ...one, status: asked % 2 === 0 ? "offline" : "online" }));
+      const servers = status.view.servers.map((one) => ({ ...one, status: requests % 2 === 0 ? "offline" : "online" }));
       return Response.json({ ...status, view: { ...status.view, servers } });
     }
-    return Response.json({ server: "server1", nowMs: Date.now(), records: [recordOf("server1", asked)], missing: [] });
+    return Response.json({
+      server: "server1",
+      nowMs: Date.now(),
+      records: [recordOf("server1", requests)],
+      missing: [],
+    });
   });
 }
 
@@ -43,7 +48,7 @@ async function endOf(child: Deno.ChildProcess): Promise<number | null> {
   const timer = setTimeout(() => {
     late = true;
     child.kill("SIGKILL");
-  }, LONG_MS);
+  }, EXIT_TIMEOUT_MS);
   const { code } = await child.status;
   clearTimeout(timer);
   return late ? null : code;

@@ -89,12 +89,12 @@ Deno.test("status: shows when a failover waits for fencing, and nothing if no fe
 });
 
 /** An agent's endpoint with its token and a cluster.yaml that names them. */
-async function withAgent(answer: Why | undefined, work: (config: string, asked: unknown[]) => Promise<void>) {
+async function withAgent(answer: Why | undefined, work: (config: string, requests: unknown[]) => Promise<void>) {
   const directory = await Deno.makeTempDir({ prefix: "baton-confirm-" });
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const token = await writeToken(directory);
   const operations = operationsOf((request) => {
-    asked.push(request);
+    requests.push(request);
     return answer;
   });
   const endpoint = endpointOf({ view: () => statusOf(null, null), operations }, token);
@@ -110,7 +110,7 @@ servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.
 groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
 `,
     );
-    await work(config, asked);
+    await work(config, requests);
   } finally {
     await server.shutdown();
     await Deno.remove(directory, { recursive: true });
@@ -118,20 +118,20 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
 }
 
 Deno.test("confirm-stopped: without --yes it explains the consequences, and sends no request", () =>
-  withAgent(undefined, async (config, asked) => {
+  withAgent(undefined, async (config, requests) => {
     await assert.rejects(
       commandOf("confirm-stopped", runFlag).run(["server2", "-c", config]),
       (error) =>
         error instanceof UsageError && /if server2 is still running.*two servers at once.*--yes/s.test(error.message),
     );
     await assert.rejects(commandOf("confirm-stopped", runFlag).run(["--yes", "-c", config]), /needs SERVER/);
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requests, []);
   }));
 
 Deno.test("confirm-stopped: with --yes it reaches the agent, and a refusal is printed", async () => {
-  await withAgent(undefined, async (config, asked) => {
+  await withAgent(undefined, async (config, requests) => {
     assert.equal(await commandOf("confirm-stopped", runFlag).run(["server2", "--yes", "-c", config]), 0);
-    const [{ op, server, by }] = asked as [{ op: string; server: string; by: string }];
+    const [{ op, server, by }] = requests as [{ op: string; server: string; by: string }];
     assert.deepEqual([op, server], ["confirm-stopped", "server2"]);
     assert.ok(by.length > 0);
   });

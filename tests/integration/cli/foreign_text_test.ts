@@ -73,12 +73,12 @@ Deno.test("foreign text: a server's response never reaches the terminal raw, as 
 
 Deno.test("foreign text: the journal sanitizes every line, from any part of the agent", () =>
   inFolder(async (dir) => {
-    const heard: JournalLine[] = [];
-    const journal = new Journal(dir, "server1", (line) => heard.push(line));
+    const received: JournalLine[] = [];
+    const journal = new Journal(dir, "server1", (line) => received.push(line));
     journal.record([warning({ kind: "drop-in-killed", dropIn: "mine", message: NASTY })]);
     await journal.flush();
     const [line] = (await Deno.readTextFile(join(dir, "journal.jsonl"))).trim().split("\n");
-    for (const text of [JSON.parse(line!).text, heard[0]!.text, journal.recent(1)[0]!.text]) {
+    for (const text of [JSON.parse(line!).text, received[0]!.text, journal.recent(1)[0]!.text]) {
       assertPlain("journal", text);
       assert.match(text, /owned/);
     }
@@ -102,7 +102,7 @@ groups: { web: { resources: { app: { type: script, start: ${fail}, stop: ["true"
 monitors: { look: { type: script, command: ${fail}, timing: always, interval: 1s, recovery: { target: LocalServer, finalAction: none } } }
 `,
       );
-      const heard: unknown[] = [];
+      const received: unknown[] = [];
       const agent = await Agent.start({
         extensions: EXTENSIONS,
         config: await loadConfig(file, { plugins: pluginLoader({ builtIns, dropInDirs: [] }), server: "server1" }),
@@ -110,8 +110,8 @@ monitors: { look: { type: script, command: ${fail}, timing: always, interval: 1s
         version: "1",
         keys: new KeyRing([new TextEncoder().encode("k".repeat(64))]),
         os: new Machine(dir),
-        onJournal: (line) => heard.push(line),
-        log: () => ({ ...quiet, warn: (text) => heard.push(text) }),
+        onJournal: (line) => received.push(line),
+        log: () => ({ ...quiet, warn: (text) => received.push(text) }),
       });
       try {
         await eventually("both have failed", () => {
@@ -124,7 +124,7 @@ monitors: { look: { type: script, command: ${fail}, timing: always, interval: 1s
           else if (typeof value === "object" && value !== null) Object.values(value).forEach(collect);
         };
         collect(agent.view());
-        collect(heard);
+        collect(received);
         assert.ok(texts.filter((text) => text.includes("owned")).length > 3);
         for (const text of texts) assertPlain("status", text);
       } finally {

@@ -8,55 +8,58 @@ import type { Progress } from "../../../core/cli/operations/progress.ts";
 /** A stub agent. Its status is ignored: each fake goal advances by counting its polls. */
 const client = { status: () => Promise.resolve({ view: {} } as Status) };
 
-function goal(about: string, fates: readonly Progress[]): Goal & { looks: number } {
+function goal(about: string, progression: readonly Progress[]): Goal & { looks: number } {
   return {
     about,
     missing: `${about} is not online`,
     looks: 0,
     fate() {
-      return fates[Math.min(this.looks++, fates.length - 1)]!;
+      return progression[Math.min(this.looks++, progression.length - 1)]!;
     },
   };
 }
 
 /** Without `--json`. */
-const PEOPLE = { boolean: () => false };
+const TEXT_OUTPUT = { boolean: () => false };
 const REFUSED: Result = { about: "b", state: "refused", text: "b: it is refused" };
 
-const under: Progress = { is: "in progress", text: "it waits" };
+const IN_PROGRESS: Progress = { is: "in progress", text: "it waits" };
 const done = (text: string): Progress => ({ is: "done", text });
 
 Deno.test("goals: all are waited for, and those that failed are named at the end", async () => {
-  const slow = goal("a", [under, under, done("a is online")]);
-  const replaced = goal("b", [under, { is: "over", text: "bob has stopped b meanwhile", final: true }]);
-  const passing = goal("c", [{ is: "over", text: "c can't move", final: false }, under, done("c is online")]);
+  const slow = goal("a", [IN_PROGRESS, IN_PROGRESS, done("a is online")]);
+  const replaced = goal("b", [IN_PROGRESS, { is: "over", text: "bob has stopped b meanwhile", final: true }]);
+  const passing = goal("c", [{ is: "over", text: "c can't move", final: false }, IN_PROGRESS, done("c is online")]);
   await assert.rejects(
-    reach(client, [slow, replaced, passing], 10_000, PEOPLE),
+    reach(client, [slow, replaced, passing], 10_000, TEXT_OUTPUT),
     (thrown) => thrown instanceof WorkError && thrown.message === "bob has stopped b meanwhile",
   );
   assert.deepEqual([slow.looks, replaced.looks, passing.looks], [3, 2, 3]);
-  assert.equal(await reach(client, [goal("a", [done("a is online")])], 10_000, PEOPLE), 0);
+  assert.equal(await reach(client, [goal("a", [done("a is online")])], 10_000, TEXT_OUTPUT), 0);
 });
 
 Deno.test("goals: a transient failure counts after a few polls, and waiting has a time limit", async () => {
   const stays = goal("a", [{ is: "over", text: "a stays", final: false }]);
-  await assert.rejects(reach(client, [stays], 10_000, PEOPLE), /a stays/);
+  await assert.rejects(reach(client, [stays], 10_000, TEXT_OUTPUT), /a stays/);
   assert.equal(stays.looks, 5);
-  await assert.rejects(reach(client, [goal("a", [under]), goal("b", [under])], 250, PEOPLE), (thrown) => {
-    assert.equal(
-      (thrown as Error).message,
-      "a is not online after 250 ms: it waits\nb is not online after 250 ms: it waits",
-    );
-    return true;
-  });
   await assert.rejects(
-    reach(client, [goal("a", [under])], 150, PEOPLE, [REFUSED]),
+    reach(client, [goal("a", [IN_PROGRESS]), goal("b", [IN_PROGRESS])], 250, TEXT_OUTPUT),
+    (thrown) => {
+      assert.equal(
+        (thrown as Error).message,
+        "a is not online after 250 ms: it waits\nb is not online after 250 ms: it waits",
+      );
+      return true;
+    },
+  );
+  await assert.rejects(
+    reach(client, [goal("a", [IN_PROGRESS])], 150, TEXT_OUTPUT, [REFUSED]),
     /^WorkError: b: it is refused\na is not/,
   );
-  await assert.rejects(reach(client, [], 0, PEOPLE, [REFUSED]), /^WorkError: b: it is refused$/);
-  const unasked = goal("a", [under]);
-  assert.equal(await reach(client, [unasked], 0, PEOPLE), 0, "nobody wants to wait");
-  assert.equal(unasked.looks, 0);
+  await assert.rejects(reach(client, [], 0, TEXT_OUTPUT, [REFUSED]), /^WorkError: b: it is refused$/);
+  const unpolled = goal("a", [IN_PROGRESS]);
+  assert.equal(await reach(client, [unpolled], 0, TEXT_OUTPUT), 0, "nobody wants to wait");
+  assert.equal(unpolled.looks, 0);
 });
 
 Deno.test("goals: progress lines are short without --verbose, and an error has the full text", async () => {

@@ -12,7 +12,7 @@ import { batonCommand } from "../../baton.ts";
  * These commands have their own tests, because they need an AWS account or another environment, or run until they are
  * interrupted.
  */
-const APART = [
+const TESTED_ELSEWHERE = [
   "allow-start",
   "demo",
   "init",
@@ -95,7 +95,7 @@ Deno.test("--json: every command prints one document", () =>
     const receiver = `\nnotify: { log: { command: ${JSON.stringify([Deno.execPath(), "--version"])} } }\n`;
     await Deno.writeTextFile(join(dir, "notify.yaml"), await Deno.readTextFile(file) + receiver);
     const calls = callsOf(file, dir);
-    for (const { name } of COMMANDS.filter(({ name }) => !APART.includes(name))) {
+    for (const { name } of COMMANDS.filter(({ name }) => !TESTED_ELSEWHERE.includes(name))) {
       const own = calls[name] ?? assert.fail(`baton ${name} has no call here`);
       for (const args of own) {
         const what = `baton ${[name, ...args].join(" ")} --json`;
@@ -116,9 +116,9 @@ Deno.test("--json: a failure is one document too, with the same exit status as w
   withAgent(async (file, dir) => {
     for (const { name } of COMMANDS.filter(({ name }) => name !== "run")) {
       const args = [name, "--no-such-option"];
-      const [people, programs] = [await baton(args), await baton([...args, "--json"])];
-      assertFailure(programs, args.join(" "));
-      assert.equal(programs.status, people.status, name);
+      const [asText, asJson] = [await baton(args), await baton([...args, "--json"])];
+      assertFailure(asJson, args.join(" "));
+      assert.equal(asJson.status, asText.status, name);
     }
     const silent = join(dir, "silent.yaml");
     await Deno.writeTextFile(silent, (await Deno.readTextFile(file)).replace(/^status: .*$/m, "status: 127.0.0.1:1"));

@@ -43,7 +43,7 @@ const statusOf = (more = {}) => ({
 async function onAgent(
   answer: (poll: number) => unknown,
   work: (file: string) => Promise<void>,
-  lastWords = "",
+  lastJournalLine = "",
 ): Promise<void> {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   const journal = (text: string) => {
@@ -55,7 +55,7 @@ async function onAgent(
     if (request.method === "POST") return Response.json({ accepted: true });
     const seen = answer(polls++);
     if (seen !== null) return Response.json(seen);
-    await journal(lastWords);
+    await journal(lastJournalLine);
     // A truncated response, as from a process that exits.
     const body = new ReadableStream({
       start(controller) {

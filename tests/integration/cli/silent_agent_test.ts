@@ -7,7 +7,7 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 /** Returns the error message of a request to `url` that gets no response within `ms`. */
-async function asked(url: string, ms: number, method: "GET" | "POST" = "GET"): Promise<string> {
+async function errorFrom(url: string, ms: number, method: "GET" | "POST" = "GET"): Promise<string> {
   const thrown = await fetch(url, { method, signal: AbortSignal.timeout(ms) }).then(
     async (response) => assert.fail(`it answered: ${await response.text()}`),
     (error: unknown) => error,
@@ -19,16 +19,16 @@ Deno.test("silent agent: one that listens but does not respond is distinguished 
   // Like an agent that got SIGSTOP: the kernel still accepts its connections.
   using frozen = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const url = `http://127.0.0.1:${frozen.addr.port}`;
-  const errorText = await asked(url, 200);
+  const errorText = await errorFrom(url, 200);
   await wording(t, masked(errorText));
   assert.match(errorText, /kill -CONT/);
   assert.doesNotMatch(errorText, /baton run|not known/);
-  await wording(t, masked(await asked(url, 200, "POST")));
+  await wording(t, masked(await errorFrom(url, 200, "POST")));
 });
 
 Deno.test("silent agent: if nothing listens, the advice is to check that the agent runs", async () => {
   const port = freePort();
-  const errorText = await asked(`http://127.0.0.1:${port}`, 5_000);
+  const errorText = await errorFrom(`http://127.0.0.1:${port}`, 5_000);
   assert.match(errorText, /^no agent responds at .*`baton run`/);
 });
 

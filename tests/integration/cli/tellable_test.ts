@@ -22,7 +22,7 @@ import { PluginError } from "../../../core/plugin/loader.ts";
 import { sourcesBelow } from "../../unit/explain/given_codes.ts";
 
 /** An instance of each error class that ends a command, with its expected code and exit status. */
-const ENDS: Readonly<Record<string, [error: Error, code: number, status: number]>> = {
+const FATAL_ERRORS: Readonly<Record<string, [error: Error, code: number, status: number]>> = {
   ConfigError: [
     new ConfigError([{ file: "c.yaml", line: 2, column: 3, keyPath: "a", message: "is wrong", code: 301 }]),
     301,
@@ -66,12 +66,12 @@ Deno.test("errors: each class either ends a command with a code, or is known to 
       name: match[1]!,
     }))
   );
-  assert.ok(found.length >= Object.keys(ENDS).length, "the reader of the sources sees nothing");
-  const known = new Set([...Object.keys(ENDS), ...Object.keys(CAUGHT)]);
+  assert.ok(found.length >= Object.keys(FATAL_ERRORS).length, "the reader of the sources sees nothing");
+  const known = new Set([...Object.keys(FATAL_ERRORS), ...Object.keys(CAUGHT)]);
   assert.deepEqual(found.filter(({ name }) => !known.has(name)), [], "give it a number in core/cli/failure.ts");
 });
 
-for (const [name, [error, code, status]] of Object.entries(ENDS)) {
+for (const [name, [error, code, status]] of Object.entries(FATAL_ERRORS)) {
   Deno.test(`errors: ${name} ends with ${code}, which explain knows`, () => {
     const described = describeFailure(error);
     assert.match(described.text, new RegExp(`\\(explain ${code}\\)$`));
@@ -119,7 +119,7 @@ Deno.test("errors: a warning or error in the log ends with its journal code, unl
 });
 
 /** Runs a failing command line in this process. Resolves with its exit status and output. */
-async function complaint(...args: string[]): Promise<{ status: number; err: string }> {
+async function failureOf(...args: string[]): Promise<{ status: number; err: string }> {
   // `baton run` replaces the output of the whole process with a queue, so it gets its own process.
   if (args[0] === "run") {
     const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
@@ -158,7 +158,7 @@ Deno.test("errors: every invalid command ends with a code that explain knows", a
       "cluster: c\nservers: { server1: { interconnect: 192.0.2.7 } }\nstatus: 127.0.0.1:1\nstate: state\n" +
         'groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }\n',
     );
-    const asked: readonly (readonly [code: number, ...args: string[]])[] = [
+    const invalidCalls: readonly (readonly [code: number, ...args: string[]])[] = [
       ...COMMANDS.map(({ name }) => [311, name, "--no-such-option"] as const),
       [311, "chekc"],
       [300, "check", gone],
@@ -177,8 +177,8 @@ Deno.test("errors: every invalid command ends with a code that explain knows", a
       [314, "init", "--out", right, "--yes"],
       [304, "plugin", "test", join(dir, "gone.ts")],
     ];
-    for (const [code, ...args] of asked) {
-      const { status, err } = await complaint(...args);
+    for (const [code, ...args] of invalidCalls) {
+      const { status, err } = await failureOf(...args);
       assert.ok(status > 0, args.join(" "));
       assert.match(err, new RegExp(`\\(explain ${code}\\)$`), `baton ${args.join(" ")}\n${err}`);
     }

@@ -10,14 +10,14 @@ interface Bench {
   file: string;
   token: string;
   /** The headers of each request. */
-  asked: (string | null)[];
+  authorizations: (string | null)[];
 }
 
 async function onAgent(work: (bench: Bench) => Promise<void>): Promise<void> {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const asked: (string | null)[] = [];
+  const authorizations: (string | null)[] = [];
   const agent = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
-    asked.push(request.headers.get("Authorization"));
+    authorizations.push(request.headers.get("Authorization"));
     return Response.json({ accepted: true });
   });
   try {
@@ -32,7 +32,7 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
 `,
     );
     await Deno.mkdir(join(dir, "state"));
-    await work({ file, token: await writeToken(join(dir, "state")), asked });
+    await work({ file, token: await writeToken(join(dir, "state")), authorizations });
   } finally {
     await agent.shutdown();
     await Deno.remove(dir, { recursive: true });
@@ -40,7 +40,7 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
 }
 
 Deno.test("the operator's token goes to the agent and to no proxy, however the environment names one", () =>
-  onAgent(async ({ file, token, asked }) => {
+  onAgent(async ({ file, token, authorizations }) => {
     const proxy = new RecordingProxy();
     try {
       const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
@@ -49,9 +49,9 @@ Deno.test("the operator's token goes to the agent and to no proxy, however the e
         // Deno's own update check sometimes uses the proxy.
         env: { ...proxy.env, NO_COLOR: "1" },
       }).output();
-      assert.deepEqual(proxy.heard, []);
+      assert.deepEqual(proxy.requests, []);
       assert.equal(code, 0, new TextDecoder().decode(stderr));
-      assert.deepEqual(asked, [`Bearer ${token}`]);
+      assert.deepEqual(authorizations, [`Bearer ${token}`]);
     } finally {
       await proxy.close();
     }
@@ -61,7 +61,7 @@ Deno.test({
   name: "the operator's token is not sent to an address from a configuration that others may change",
   ignore: Deno.build.os === "windows",
   fn: () =>
-    onAgent(async ({ file, token, asked }) => {
+    onAgent(async ({ file, token, authorizations }) => {
       const printed: string[] = [];
       const { log, error } = console;
       console.log = console.error = (text: string) => void printed.push(text);
@@ -72,10 +72,10 @@ Deno.test({
           printed.join("\n"),
           /cluster\.yaml is owned by .* 0666: it is world-writable, .*chmod go-w .*explain 300/,
         );
-        assert.ok(!asked.includes(`Bearer ${token}`));
+        assert.ok(!authorizations.includes(`Bearer ${token}`));
         await Deno.chmod(file, 0o644);
         assert.equal(await main(["fail", "httpw1", "-c", file]), 0, printed.join("\n"));
-        assert.deepEqual(asked.at(-1), `Bearer ${token}`);
+        assert.deepEqual(authorizations.at(-1), `Bearer ${token}`);
       } finally {
         Object.assign(console, { log, error });
       }

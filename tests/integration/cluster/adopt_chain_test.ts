@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { voterSetOf } from "../../../core/cluster/votes/voter_set.ts";
 import type { ClusterSpec } from "../../../core/cluster/spec.ts";
 import { Random } from "../../../core/simulation/random.ts";
-import { addGroup, takeFile } from "../../sim/rolling.ts";
+import { addGroup, applyLatestConfig } from "../../sim/rolling.ts";
 import { withServers } from "../../../core/simulation/with_servers.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "../../sim/kinds.ts";
@@ -16,7 +16,7 @@ import { clusterOf, type Kind } from "../../sim/kinds.ts";
 const STEPS = 60;
 
 /** Counts how often each interesting situation occurred. */
-interface Seen {
+interface Coverage {
   /** A configuration was applied while another one was being loaded. */
   overtook: number;
   /** An engine loaded a configuration without having loaded its predecessor. */
@@ -38,7 +38,7 @@ class Chain {
   readonly #files: ClusterSpec[];
   private readonly witness: boolean;
 
-  constructor(kind: Kind, seed: number, private readonly seen: Seen) {
+  constructor(kind: Kind, seed: number, private readonly seen: Coverage) {
     this.#random = new Random(seed);
     const spec = clusterOf(kind, 1);
     this.witness = spec.witness;
@@ -55,7 +55,7 @@ class Chain {
       world.run(this.#random.between(20, this.#random.chance(0.3) ? 4_000 : 500));
     }
     world.heal();
-    for (const machine of world.machines) takeFile(world, machine);
+    for (const machine of world.machines) applyLatestConfig(world, machine);
     world.run(6 * world.spec.timing.detectionMs);
     for (const { name } of world.spec.groups) if (world.online(name).length === 1) this.seen.online++;
   }
@@ -64,9 +64,9 @@ class Chain {
     const [world, random] = [this.#world, this.#random];
     const machine = random.pick(world.machines);
     const what = random.next();
-    if (what < 0.3) this.#nextFile();
+    if (what < 0.3) this.#applyNext();
     else if (what < 0.6) this.#take();
-    else if (what < 0.72) this.#part();
+    else if (what < 0.72) this.#partition();
     else if (what < 0.8) world.heal();
     else if (what < 0.88) machine.kill();
     else if (what < 0.92) machine.crash();
@@ -74,7 +74,7 @@ class Chain {
   }
 
   /** Splits the network in two. */
-  #part(): void {
+  #partition(): void {
     const sides = this.#world.machines.map(({ name }) => [name, this.#random.chance(0.5)] as const);
     for (const [from, here] of sides) for (const [to, there] of sides) if (here !== there) this.#world.cut(from, to);
   }
@@ -83,11 +83,11 @@ class Chain {
     const [world, machine] = [this.#world, this.#random.pick(this.#world.machines)];
     const behind = this.#files.indexOf(world.spec) - this.#files.indexOf(machine.spec);
     if (behind > 1 && machine.running) this.seen.skipped++;
-    takeFile(world, machine);
+    applyLatestConfig(world, machine);
   }
 
   /** Applies the next configuration, if that is allowed. All disks get it at once, as after a commit. */
-  #nextFile(): void {
+  #applyNext(): void {
     const world = this.#world;
     const before = world.spec;
     const next = this.#another(before);
@@ -137,7 +137,7 @@ class Chain {
 
 for (const kind of ["two", "three", "two-and-witness"] as const) {
   Deno.test(`overlapping configuration changes on ${kind}: never two active servers, and one in the end`, () => {
-    const seen: Seen = { overtook: 0, skipped: 0, undone: 0, online: 0 };
+    const seen: Coverage = { overtook: 0, skipped: 0, undone: 0, online: 0 };
     for (let seed = 1; seed <= 60; seed++) new Chain(kind, seed, seen).run();
     const { overtook, skipped, undone, online } = seen;
     assert.ok(overtook > 50 && skipped > 20 && undone > 2 && online >= 60, JSON.stringify(seen));

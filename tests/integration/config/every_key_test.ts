@@ -258,17 +258,17 @@ Deno.test("change: changing the value of any key leads to an action", async () =
     const tree = parse(text);
     const before = await fromText(text, exampleLoader);
     for (const [path, value, shape] of leaves(tree, CLUSTER_SHAPE)) {
-      let sound = 0;
+      let validCount = 0;
       const place = path.at(-1) === "type" ? path.slice(0, -1) : path;
       for (const other of place === path ? others(value, shape, path) : OTHERS[place.join(".")] ?? []) {
         const after = await read(changed(tree, place, other));
         if (after === undefined) continue;
-        if (++sound > 4) break;
+        if (++validCount > 4) break;
         if (changeOf(before, after).reach === "nothing") {
           found.push(`${path.join(".")}: ${JSON.stringify(value)} -> ${JSON.stringify(other)}`);
         }
       }
-      if (sound === 0) found.push(`${path.join(".")}: no other value that could stand there; say one in OTHERS`);
+      if (validCount === 0) found.push(`${path.join(".")}: no other value that could stand there; say one in OTHERS`);
       compared++;
     }
   }

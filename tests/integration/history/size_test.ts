@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
-import { Recorded } from "../../unit/history/recorded.ts";
+import { RecordedCluster } from "../../unit/history/recorded.ts";
 
 const MONITORS = ["web1", "web2", "web3", "db1", "db2", "db3"];
-const MOST_KIB = 512;
+const MAX_KIB = 512;
 
 /**
  * Returns the events of one hour. Every monitor fails once, which restarts its group, and then recovers. The rest of
@@ -50,7 +50,7 @@ function hour(number: number): string[] {
 }
 
 Deno.test("history: a busy day of three groups and six monitors needs less than 512 KiB", async () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(
     "cluster servers=server1,server2 witness timing=standard",
     ...[1, 2, 3].map((number) => `group failover${number}`),
@@ -70,7 +70,7 @@ Deno.test("history: a busy day of three groups and six monitors needs less than 
       store.close();
       const kib = Math.round(Deno.statSync(join(directory, HISTORY_FILE)).size / 1_024);
       console.log(`figure: the history of ${server} after a day: ${records.length} records, ${kib} KiB`);
-      assert.ok(kib <= MOST_KIB && bytes > 0, `${kib} KiB`);
+      assert.ok(kib <= MAX_KIB && bytes > 0, `${kib} KiB`);
     }
   } finally {
     await Deno.remove(dir, { recursive: true });

@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { buildWhyReport } from "../../../core/features/history/story/story.ts";
 import { parse } from "../../scenarios/transcript.ts";
-import { BEGIN_MS, Recorded } from "../../unit/history/recorded.ts";
+import { BEGIN_MS, RecordedCluster } from "../../unit/history/recorded.ts";
 
 /** Tolerance for a heartbeat's transit time. */
-const ROUND_MS = 5;
+const TRANSIT_TOLERANCE_MS = 5;
 /** Tolerance for a heartbeat that is due a moment later. */
-const LATE_MS = 20;
+const HEARTBEAT_TOLERANCE_MS = 20;
 /** Tolerance for self-fencing that is still in progress when a scenario ends. */
-const STOPPING_MS = 1_000;
+const STOP_TOLERANCE_MS = 1_000;
 
 const directory = new URL("../../scenarios/", import.meta.url);
 const names = [...Deno.readDirSync(directory)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
@@ -18,7 +18,7 @@ Deno.test("outage report: no real outage is longer than the reported one, and no
   let outages = 0;
   let exact = 0;
   for (const name of names) {
-    const cluster = new Recorded();
+    const cluster = new RecordedCluster();
     const { blocks } = parse(Deno.readTextFileSync(new URL(name, directory)));
     cluster.play(...blocks.map(({ command }) => command));
     // Some scenarios are only about configurations.
@@ -31,19 +31,25 @@ Deno.test("outage report: no real outage is longer than the reported one, and no
     const [before, last] = services.slice(-2);
     const { to, began, outageMs } = story;
     if (to === null && began!.how === "stopped" && services.at(-1)?.toMs === Infinity) {
-      assert.ok(nowMs - began!.ms < STOPPING_MS, `${name}: ${story.group} is served`);
+      assert.ok(nowMs - began!.ms < STOP_TOLERANCE_MS, `${name}: ${story.group} is served`);
     }
     // Without one of its resources, a group counts as online.
     const partial = records.some(({ event }) => event.type === "reason" && event.reason.kind === "online-without");
     if (outageMs === null || last?.toMs !== Infinity || partial) continue;
     const reallyMs = last.fromMs - before!.toMs;
-    assert.ok(outageMs >= reallyMs - ROUND_MS, `${name}: ${outageMs} ms are told, ${reallyMs} ms were real`);
+    assert.ok(
+      outageMs >= reallyMs - TRANSIT_TOLERANCE_MS,
+      `${name}: ${outageMs} ms are told, ${reallyMs} ms were real`,
+    );
     outages += 1;
     // The simulated switch of a killed agent takes its time, and a slow resource is on before it has started.
     const inexact = blocks.some(({ command }) => /^(quietly )?(kill|slow) /.test(command));
     if (began!.how !== "ended" || began!.laterMs === null || inexact) continue;
     const leastMs = outageMs - began!.laterMs;
-    assert.ok(leastMs <= reallyMs + LATE_MS, `${name}: at least ${leastMs} ms are told, ${reallyMs} ms were real`);
+    assert.ok(
+      leastMs <= reallyMs + HEARTBEAT_TOLERANCE_MS,
+      `${name}: at least ${leastMs} ms are told, ${reallyMs} ms were real`,
+    );
     exact += 1;
   }
   assert.ok(outages > 60, `only ${outages} outages`);

@@ -117,11 +117,11 @@ Deno.test("the security table: every request of the API with every kind of crede
     version: "1",
     names: [],
   });
-  let asked = 0;
+  let requestCount = 0;
   const ask = (url: string, route: Route, kind: Kind) =>
     new Promise<number>((resolve, reject) => {
       // A new address for each request: too many wrong tokens would block one.
-      const localAddress = `127.1.${asked >> 8}.${asked++ & 255}`;
+      const localAddress = `127.1.${requestCount >> 8}.${requestCount++ & 255}`;
       const options = { method: route.method, headers: KINDS[kind], ca, localAddress };
       const request = directRequest(`${url}${route.path.replace("{group}", "failover1")}`, options, (response) => {
         resolve(response.statusCode!);
@@ -133,14 +133,14 @@ Deno.test("the security table: every request of the API with every kind of crede
   try {
     const kinds = Object.keys(KINDS) as Kind[];
     let allowed = 0;
-    for (const way of ["http", "https"] as const) {
-      const url = way === "http" ? server.url : server.httpsUrl!;
+    for (const scheme of ["http", "https"] as const) {
+      const url = scheme === "http" ? server.url : server.httpsUrl!;
       for (const route of ROUTES) {
         const answers = await Promise.all(kinds.map((kind) => ask(url, route, kind)));
         // Only operations have a body.
         const bodyless = route.method === "GET" ? [400, 413] : [];
-        const expected = EXPECTED[way][route.right].map((status) => bodyless.includes(status) ? 200 : status);
-        assert.deepEqual(answers, expected, `${way} ${route.method} ${route.path}: ${kinds.join(", ")}`);
+        const expected = EXPECTED[scheme][route.right].map((status) => bodyless.includes(status) ? 200 : status);
+        assert.deepEqual(answers, expected, `${scheme} ${route.method} ${route.path}: ${kinds.join(", ")}`);
         if (route.right === "operate") allowed += expected.filter((status) => status === 200).length;
       }
     }

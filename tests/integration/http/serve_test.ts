@@ -175,8 +175,8 @@ Deno.test("a client that does not finish its request is cut off, and so is one t
     );
     const idle = await client();
     await idle.send("GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    const deaf = await Deno.connect({ hostname: "127.0.0.1", port: Number(new URL(server.url).port) });
-    await deaf.write(new TextEncoder().encode("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+    const notReading = await Deno.connect({ hostname: "127.0.0.1", port: Number(new URL(server.url).port) });
+    await notReading.write(new TextEncoder().encode("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n"));
     // A byte now and then does not help.
     const drip = setInterval(() => void slow.send("x"), 50);
     await Promise.all([silent, slow, body, idle].map(({ closed }) => closed));
@@ -187,11 +187,11 @@ Deno.test("a client that does not finish its request is cut off, and so is one t
     let bytes = 0;
     const buffer = new Uint8Array(1024 * 1024);
     try {
-      for (let count; (count = await deaf.read(buffer)) !== null;) bytes += count;
+      for (let count; (count = await notReading.read(buffer)) !== null;) bytes += count;
     } catch {
       // The connection was reset.
     }
-    deaf.close();
+    notReading.close();
     assert.ok(bytes < 32 * 1024 ** 2, `${bytes} bytes came`);
   }, { limits: { headMs: 1_000, bodyMs: 2_000, sendMs: 1_200 }, filler: "x".repeat(32 * 1024 ** 2) }));
 

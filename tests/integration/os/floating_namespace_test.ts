@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { lacks } from "../../needs.ts";
-import { ALONE, canUnshare } from "./own_network.ts";
+import { canUnshare, IN_OWN_NAMESPACES } from "./own_network.ts";
 
 const NAME = "floating-ip: a failover on a real network, with real ARP and neighbour discovery";
 
@@ -13,11 +13,11 @@ Deno.test({
   fn: async () => {
     const program = fileURLToPath(new URL("./floating_program.ts", import.meta.url));
     const result = await exec(
-      [...ALONE, Deno.execPath(), "run", "-A", "--no-lock", program],
+      [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", "--no-lock", program],
       { signal: AbortSignal.timeout(60_000) },
     );
     assert.equal(result.status, 0, result.stderr);
-    const saw = {
+    const observed = {
       before: true,
       whoHas: true,
       nobody: null,
@@ -32,8 +32,8 @@ Deno.test({
       lossReported: true,
     };
     assert.deepEqual(JSON.parse(result.stdout), {
-      four: saw,
-      six: { ...saw, detected: FAULT_CODES.addressTaken },
+      four: observed,
+      six: { ...observed, detected: FAULT_CODES.addressTaken },
       toldAtOnce: true,
       toldByForce: true,
       source: true,

@@ -58,7 +58,7 @@ const clientKnows = async (ip: string) =>
  * A client program. It connects to a closed port until the connection is refused, which proves that the address is
  * reachable, and prints how many milliseconds that took.
  */
-const KNOCK = `
+const CLIENT_PROBE = `
 import { connectTcp } from ${JSON.stringify(import.meta.resolve("../../../core/base/connect.ts"))};
 const startedAt = performance.now();
 let reached = false;
@@ -73,8 +73,8 @@ console.log(reached ? performance.now() - startedAt : Infinity);
 `;
 /** Returns the milliseconds until the client can reach `ip`. */
 async function reached(ip: string): Promise<number> {
-  const knock = await run("ip", "netns", "exec", "c", Deno.execPath(), "eval", KNOCK, ip);
-  return Number(knock);
+  const printedMs = await run("ip", "netns", "exec", "c", Deno.execPath(), "eval", CLIENT_PROBE, ip);
+  return Number(printedMs);
 }
 
 await build();
@@ -87,29 +87,32 @@ for (const [family, ip] of [["four", "192.0.2.20"], ["six", "fd00:2::20"]] as co
   const check = () => monitor.check(context({ ip, link: true }));
   const nodad = family === "six" ? ["nodad"] : [];
   await run("ip", "-n", "b", "addr", "add", block(ip), "dev", "nic-b", ...nodad);
-  const saw: Record<string, unknown> = seen[family] = {};
-  saw.before = await reached(ip) < 5_000;
-  saw.whoHas = await os.whoHas("nic-a", ip, 500, signal) === other;
-  saw.nobody = await os.whoHas("nic-a", ip.replace(/20$/, "99"), 300, signal);
+  const observed: Record<string, unknown> = seen[family] = {};
+  observed.before = await reached(ip) < 5_000;
+  observed.whoHas = await os.whoHas("nic-a", ip, 500, signal) === other;
+  observed.nobody = await os.whoHas("nic-a", ip.replace(/20$/, "99"), 300, signal);
   const refused = await activate().then(
     () => "activated",
     (error) => error instanceof Fault ? error.code : String(error),
   );
-  saw.refused = refused;
+  observed.refused = refused;
   // The kernel's own duplicate address detection, which exists only for IPv6.
   if (family === "six") {
     const detected = os.addAddress("nic-a", ip, signal, { detect: true });
-    saw.detected = await detected.then(() => "added", (error) => error instanceof Fault ? error.code : String(error));
+    observed.detected = await detected.then(
+      () => "added",
+      (error) => error instanceof Fault ? error.code : String(error),
+    );
   }
-  saw.left = (await os.nics(signal)).flatMap((nic) => nic.addresses).some((address) => address.ip === ip);
+  observed.left = (await os.nics(signal)).flatMap((nic) => nic.addresses).some((address) => address.ip === ip);
   await run("ip", "-n", "b", "addr", "del", block(ip), "dev", "nic-b");
-  saw.stale = await clientKnows(ip) === other;
+  observed.stale = await clientKnows(ip) === other;
   await activate();
-  saw.told = await clientKnows(ip) === own;
-  saw.reachedSoon = await reached(ip) < 1_000;
-  saw.monitor = (await check()).status;
+  observed.told = await clientKnows(ip) === own;
+  observed.reachedSoon = await reached(ip) < 1_000;
+  observed.monitor = (await check()).status;
   await run("ip", "-n", "switch", "link", "set", "port-a", "down");
-  saw.unplugged = (await check()).code;
+  observed.unplugged = (await check()).code;
   await run("ip", "-n", "switch", "link", "set", "port-a", "up");
   const watch = new AbortController();
   const losses = monitor.events!({ ...context({ ip }), signal: watch.signal })[Symbol.asyncIterator]();
@@ -117,8 +120,8 @@ for (const [family, ip] of [["four", "192.0.2.20"], ["six", "fd00:2::20"]] as co
   const [guard] = (await resource.stopPlan!(context(options))).stop!;
   if (family === "four") await run(...guard as [string, ...string[]]);
   else await resource.deactivate(deactivateContext(context(options), "stop"));
-  saw.gone = (await check()).code;
-  saw.lossReported = !(await loss).done;
+  observed.gone = (await check()).code;
+  observed.lossReported = !(await loss).done;
   watch.abort();
   await losses.next();
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
 import { lacks } from "../../needs.ts";
-import { ALONE, canUnshare } from "./own_network.ts";
+import { canUnshare, IN_OWN_NAMESPACES } from "./own_network.ts";
 
 const NAME = "every address type configures its local address, proves that it is there, and starts without a link";
 
@@ -11,10 +11,10 @@ Deno.test({
   ignore: Deno.build.os !== "linux" || lacks(NAME, "root, unshare, ip and mount", await canUnshare()),
   fn: async () => {
     const program = fileURLToPath(new URL("./local_addresses_program.ts", import.meta.url));
-    const command = [...ALONE, Deno.execPath(), "run", "-A", "--no-lock", program] as const;
+    const command = [...IN_OWN_NAMESPACES, Deno.execPath(), "run", "-A", "--no-lock", program] as const;
     const result = await exec(command, { signal: AbortSignal.timeout(60_000) });
     assert.equal(result.status, 0, result.stderr);
-    const saw = {
+    const observed = {
       before: [false, "ready"],
       unlinked: "the network interface eth0 has no link",
       started: [true, "normal"],
@@ -22,10 +22,10 @@ Deno.test({
       restarted: [true, "normal"],
     };
     assert.deepEqual(JSON.parse(result.stdout), {
-      "aws-eip": saw,
-      "aws-secondary-ip": saw,
-      "aws-vip": saw,
-      "floating-ip": saw,
+      "aws-eip": observed,
+      "aws-secondary-ip": observed,
+      "aws-vip": observed,
+      "floating-ip": observed,
     });
   },
 });

@@ -10,11 +10,13 @@ const wording = wordingOf(import.meta);
  * Runs a program in a mount namespace that ends with it. `$0/silent` is a FUSE file system whose server, this shell,
  * never reads a request. As with a dead NFS server, a process that accesses it hangs until it is killed.
  */
-const ALONE = `mkdir "$0/silent" && exec 3<>/dev/fuse &&
+const IN_MOUNT_NAMESPACE = `mkdir "$0/silent" && exec 3<>/dev/fuse &&
 mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 hang "$0/silent" && "$@"`;
 
-async function alone(directory: string, command: readonly string[], ms: number) {
-  return await exec(["unshare", "-m", "sh", "-c", ALONE, directory, ...command], { signal: AbortSignal.timeout(ms) });
+async function runInNamespace(directory: string, command: readonly string[], ms: number) {
+  return await exec(["unshare", "-m", "sh", "-c", IN_MOUNT_NAMESPACE, directory, ...command], {
+    signal: AbortSignal.timeout(ms),
+  });
 }
 
 async function inDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
@@ -28,7 +30,7 @@ async function inDirectory<T>(work: (directory: string) => Promise<T>): Promise<
 
 async function canUnshare(): Promise<boolean> {
   try {
-    return (await inDirectory((directory) => alone(directory, ["true"], 5_000))).status === 0;
+    return (await inDirectory((directory) => runInNamespace(directory, ["true"], 5_000))).status === 0;
   } catch {
     return false;
   }
@@ -42,7 +44,7 @@ Deno.test({
   fn: async (t) => {
     const program = fileURLToPath(new URL("./mount_program.ts", import.meta.url));
     const result = await inDirectory((directory) =>
-      alone(directory, [Deno.execPath(), "run", "-A", "--no-lock", program, directory], 90_000)
+      runInNamespace(directory, [Deno.execPath(), "run", "-A", "--no-lock", program, directory], 90_000)
     );
     assert.equal(result.status, 0, result.stderr);
     const { said, preflight, late, ...saw } = JSON.parse(result.stdout);

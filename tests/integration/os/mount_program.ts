@@ -53,10 +53,10 @@ const check = async (options: Choice = {}) => {
   const { status, symptom } = await monitor.check(context(options));
   return symptom ?? status;
 };
-const saw: Record<string, unknown> = {};
+const observed: Record<string, unknown> = {};
 
 /** Starts a program with the working directory `cwd`, and waits until it runs. */
-async function sitting(cwd: string, ...command: [string, ...string[]]): Promise<Deno.ChildProcess> {
+async function startIn(cwd: string, ...command: [string, ...string[]]): Promise<Deno.ChildProcess> {
   const [program, ...args] = command;
   const child = new Deno.Command(program, { args, cwd, stdin: "null", stdout: "piped" }).spawn();
   const reader = child.stdout.getReader();
@@ -69,14 +69,14 @@ async function sitting(cwd: string, ...command: [string, ...string[]]): Promise<
 const linux = Object.assign(Object.create(os) as typeof os, { name: "linux" });
 const preflightContext = { ...context({}), os: linux, everywhere: new Map(), thorough: false };
 const inspect = () => Promise.reject(new Error("no cloud is needed"));
-saw.preflight = (await resource.preflight!({ ...preflightContext, inspect })).map(({ message }) =>
+observed.preflight = (await resource.preflight!({ ...preflightContext, inspect })).map(({ message }) =>
   message.split(":")[0]
 );
 
-saw.before = await check();
+observed.before = await check();
 await activate();
 await activate();
-saw.mounted = await isMounted() && await check();
+observed.mounted = await isMounted() && await check();
 await Deno.writeTextFile(join(OPTIONS.path, "file"), "text");
 
 // Three processes: one has its working directory in the file system, one has only mapped a library from it, and one has
@@ -84,29 +84,29 @@ await Deno.writeTextFile(join(OPTIONS.path, "file"), "text");
 const maps = await Deno.readTextFile("/proc/self/maps");
 const libc = /\S+\/libc\.so\.6$/m.exec(maps)![0];
 await Deno.copyFile(libc, join(OPTIONS.path, "libc.so.6"));
-const reader = await sitting("/", "env", `LD_LIBRARY_PATH=${OPTIONS.path}`, "sh", "-c", "echo; exec sleep 60");
-const guest = await sitting(OPTIONS.path, "sh", "-c", "echo; exec sleep 60");
+const reader = await startIn("/", "env", `LD_LIBRARY_PATH=${OPTIONS.path}`, "sh", "-c", "echo; exec sleep 60");
+const guest = await startIn(OPTIONS.path, "sh", "-c", "echo; exec sleep 60");
 const other = 'mount -t tmpfs other "$0" && cd "$0" && echo && exec sleep 60';
-const stranger = await sitting("/", "unshare", "-m", "sh", "-c", other, OPTIONS.path);
-saw.users = (await os.volumes.users(OPTIONS.path, signal)).map((user) =>
+const unrelated = await startIn("/", "unshare", "-m", "sh", "-c", other, OPTIONS.path);
+observed.users = (await os.volumes.users(OPTIONS.path, signal)).map((user) =>
   user.replace(String(guest.pid), "guest").replace(String(reader.pid), "reader")
 );
 await deactivate({ patience: 60_000 }, "stop", warned.signal).catch((error) => {
-  saw.refused = error.symptom;
+  observed.refused = error.symptom;
 });
-saw.still = await isMounted();
+observed.still = await isMounted();
 await deactivate();
-saw.gone = !await isMounted();
-saw.guestSignal = (await guest.status).signal;
-saw.strangerLives = await Promise.race([
-  stranger.status.then(() => false),
+observed.gone = !await isMounted();
+observed.guestSignal = (await guest.status).signal;
+observed.strangerLives = await Promise.race([
+  unrelated.status.then(() => false),
   new Promise((r) => setTimeout(r, 50, true)),
 ]);
-saw.readerSignal = (await reader.status).signal;
+observed.readerSignal = (await reader.status).signal;
 await reader.stdout.cancel();
-stranger.kill("SIGKILL");
-await stranger.status;
-await stranger.stdout.cancel();
+unrelated.kill("SIGKILL");
+await unrelated.status;
+await unrelated.stdout.cancel();
 await guest.stdout.cancel();
 await deactivate({}, "sweep");
 
@@ -115,21 +115,21 @@ await activate();
 for (const [program, ...args] of (await resource.stopPlan!(context({}))).stop!) {
   await new Deno.Command(program, { args, stderr: "null" }).output();
 }
-saw.goneBySwitch = !await isMounted();
+observed.goneBySwitch = !await isMounted();
 
 // If the group attaches the disk, the switch does not know it when it is armed, but must still free it from containers.
-const brought = join(directory, "brought");
-await Deno.mkdir(brought);
-await os.exec(["mount", "-t", "tmpfs", "/dev/brought", brought], { signal });
-const guarded = await sitting("/", "unshare", "-m", "sh", "-c", "echo; exec sleep 20");
-await os.exec(os.volumes.unmountCommand(brought), { signal });
-saw.freedBySwitch = [await isMounted(brought), (await guarded.status).signal];
+const attachedLater = join(directory, "brought");
+await Deno.mkdir(attachedLater);
+await os.exec(["mount", "-t", "tmpfs", "/dev/brought", attachedLater], { signal });
+const guarded = await startIn("/", "unshare", "-m", "sh", "-c", "echo; exec sleep 20");
+await os.exec(os.volumes.unmountCommand(attachedLater), { signal });
+observed.freedBySwitch = [await isMounted(attachedLater), (await guarded.status).signal];
 await guarded.stdout.cancel();
 
 // A container keeps its copy of a mount. No container is reported while this process has the file system mounted too.
 await activate();
 const { number } = (await os.volumes.mounts(signal)).findLast(({ path }) => path === OPTIONS.path)!;
-const container = await sitting("/", "unshare", "-m", "sh", "-c", "echo; exec sleep 60");
+const container = await startIn("/", "unshare", "-m", "sh", "-c", "echo; exec sleep 60");
 const copies = async () =>
   (await os.volumes.copies({ name: "/dev/none", number }, signal)).map((one) =>
     one.replace(String(container.pid), "container")
@@ -143,28 +143,28 @@ for (const command of os.volumes.endCopiesCommands({ name: "/dev/none", number }
 await container.status;
 await container.stdout.cancel();
 // Any user can give a file system a name that looks like a device number.
-const namesake = await sitting("/", "unshare", "-m", "sh", "-c", other.replace("other", "0:0"), OPTIONS.path);
+const lookalike = await startIn("/", "unshare", "-m", "sh", "-c", other.replace("other", "0:0"), OPTIONS.path);
 seen.spared = await os.volumes.copies({ name: "/dev/none", number: "0:0" }, signal);
-namesake.kill("SIGKILL");
-await namesake.status;
-await namesake.stdout.cancel();
-saw.copies = seen;
+lookalike.kill("SIGKILL");
+await lookalike.status;
+await lookalike.stdout.cancel();
+observed.copies = seen;
 
 // A bind mount is not a disk of its own.
 const bound = { device: "/usr", fsType: "none", mountOptions: ["bind"], path: join(directory, "bound") };
 await activate(bound);
-saw.bound = await check(bound);
+observed.bound = await check(bound);
 await deactivate(bound);
-saw.unbound = !await isMounted(bound.path);
+observed.unbound = !await isMounted(bound.path);
 
 // A file system that hangs blocks nothing, and is unmounted by force in the end.
 const silent = { device: "hang", fsType: "fuse", path: join(directory, "silent") };
 const startedAt = performance.now();
-saw.silent = await check(silent);
-saw.soon = performance.now() - startedAt < 5_000;
-await deactivate(silent, "emergency-stop", AbortSignal.timeout(500)).catch(() => saw.hangs = true);
+observed.silent = await check(silent);
+observed.soon = performance.now() - startedAt < 5_000;
+await deactivate(silent, "emergency-stop", AbortSignal.timeout(500)).catch(() => observed.hangs = true);
 await deactivate(silent);
-saw.silentGone = !await isMounted(silent.path);
+observed.silentGone = !await isMounted(silent.path);
 
 // A process that accesses this one can't even be killed. One process is left behind, not one for each check.
 const mute = { device: "mute", fsType: "fuse", path: join(directory, "mute") };
@@ -174,23 +174,23 @@ const asking = async () => {
   const { stdout } = await os.exec(["pgrep", "-fc", `stat -f -- ${mute.path}`], { signal });
   return Number(stdout);
 };
-saw.mute = [await check(mute), await asking(), await check(mute), await asking()];
+observed.mute = [await check(mute), await asking(), await check(mute), await asking()];
 // An aborted mount may still succeed, so no other server may get the disk until its outcome is certain.
 const late = { device: join(mute.path, "disk"), path: join(directory, "late"), options: ["bind"] };
 const unsure = () => os.volumes.copies({ name: late.device, number: "none" }, signal);
-saw.late = [await os.volumes.mount(late, AbortSignal.timeout(500)).catch(() => "given up"), await unsure()];
+observed.late = [await os.volumes.mount(late, AbortSignal.timeout(500)).catch(() => "given up"), await unsure()];
 for (const command of (await resource.stopPlan!(context(mute))).kill!) await context(mute).exec(command);
 await end();
 await deactivate(mute, "emergency-stop");
-saw.muteGone = [await isMounted(mute.path), await asking()];
+observed.muteGone = [await isMounted(mute.path), await asking()];
 while ((await unsure()).length > 0) await new Promise((resolve) => setTimeout(resolve, 20));
 
 // The table of mounts has no symbolic links, so the file system would not be found again.
 await Deno.symlink("bound", join(directory, "link"));
 const linked = { path: join(directory, "link") };
-saw.linked = [
+observed.linked = [
   await activate(linked).catch((error) => error.message.replaceAll(directory, "")),
   await isMounted(bound.path),
 ];
 
-await Deno.stdout.write(new TextEncoder().encode(JSON.stringify({ ...saw, said })));
+await Deno.stdout.write(new TextEncoder().encode(JSON.stringify({ ...observed, said })));

@@ -30,11 +30,11 @@ export async function mountMute(path: string): Promise<() => Promise<void>> {
   }
   const request = new Uint8Array(REQUEST_BYTES);
   await read(fd, request, BigInt(REQUEST_BYTES));
-  const asked = new DataView(request.buffer);
-  if (asked.getUint32(4, true) !== INIT) throw new Error("the first question is not the one for the version");
+  const requestView = new DataView(request.buffer);
+  if (requestView.getUint32(4, true) !== INIT) throw new Error("the first question is not the one for the version");
   const answer = new DataView(new ArrayBuffer(HEAD_BYTES + INIT_BYTES));
   answer.setUint32(0, answer.byteLength, true);
-  answer.setBigUint64(8, asked.getBigUint64(8, true), true);
+  answer.setBigUint64(8, requestView.getBigUint64(8, true), true);
   answer.setUint32(HEAD_BYTES, MAJOR, true);
   answer.setUint32(HEAD_BYTES + 4, MINOR, true);
   answer.setUint32(HEAD_BYTES + 20, 4_096, true);

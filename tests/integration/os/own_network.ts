@@ -4,7 +4,7 @@ import { exec } from "../../../core/os/exec.ts";
  * A command prefix for namespaces that end with their only process. They have their own `/run` and `/sys`, so that no
  * name is left behind.
  */
-export const ALONE = [
+export const IN_OWN_NAMESPACES = [
   "unshare",
   "-n",
   "-m",
@@ -17,7 +17,7 @@ export const ALONE = [
 export async function canUnshare(): Promise<boolean> {
   try {
     const build = "ip netns add x && ip -n x link add br0 type bridge && ip link add v type veth peer name w netns x";
-    return (await exec([...ALONE, "sh", "-c", build], { signal: AbortSignal.timeout(5_000) })).status === 0;
+    return (await exec([...IN_OWN_NAMESPACES, "sh", "-c", build], { signal: AbortSignal.timeout(5_000) })).status === 0;
   } catch {
     return false;
   }

@@ -14,7 +14,7 @@ interface Machine {
 }
 
 /** Runs a test with a fake machine that records power actions instead of executing them. */
-async function withMachine(work: (machine: Machine) => Promise<void>, part = false) {
+async function withMachine(work: (machine: Machine) => Promise<void>, inContainer = false) {
   const directory = await Deno.makeTempDir({ prefix: "baton-power-" });
   const startedMs = Date.now();
   const [trigger, own, first, log] = ["trigger", "own", "first", "log"].map((name) => join(directory, name)) as [
@@ -26,7 +26,7 @@ async function withMachine(work: (machine: Machine) => Promise<void>, part = fal
   await Deno.writeTextFile(trigger, "");
   await Deno.writeTextFile(log, "");
   await Deno.symlink("net:[1]", first);
-  await Deno.symlink(part ? "net:[2]" : "net:[1]", own);
+  await Deno.symlink(inContainer ? "net:[2]" : "net:[1]", own);
   try {
     await work({
       door: { trigger, own, first },
@@ -47,13 +47,17 @@ async function withMachine(work: (machine: Machine) => Promise<void>, part = fal
  * Runs a shutdown up to its last method, the kernel's SysRq trigger, and does not wait after that. Resolves with the
  * milliseconds that it took, excluding stalls of this machine.
  */
-async function upToTheDoor(steps: PowerStep[], withinMs: number, opened: () => Promise<boolean>): Promise<number> {
+async function shutDownUntilSysRq(
+  steps: PowerStep[],
+  withinMs: number,
+  opened: () => Promise<boolean>,
+): Promise<number> {
   const watch = new Stopwatch();
   // On a real machine nothing would run after this step.
   const last = steps.at(-1)!;
   let ended = () => {};
   const over = new Promise<void>((resolve) => ended = resolve);
-  const doored = [...steps.slice(0, -1), {
+  const intercepted = [...steps.slice(0, -1), {
     ...last,
     run: async (signal: AbortSignal) => {
       await last.run(signal);
@@ -61,7 +65,7 @@ async function upToTheDoor(steps: PowerStep[], withinMs: number, opened: () => P
       throw new Error("this machine is not a real one");
     },
   }];
-  await assert.rejects(runPowerSteps("shutdown", doored, withinMs), /not a real one/);
+  await assert.rejects(runPowerSteps("shutdown", intercepted, withinMs), /not a real one/);
   await over;
   assert.ok(await opened());
   return watch.ownMs;
@@ -71,7 +75,7 @@ Deno.test("power: a method that claims success, hangs or fails is followed by th
   withMachine(async ({ door, program, log, triggered }) => {
     const lines = [program("true"), program("sleep 30"), program("false")];
     // On a busy machine a program can take a few hundred milliseconds to start.
-    const ms = await upToTheDoor(
+    const ms = await shutDownUntilSysRq(
       linuxPowerSteps("shutdown", lines, door),
       3_000,
       async () => await triggered() === "o",
@@ -87,7 +91,11 @@ Deno.test("power: a method that claims success, hangs or fails is followed by th
 Deno.test("power: if none of the programs exists, the kernel is triggered at once", () =>
   withMachine(async ({ door, triggered }) => {
     const lines = [["/nowhere/systemctl"], ["/nowhere/poweroff", "-f"]] as [string, ...string[]][];
-    const ms = await upToTheDoor(linuxPowerSteps("reboot", lines, door), 10_000, async () => await triggered() === "b");
+    const ms = await shutDownUntilSysRq(
+      linuxPowerSteps("reboot", lines, door),
+      10_000,
+      async () => await triggered() === "b",
+    );
     assert.ok(ms < 4_000, `${ms} ms`);
   }));
 
@@ -112,7 +120,7 @@ Deno.test("power: a kernel without the SysRq trigger is listed among the failure
 
 Deno.test("power: a method that ignores its abort is not waited for", async () => {
   let wasAborted = false;
-  const deaf: PowerStep = {
+  const ignoringAbort: PowerStep = {
     name: "deaf",
     run: (signal) => {
       signal.addEventListener("abort", () => wasAborted = true);
@@ -121,7 +129,7 @@ Deno.test("power: a method that ignores its abort is not waited for", async () =
   };
   const watch = new Stopwatch();
   await assert.rejects(
-    runPowerSteps("reboot", [deaf, { name: "last", run: () => Promise.reject(new Error("no")) }], 80),
+    runPowerSteps("reboot", [ignoringAbort, { name: "last", run: () => Promise.reject(new Error("no")) }], 80),
     /\(1\) deaf: .* 80 ms; \(2\) last: no/,
   );
   assert.ok(watch.ownMs < 400);

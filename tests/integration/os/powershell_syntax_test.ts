@@ -14,7 +14,7 @@ import { lacks, succeeds } from "../../needs.ts";
 import { pages, ROOT } from "../../unit/docs_pages.ts";
 
 /** Prints what is wrong with each text. In 5.1, `sc`, `curl` and `wget` are aliases of other commands. */
-const JUDGE = `$found = foreach ($text in ConvertFrom-Json ([Console]::In.ReadToEnd())) {
+const SYNTAX_CHECK = `$found = foreach ($text in ConvertFrom-Json ([Console]::In.ReadToEnd())) {
   $tokens = $errors = $null
   $tree = [Management.Automation.Language.Parser]::ParseInput($text, [ref]$tokens, [ref]$errors)
   $later = $tokens | Where-Object { "$($_.Kind)" -match '^(AndAnd|OrOr|Question.*)$' }
@@ -35,7 +35,8 @@ async function pwsh(script: string, input = ""): Promise<string> {
   return new TextDecoder().decode((await child.output()).stdout);
 }
 
-const judge = async (texts: string[]): Promise<string[]> => JSON.parse(await pwsh(JUDGE, JSON.stringify(texts)));
+const syntaxProblems = async (texts: string[]): Promise<string[]> =>
+  JSON.parse(await pwsh(SYNTAX_CHECK, JSON.stringify(texts)));
 
 /** Returns the user data as CloudFormation would fill it in. */
 function firstBoot(url: string): string {
@@ -62,8 +63,8 @@ Deno.test(parses, { ignore: lacks(parses, "PowerShell", hasShell) }, async () =>
     ...manual.flatMap((text) => text.match(/(?<=```powershell\n)[^]*?(?=```)/g) ?? []),
   ];
   assert.ok(texts.length >= 25, `${texts.length} texts`);
-  assert.deepEqual((await judge(texts)).flatMap((wrong, at) => wrong ? `${wrong}: ${texts[at]}` : []), []);
-  for (const wrong of await judge(["a && b", "a & b", "sc config a", "$a ?? 1", "$a ? 1 : 2", "if ("])) {
+  assert.deepEqual((await syntaxProblems(texts)).flatMap((wrong, at) => wrong ? `${wrong}: ${texts[at]}` : []), []);
+  for (const wrong of await syntaxProblems(["a && b", "a & b", "sc config a", "$a ?? 1", "$a ? 1 : 2", "if ("])) {
     assert.ok(wrong);
   }
   assert.equal((await pwsh(`Write-Output ${powerShellWord(ODD_PATH)}`)).trim(), ODD_PATH);
@@ -83,7 +84,7 @@ Deno.test(boots, { ignore: lacks(boots, "PowerShell", hasShell) }, async () => {
 [ "$1" != check ] || { echo 'error: no route' >&2; exit ${status}; }\n`;
     await Deno.writeTextFile(`${directory}/baton`, program, { mode: 0o755 });
     // Stubs for the commands that only Windows and AWS have.
-    const played = `$env:SystemRoot = $env:ProgramData = '${directory}'
+    const stubs = `$env:SystemRoot = $env:ProgramData = '${directory}'
 function Install-WindowsFeature { while (${hangs ? `-not (Test-Path ${directory}/go)` : "$false"}) { Start-Sleep 1 } }
 function New-NetFirewallRule {}
 function Set-Service($Name) { $Name | Add-Content ${directory}/did }
@@ -93,7 +94,7 @@ function Get-FileHash { @{ Hash = 'AB' } }; function Get-SECSecretValue { @{ Sec
       .replace(/\\System32\\config\\/, "/").replace("Server1Signal", `http://127.0.0.1:${stack.addr.port}/`);
     await Deno.writeTextFile(
       `${directory}/boot.ps1`,
-      played + (hangs ? script.replace("Sleep 2700", "Sleep 2") : script),
+      stubs + (hangs ? script.replace("Sleep 2700", "Sleep 2") : script),
     );
     await pwsh(`${directory}/boot.ps1`);
     const { headers, said } = await signal.promise;

@@ -31,7 +31,7 @@ export async function supervisorOf(switchPid: number, former?: number): Promise<
 }
 
 /** Returns a switch that can't start a supervisor, as if the executable were gone. */
-export function alone(program: SwitchProgram): SwitchProgram {
+export function withoutSupervisor(program: SwitchProgram): SwitchProgram {
   return { ...program, plan: program.plan.replaceAll(Deno.execPath(), `${Deno.execPath().slice(0, -1)}_`) };
 }
 

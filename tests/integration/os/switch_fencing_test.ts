@@ -12,7 +12,7 @@ import type { SwitchResource } from "../../../core/os/switch_plan.ts";
 import { lacks } from "../../needs.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { planned, stops } from "./plan.ts";
-import { alone, endOf } from "./supervised.ts";
+import { endOf, withoutSupervisor } from "./supervised.ts";
 
 const signal = new AbortController().signal;
 const ignore = lacks("fencing by a switch", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
@@ -24,7 +24,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
    */
   const fire = async (dir: string, resource: SwitchResource, withinMs: number, network = "true") => {
     const lastResort = { action: "shutdown", ways: [["touch", join(dir, "power")]], withinMs: 10 } as const;
-    const program = alone(
+    const program = withoutSupervisor(
       shellSwitchProgram(stops([], 10_000, { resources: [resource], lastResort, killsFirst: true }), shell),
     );
     const command = ["unshare", "--net", "sh", "-c", `${network} && exec "$@"`, "sh", ...program.command] as const;

@@ -33,7 +33,7 @@ const IP = { address: true, fencedBy: "address" } as const;
 const SERVICE = { fencedBy: "processes", kill: "" } as const;
 const SCRIPT = { programs: true } as const;
 const MIRROR = { fencedBy: "exclusive-storage", storage: true } as const;
-const SOON = { withinMs: 1_500, plan: { sharesMs: 1_500, killsFirst: true } };
+const NEAR_DEADLINE = { withinMs: 1_500, plan: { sharesMs: 1_500, killsFirst: true } };
 const after = (word: string) => `until grep -qx ${word} log; do sleep 0.05; done`;
 
 const CASES: Record<string, Case> = {
@@ -73,25 +73,25 @@ const CASES: Record<string, Case> = {
   },
   "the clean-up of killed processes may outlast the deadline": {
     resources: { db: { ...SERVICE, stop: "sleep 2" }, disk: MIRROR },
-    ...SOON,
+    ...NEAR_DEADLINE,
     log: /^kill-db db disk$/,
     ends: "down",
   },
   "a routed address and exclusive storage cause no power action": {
     resources: { vip: { ...IP, fencedBy: "routed-address", stop: "false" }, disk: { ...MIRROR, stop: "false" } },
-    ...SOON,
+    ...NEAR_DEADLINE,
     log: /vip.* disk/,
     ends: "up",
   },
   "a floating address that can't be removed causes a power action": {
     resources: { ip: { ...IP, stop: "false" } },
-    ...SOON,
+    ...NEAR_DEADLINE,
     log: /^ip ip/,
     ends: "power",
   },
   "a failing script causes a power action, whose reason has its last lines and no argument": {
     resources: { db: SERVICE, app: { ...SCRIPT, stop: "seq 6 >&2; echo out; printf '$(x) held' >&2; exit 7" } },
-    ...SOON,
+    ...NEAR_DEADLINE,
     log: /^kill-db app app/,
     ends: "power",
     reason:
@@ -99,7 +99,7 @@ const CASES: Record<string, Case> = {
   },
   "a hanging stop does not hold up the action that the agent has chosen": {
     resources: { app: { ...SCRIPT, stop: "until [ -e power ]; do sleep 0.05; done; kill -9 $$" } },
-    ...SOON,
+    ...NEAR_DEADLINE,
     state: { otherWays: true },
     log: /^app/,
     ends: "power",

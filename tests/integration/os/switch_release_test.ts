@@ -17,14 +17,14 @@ import { planned, stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
 /** A deadline that no test reaches. */
-const PATIENCE_MS = 60_000;
+const NEVER_MS = 60_000;
 const [SETTLED, UNSETTLED] = [LINES.settle(true), LINES.settle(false)];
 
 /** Returns a plan whose stop and release write to a log. */
 function planWith(log: string, more: Partial<SwitchPlan> = {}): SwitchPlan {
   Deno.writeTextFileSync(log, "");
   const release = { command: ["sh", "-c", 'cat >>"$0"', log] as const, env: {}, input: "released" };
-  return stops([["sh", "-c", 'echo stopped >>"$0"', log]], PATIENCE_MS, { release, ...more });
+  return stops([["sh", "-c", 'echo stopped >>"$0"', log]], NEVER_MS, { release, ...more });
 }
 
 /** Simulates an agent that sends these lines to its switch and dies. Returns the log when the switch has exited. */
@@ -44,7 +44,7 @@ async function afterDeath(shell: SwitchShell, lines: string, more: Partial<Switc
 for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly SwitchShell[]) {
   Deno.test(`${shell}: a switch releases its group when the agent has died with nothing in flight`, async () => {
     assert.deepEqual(await afterDeath(shell, SETTLED), ["stopped", "released"]);
-    assert.deepEqual(await afterDeath(shell, SETTLED + LINES.alive(PATIENCE_MS)), ["stopped", "released"]);
+    assert.deepEqual(await afterDeath(shell, SETTLED + LINES.alive(NEVER_MS)), ["stopped", "released"]);
     const resources = [planned("db", [["true"]], { kill: [["false"]] })];
     assert.deepEqual(await afterDeath(shell, SETTLED, { resources, killsFirst: true }), ["released"]);
     assert.deepEqual(await afterDeath(shell, ""), ["stopped"]);
@@ -103,7 +103,7 @@ Deno.test("a new release replaces the old one", () =>
 
 Deno.test("a release is sent only if no address and no process of the group is left, and all checks agree", async () => {
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });
-  const [mark, signal] = [`:${crypto.randomUUID()}:`, AbortSignal.timeout(PATIENCE_MS)];
+  const [mark, signal] = [`:${crypto.randomUUID()}:`, AbortSignal.timeout(NEVER_MS)];
   const send = async (text: string, addresses: string[], checks = [["true"]]) => {
     const { port } = socket.addr as Deno.NetAddr;
     // The first path is down.

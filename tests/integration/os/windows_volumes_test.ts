@@ -58,9 +58,9 @@ Deno.test(name, { ignore: lacks(name, "PowerShell", await succeeds("pwsh", "-Ver
     assert.match(ran.join("; "), /^D:\\ \/D; (.*baton-repair-\w+) \S+\{g1\}\\; \1$/);
     // The code compiles. Only Windows has the library that it calls.
     await assert.rejects(volumes.online("DISK=WinDRBD1", signal), /Exception calling "Online"/);
-    const played =
+    const stubs =
       '$global:did = @(); function global:Set-OnlineUntilBoot($Number) { $global:did += "until boot $Number"; $global:off = $false }';
-    await shell.run(played, {}, signal);
+    await shell.run(stubs, {}, signal);
     ran.length = 0;
     for (const device of ["vol-0a", "LABEL=x", "DISK=WinDRBD1"]) await volumes.online(device, signal);
     await shell.run("$global:bare = $true", {}, signal);

@@ -242,8 +242,8 @@ for (
 }
 
 Deno.test("aws-dns: the monitor needs read permission and the resource write permission too, both in that zone only", () => {
-  const of = (asked: readonly { action: string; resources?: readonly string[] }[] | undefined) =>
-    asked?.map(({ action, resources }) => [action, resources?.some((one) => one.endsWith(`hostedzone/${ZONE}`))]);
+  const of = (permissions: readonly { action: string; resources?: readonly string[] }[] | undefined) =>
+    permissions?.map(({ action, resources }) => [action, resources?.some((one) => one.endsWith(`hostedzone/${ZONE}`))]);
   const reading = ["route53:ListResourceRecordSets", true];
   assert.deepEqual(of(monitor.permissions?.({ ...OPTIONS } as never)), [reading]);
   assert.deepEqual(of(resource.permissions?.({ ...OPTIONS } as never)), [

@@ -11,7 +11,7 @@ import type { AwsEbsOptions } from "../../../plugins/lib/aws_options.ts";
 import { createBench, VOLUME } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { createSandboxBench, type SandboxBench } from "../../conformance/sandbox_bench.ts";
-import { wayTo } from "../../conformance/sandbox_way.ts";
+import { accessTo } from "../../conformance/sandbox_way.ts";
 import { DATA, instanceOf, oneZone, optionsOf, volumeOf } from "./aws_ebs_bench.ts";
 
 const never = new AbortController().signal;
@@ -118,7 +118,7 @@ Deno.test("aws-ebs does not detach a volume under a mounted file system", async 
 
 Deno.test("aws-ebs changes nothing without a lease", async () => {
   await using bench = await createSandboxBench(oneZone());
-  const sdk = new Ec2Sdk({ callTimeoutMs: 5_000, way: wayTo(bench.sandbox, "server2") });
+  const sdk = new Ec2Sdk({ callTimeoutMs: 5_000, way: accessTo(bench.sandbox, "server2") });
   try {
     const ec2 = createEc2(sdk, { leaseRemainingMs: () => 0 });
     const [volumeId, instanceId] = [DATA, instanceOf(bench, bench.peerEni)];
@@ -143,7 +143,7 @@ Deno.test("aws-ebs: preflight tests every permission without a change, and finds
   await using bench = await createSandboxBench(oneZone(), {
     allow: { server2: ["ec2:Describe*", "ec2:AttachVolume"] },
   });
-  const sdk = new Ec2Sdk({ callTimeoutMs: 5_000, way: wayTo(bench.sandbox, "server2") });
+  const sdk = new Ec2Sdk({ callTimeoutMs: 5_000, way: accessTo(bench.sandbox, "server2") });
   try {
     const context = onSandbox(bench, { snapshot: "failover" });
     const preflightFor = async (...servers: string[]) => {
@@ -198,7 +198,7 @@ Deno.test("aws-ebs checks its KMS key, and detaches nothing that it could not at
       ? Response.json({ KeyMetadata: key })
       : Response.json({ __type: refusal, message: "says KMS" }, { status: 400 });
   });
-  const { instead } = wayTo(bench.sandbox, "server2");
+  const { instead } = accessTo(bench.sandbox, "server2");
   const way = {
     instead: { ...instead, endpoints: { ...instead.endpoints, kms: `http://127.0.0.1:${kms.addr.port}` } },
   };

@@ -145,10 +145,10 @@ Deno.test("aws-secondary-ip: an operator's stop continues until EC2 has unassign
   await activate(bench);
   const unassign = bench.ec2.unassignAddress.bind(bench.ec2);
   let calls = 0;
-  bench.ec2.unassignAddress = async (...asked) => {
+  bench.ec2.unassignAddress = async (...args) => {
     if (++calls === 1) throw new Fault(FAULT_CODES.requestFailed, "throttled", { uncertain: true });
     // The second one comes too early for EC2, and changes nothing.
-    if (calls > 2) await unassign(...asked);
+    if (calls > 2) await unassign(...args);
   };
   await deactivate(bench, "stop");
   assert.equal(calls, 3);

@@ -177,7 +177,7 @@ test("an instance that EC2 does not know does not count as off", async (bench) =
 });
 
 /** A fake EC2 that shows the target in these states in turn, repeating the last one. */
-class Shown extends FakeEc2 {
+class ScriptedEc2 extends FakeEc2 {
   stops = 0;
 
   constructor(private readonly own: string, private readonly states: (InstanceStateName | null)[]) {
@@ -196,7 +196,7 @@ class Shown extends FakeEc2 {
 }
 
 const shown = async (bench: FenceBench, states: (InstanceStateName | null)[], againMs: number) => {
-  const ec2 = new Shown(bench.own.id, states);
+  const ec2 = new ScriptedEc2(bench.own.id, states);
   return { proof: await new AwsFence(ec2, contextOf(bench), againMs).confirmed(), stops: ec2.stops };
 };
 

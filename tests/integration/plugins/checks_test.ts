@@ -15,9 +15,11 @@ import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { quorumSuite } from "../../conformance/quorum_suite.ts";
 import { untilClosed } from "../../until_closed.ts";
 
-type Special = Omit<CheckSubject, "context" | typeof Symbol.asyncDispose>;
+type SubjectOverrides = Omit<CheckSubject, "context" | typeof Symbol.asyncDispose>;
 
-async function onBench(parts: (bench: TestBench) => Special | Promise<Special>): Promise<CheckSubject> {
+async function onBench(
+  parts: (bench: TestBench) => SubjectOverrides | Promise<SubjectOverrides>,
+): Promise<CheckSubject> {
   const bench = await createBench();
   return {
     ...await parts(bench),
@@ -123,7 +125,7 @@ monitorSuite("tcp", tcp, listening(), ["hideIt", "hang"]);
 quorumSuite("tcp", quorumTcp, listening(), ["hideIt", "hang"]);
 
 /** An unresolvable host: a DNS failure says nothing about the port. */
-function nameless(): () => Promise<CheckSubject> {
+function unresolvable(): () => Promise<CheckSubject> {
   return async () => {
     const subject = await listening()();
     let hidden = false;
@@ -138,7 +140,7 @@ function nameless(): () => Promise<CheckSubject> {
     };
   };
 }
-monitorSuite("tcp (names)", tcp, nameless(), ["hang"]);
+monitorSuite("tcp (names)", tcp, unresolvable(), ["hang"]);
 
 monitorSuite("script", script, () =>
   onBench((bench) => {

@@ -15,7 +15,7 @@ type Member = (request: IncomingMessage, response: ServerResponse) => void;
 const WRITTEN = { header: { revision: "7" }, succeeded: true };
 const signal = () => AbortSignal.timeout(20_000);
 
-const sound: Member = (_request, response) => void response.end(JSON.stringify(WRITTEN));
+const healthyMember: Member = (_request, response) => void response.end(JSON.stringify(WRITTEN));
 const breaking: Member = (request) => void request.socket.destroy();
 const refusing = (status: number, code: number): Member => (_request, response) => {
   response.statusCode = status;
@@ -28,12 +28,12 @@ const refusing = (status: number, code: number): Member => (_request, response) 
  */
 async function withMembers(
   members: readonly (Member | null)[],
-  work: (client: EtcdClient, asked: number[]) => Promise<void>,
+  work: (client: EtcdClient, contacted: number[]) => Promise<void>,
 ): Promise<void> {
-  const asked: number[] = [];
+  const contacted: number[] = [];
   const servers = members.map((member, at) =>
     createServer((request, response) => {
-      asked.push(at);
+      contacted.push(at);
       request.resume().on("end", () => member?.(request, response));
     })
   );
@@ -49,7 +49,7 @@ async function withMembers(
     });
   await Promise.all(servers.filter((_, at) => members[at] === null).map(close));
   try {
-    await work(new EtcdClient({ endpoints }), asked);
+    await work(new EtcdClient({ endpoints }), contacted);
   } finally {
     await Promise.all(servers.filter((_, at) => members[at] !== null).map(close));
   }
@@ -60,36 +60,36 @@ const read = (client: EtcdClient) => client.get("/baton/c/g", signal());
 
 Deno.test("etcd: a failed read moves on to the next member, whatever the failure, and later reads begin there", async () => {
   for (const first of [null, breaking, refusing(503, 14)]) {
-    await withMembers([first, sound], async (client, asked) => {
+    await withMembers([first, healthyMember], async (client, contacted) => {
       assert.equal(await read(client), null);
       assert.equal(await read(client), null);
-      assert.deepEqual(asked.filter((at) => at === 1).length, 2);
-      assert.deepEqual(asked.slice(-2), [1, 1]);
+      assert.deepEqual(contacted.filter((at) => at === 1).length, 2);
+      assert.deepEqual(contacted.slice(-2), [1, 1]);
     });
   }
 });
 
 Deno.test("etcd: a write moves on only from a member that can't have received it", async () => {
-  await withMembers([null, sound], async (client, asked) => {
+  await withMembers([null, healthyMember], async (client, contacted) => {
     assert.equal(await write(client), "7");
-    assert.deepEqual(asked, [1]);
+    assert.deepEqual(contacted, [1]);
   });
   for (const first of [breaking, refusing(503, 14)]) {
-    await withMembers([first, sound], async (client, asked) => {
+    await withMembers([first, healthyMember], async (client, contacted) => {
       await assert.rejects(write(client), (error) => error instanceof Fault && error.uncertain);
-      assert.deepEqual(asked, [0], "a second one could undo what came after the first");
+      assert.deepEqual(contacted, [0], "a second one could undo what came after the first");
     });
   }
 });
 
 Deno.test("etcd: a permanent refusal is not retried on another member; if none responds, the last one is named", async () => {
-  await withMembers([refusing(403, 7), sound], async (client, asked) => {
+  await withMembers([refusing(403, 7), healthyMember], async (client, contacted) => {
     await assert.rejects(read(client), /was refused by .* gRPC 7/);
-    assert.deepEqual(asked, [0]);
+    assert.deepEqual(contacted, [0]);
   });
-  await withMembers([breaking, refusing(503, 14)], async (client, asked) => {
+  await withMembers([breaking, refusing(503, 14)], async (client, contacted) => {
     await assert.rejects(read(client), /was refused by .* gRPC 14/);
-    assert.deepEqual(asked, [0, 1]);
+    assert.deepEqual(contacted, [0, 1]);
   });
 });
 
@@ -99,7 +99,7 @@ Deno.test("etcd: a member that requires a client certificate gets this server's"
     let from: string | undefined;
     const answer: RequestListener = (request, response) => {
       from = String((request.socket as TLSSocket).getPeerCertificate().subject?.CN);
-      sound(request, response);
+      healthyMember(request, response);
     };
     const server = createTlsServer({ ca, cert, key, requestCert: true, rejectUnauthorized: true }, answer);
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -23,9 +23,9 @@ const ask = (url: string, body: unknown = {}, token?: string, signal = new Abort
   postJson({ url, body, tls: {}, ...(token === undefined ? {} : { token }) }, 20_000, signal);
 
 Deno.test("etcd: a request is JSON with its token, and its response comes with its status", async () => {
-  let heard = "";
+  let received = "";
   await withMember((request, response) => {
-    request.on("data", (part) => heard += part);
+    request.on("data", (part) => received += part);
     request.on("end", () => {
       response.statusCode = 418;
       response.end(`${request.method} ${request.url} ${request.headers.authorization}`);
@@ -33,7 +33,7 @@ Deno.test("etcd: a request is JSON with its token, and its response comes with i
   }, async (url) => {
     const answer = await ask(url, { key: "ü" }, "t1");
     assert.deepEqual(answer, { status: 418, text: "POST /v3/kv/range t1" });
-    assert.deepEqual(JSON.parse(heard), { key: "ü" });
+    assert.deepEqual(JSON.parse(received), { key: "ü" });
     assert.match((await ask(url)).text, /undefined$/);
   });
 });

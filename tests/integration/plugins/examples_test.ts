@@ -188,14 +188,14 @@ monitorSuite("example systemd-unit", systemdUnit as unknown as MonitorPlugin, as
 resourceSuite("example mount", mount as unknown as ResourcePlugin, async () => {
   const bench = await createBench();
   let mounted: string | undefined;
-  let brake = false;
+  let mountHangs = false;
   const path = join(bench.folder, "data");
   const answer = (command: readonly string[]): ExecResult | "hang" => {
     switch (command[0]) {
       case "findmnt":
         return mounted === undefined ? result(1) : result(0, `${mounted}\n`);
       case "mount":
-        if (brake) return "hang";
+        if (mountHangs) return "hang";
         if (mounted !== undefined) return result(32, "", "already mounted");
         mounted = command.at(-2);
         return result(0);
@@ -213,7 +213,7 @@ resourceSuite("example mount", mount as unknown as ResourcePlugin, async () => {
     context: withPrograms(bench, answer),
     isActive: () => Promise.resolve(mounted === "/dev/nvme1n1"),
     crashHalfway: () => Promise.resolve(void (mounted = "/dev/nvme1n1")),
-    hang: () => void (brake = true),
+    hang: () => void (mountHangs = true),
     localDeactivation: true,
     [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
   };

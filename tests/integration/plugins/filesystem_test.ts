@@ -36,7 +36,11 @@ const deactivate = (
 ) => resource.deactivate(deactivateContext(bench.context({ ...OPTIONS, ...options }, { signal: until }), reason));
 
 /** Starts a deactivation, and aborts it some time after the first warning. */
-async function givenUp(bench: TestBench, reason: DeactivationReason, options: Partial<FilesystemOptions> = {}) {
+async function abortedDeactivation(
+  bench: TestBench,
+  reason: DeactivationReason,
+  options: Partial<FilesystemOptions> = {},
+) {
   const before = bench.warnings.length;
   const patience = new AbortController();
   const running = deactivate(bench, reason, options, patience.signal);
@@ -113,7 +117,7 @@ Deno.test("filesystem: a stop names the processes that use it, waits for `patien
   await using bench = await createBench();
   await activate(bench);
   await setMarker(bench, "users", "/srv/data", "bash (process 4711)\n");
-  await assert.rejects(givenUp(bench, "stop", { patience: 60_000 }), (error) => {
+  await assert.rejects(abortedDeactivation(bench, "stop", { patience: 60_000 }), (error) => {
     assert.ok(error instanceof Fault && error.code === FAULT_CODES.fileSystem && error.symptom === "still-used");
     assert.match(error.message, /used by bash \(process 4711\)/);
     return true;
@@ -148,7 +152,7 @@ Deno.test("filesystem: self-fencing leaves the killing to the agent, whose comma
   await using bench = await createBench();
   await activate(bench);
   await setMarker(bench, "users", "/srv/data", "bash (process 4711)\n");
-  await assert.rejects(givenUp(bench, "emergency-stop"), /bash/);
+  await assert.rejects(abortedDeactivation(bench, "emergency-stop"), /bash/);
   const context = bench.context(OPTIONS);
   for (const command of (await resource.stopPlan!(context)).kill!) await context.exec(command);
   await deactivate(bench, "emergency-stop");
@@ -160,10 +164,10 @@ Deno.test("filesystem: it is not down while a container still has the disk mount
   await activate(bench);
   await setMarker(bench, "copies", "/dev/nvme1n1", "postgres (process 4712)\n");
   await assert.rejects(
-    givenUp(bench, "stop", { patience: 60_000 }),
+    abortedDeactivation(bench, "stop", { patience: 60_000 }),
     /no longer mounted at \/srv\/data, but/,
   );
-  await assert.rejects(givenUp(bench, "emergency-stop"), /postgres \(process 4712\)/);
+  await assert.rejects(abortedDeactivation(bench, "emergency-stop"), /postgres \(process 4712\)/);
   await deactivate(bench);
   await deactivate(bench, "emergency-stop");
 });
@@ -172,7 +176,7 @@ Deno.test("filesystem: it is not down while its disk is mounted at another place
   await using bench = await createBench();
   await activate(bench);
   await bench.os.volumes.mount({ ...PLAN, path: "/var/lib/app" }, signal);
-  await assert.rejects(givenUp(bench, "stop"), /is still used by the mount \/var\/lib\/app/);
+  await assert.rejects(abortedDeactivation(bench, "stop"), /is still used by the mount \/var\/lib\/app/);
   // A foreign mount is reported but kept, because only its owner knows whether it may be removed.
   assert.deepEqual(await mounted(bench), ["/var/lib/app"]);
   await bench.os.volumes.unmount("/var/lib/app", signal);
@@ -211,7 +215,7 @@ Deno.test("filesystem: a mount inside it is named", async () => {
   await activate(bench);
   await bench.os.volumes.mount({ device: "tmpfs", path: "/srv/data/cache", options: [] }, signal);
   bench.os.volumes.unmount = () => Promise.reject(new Fault(FAULT_CODES.fileSystem, "target is busy"));
-  await assert.rejects(givenUp(bench, "stop", { patience: 60_000 }), /the mount \/srv\/data\/cache/);
+  await assert.rejects(abortedDeactivation(bench, "stop", { patience: 60_000 }), /the mount \/srv\/data\/cache/);
 });
 
 Deno.test("filesystem: a foreign mount at the path is neither used nor unmounted", async (t) => {

@@ -30,14 +30,14 @@ for (const ip of [FOUR, SIX]) {
   resourceSuite(`floating-ip ${ip}`, resource, async () => {
     const bench = await createBench();
     const whoHas = bench.os.whoHas.bind(bench.os);
-    let brake = false;
-    bench.os.whoHas = (nic, one, timeoutMs, both) => whoHas(nic, one, brake ? 600_000 : timeoutMs, both);
+    let shouldHang = false;
+    bench.os.whoHas = (nic, one, timeoutMs, both) => whoHas(nic, one, shouldHang ? 600_000 : timeoutMs, both);
     return {
       options: { ip, nic: "eth0", probe: "50ms", announcements: 2 },
       context: (options, both) => bench.context(options, both === undefined ? {} : { signal: both }),
       isActive: async () => (await bench.addresses()).includes(ip),
       crashHalfway: () => bench.os.addAddress("eth0", ip, signal),
-      hang: () => void (brake = true),
+      hang: () => void (shouldHang = true),
       localDeactivation: true,
       [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
     };

@@ -22,7 +22,7 @@ type Answer = (request: Request) => Response | Promise<Response>;
 
 /** A web server on a free port. Closing it is idempotent, and ends hanging responses. */
 class Web implements AsyncDisposable {
-  readonly asked: { method: string; connection: string | null }[] = [];
+  readonly requests: { method: string; connection: string | null }[] = [];
   readonly #end = new AbortController();
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
 
@@ -34,7 +34,7 @@ class Web implements AsyncDisposable {
       onListen() {},
       ...tls,
     } as Deno.ServeTcpOptions, (request) => {
-      this.asked.push({ method: request.method, connection: request.headers.get("connection") });
+      this.requests.push({ method: request.method, connection: request.headers.get("connection") });
       return this.answer(request);
     });
   }
@@ -132,8 +132,8 @@ Deno.test("http: each probe is one request on its own connection, and a redirect
   await using server = new Web(() => Response.redirect(`http://127.0.0.1:${other.port}/`, 302));
   try {
     for (let index = 0; index < 3; index++) await ask("device", { url: `http://127.0.0.1:${server.port}/` });
-    assert.equal(other.asked.length, 0);
-    assert.deepEqual(server.asked, Array(3).fill({ method: "HEAD", connection: "close" }));
+    assert.equal(other.requests.length, 0);
+    assert.deepEqual(server.requests, Array(3).fill({ method: "HEAD", connection: "close" }));
   } finally {
     await other.close();
   }
@@ -214,7 +214,7 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
     const at = (host: string) => `https://${host}:${server.port}/`;
     assert.equal((await ask("device", { url: at("localhost"), caFile })).status, "normal");
     assert.equal((await ask("monitor", { url: at("localhost"), caFile, contains: "hell" })).status, "normal");
-    const count = server.asked.length;
+    const count = server.requests.length;
 
     const unknown = await ask("device", { url: at("localhost") });
     assert.equal(unknown.status, "error");
@@ -225,7 +225,7 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
     const otherName = await ask("device", { url: at("127.0.0.1"), caFile });
     assert.equal(otherName.status, "error", otherName.message);
     assert.match(otherName.message, /TLS certificate .*; .*caFile/);
-    assert.equal(server.asked.length, count, "nothing was asked of a server that can't prove who it is");
+    assert.equal(server.requests.length, count, "nothing was asked of a server that can't prove who it is");
 
     // A file that this server can't read says nothing about the tie-breaker.
     await Deno.writeTextFile(join(directory, "empty.pem"), "");

@@ -17,10 +17,10 @@ class Server implements AsyncDisposable {
 
   private constructor(readonly directory: string) {}
 
-  /** `words` is the state in /proc/drbd, and `programs` has the shell text of each fake program. */
-  static async start(words: string, programs: Record<string, string>): Promise<Server> {
+  /** `drbdState` is the state in /proc/drbd, and `programs` has the shell text of each fake program. */
+  static async start(drbdState: string, programs: Record<string, string>): Promise<Server> {
     const server = new Server(await Deno.makeTempDir({ prefix: "baton-way-out-" }));
-    await server.write("drbd", ` 0: ${words}\n`);
+    await server.write("drbd", ` 0: ${drbdState}\n`);
     await server.write("mounts", "/dev/drbd0 /data ext4 rw 0 0\n");
     const all = { drbdadm: "", drbdsetup: "", fuser: "", umount: ": >mounts", ...programs };
     for (const [name, does] of Object.entries(all)) {
@@ -51,10 +51,10 @@ ${does}
     const options = parseOptions(MIRROR_DISK_OPTIONS, this.options, { baseDir: "/" }).values as unknown;
     const mirror: Parameters<typeof killUsers>[0] = ["md", options as MirrorDiskOptions, home];
     const [shell, flag, script, ...args] = reason === "kill" ? killUsers(mirror) : demoteCommand(mirror, reason);
-    const played = script!.replaceAll("/proc/self/mounts", `"${this.directory}/mounts"`)
+    const patched = script!.replaceAll("/proc/self/mounts", `"${this.directory}/mounts"`)
       .replaceAll("/proc/drbd", `"${this.directory}/drbd"`);
     const { code } = await new Deno.Command(shell, {
-      args: [flag!, played, ...args],
+      args: [flag!, patched, ...args],
       env: { PATH: `${this.directory}:${Deno.env.get("PATH")}` },
       stdout: "null",
       stderr: "null",

@@ -40,11 +40,11 @@ Deno.test("preflight of an OCF agent: not running is fine, a rejection is not, a
   };
   for (const well of [0, 7]) assert.match(await findingFor(well), /^ok: the OCF agent \S*Door accepts its parameters$/);
   // 137 means that the OOM killer has killed it.
-  for (const unclear of [3, 127, 137]) {
+  for (const exitStatus of [3, 127, 137]) {
     assert.match(
-      await findingFor(unclear),
+      await findingFor(exitStatus),
       /^(?:warning|unknown): .*not checked.*Door .*validate/,
-      `${unclear}`,
+      `${exitStatus}`,
     );
   }
   for (const refused of [2, 5, 6]) assert.match(await findingFor(refused), /^error: /);

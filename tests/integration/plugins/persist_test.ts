@@ -65,13 +65,13 @@ for (const [type, resource, options, call, there] of types) {
 
   Deno.test(`${type}: a change whose response is lost is verified by a read, and repeated if the read does not show it`, async () => {
     await using bench = await createBench();
-    const original = (bench.ec2[call] as (...asked: unknown[]) => Promise<unknown>).bind(bench.ec2);
+    const original = (bench.ec2[call] as (...args: unknown[]) => Promise<unknown>).bind(bench.ec2);
     let times = 0;
     // deno-lint-ignore no-explicit-any -- one of several calls.
-    (bench.ec2 as any)[call] = async (...asked: unknown[]) => {
+    (bench.ec2 as any)[call] = async (...args: unknown[]) => {
       times++;
       if (times === 1) throw uncertain("nothing was done");
-      await original(...asked);
+      await original(...args);
       throw uncertain("the answer was lost");
     };
     await activate(bench);
@@ -102,11 +102,11 @@ Deno.test("aws-eip: an operator's stop continues until EC2 has removed the addre
   await eip.activate(activateContext(bench.context(options), "start", 1));
   const disassociate = bench.ec2.disassociateAddress.bind(bench.ec2);
   let times = 0;
-  bench.ec2.disassociateAddress = async (id, asked) => {
+  bench.ec2.disassociateAddress = async (id, args) => {
     times++;
     if (times === 1) throw uncertain("throttled");
-    await disassociate(id, asked);
-    if (times === 2) await bench.ec2.associateAddress({ allocationId: EIP, eniId: ENI }, asked);
+    await disassociate(id, args);
+    if (times === 2) await bench.ec2.associateAddress({ allocationId: EIP, eniId: ENI }, args);
   };
   await eip.deactivate(deactivateContext(bench.context(options), "stop"));
   assert.deepEqual([times, bench.ec2.eips.get(EIP)?.eniId], [3, undefined]);

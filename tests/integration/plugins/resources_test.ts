@@ -77,15 +77,15 @@ monitorSuite("service", watch, async () => {
 resourceSuite("script", script, () =>
   onBench((bench) => {
     const flag = join(bench.folder, "running");
-    const brake = join(bench.folder, "brake");
+    const hangMarker = join(bench.folder, "brake");
     return {
       options: {
-        start: ["sh", "-c", 'test -e "$1" && sleep 30; touch "$0"', flag, brake],
+        start: ["sh", "-c", 'test -e "$1" && sleep 30; touch "$0"', flag, hangMarker],
         stop: ["rm", "-f", flag],
       },
       isActive: () => Deno.stat(flag).then(() => true, () => false),
       crashHalfway: () => Deno.writeTextFile(flag, ""),
-      hang: () => Deno.writeTextFile(brake, ""),
+      hang: () => Deno.writeTextFile(hangMarker, ""),
       localDeactivation: true,
     };
   }));

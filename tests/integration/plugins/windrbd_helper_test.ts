@@ -6,7 +6,7 @@ import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts"
 import { RESUME_WRITES_STATUS } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { type HelperParts, runHelper } from "../../../plugins/mirror-disk/windows/helper.ts";
 import { until } from "../../lab/commands.ts";
-import { Played } from "../../unit/plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../../unit/plugins/drbd/played.ts";
 import { masked, rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -16,16 +16,16 @@ const [DETACH, RESUME, DEMOTE] = ["drbdsetup detach 0 --force", "drbdsetup resum
 
 async function mirror() {
   const root = await Deno.makeTempDir({ prefix: "baton-windrbd-" });
-  const [directory, server] = [`${root}/md`, new Played()];
+  const [directory, server] = [`${root}/md`, new FakeMirrorServer()];
   await Deno.mkdir(directory);
-  server.does[DEMOTE] = () => server.becomes({ role: "Secondary" });
-  server.does[DETACH] = () => server.becomes({ disk: "Diskless" });
-  server.does[RESUME] = () => server.becomes({ suspended: "no" });
+  server.handlers[DEMOTE] = () => server.setState({ role: "Secondary" });
+  server.handlers[DETACH] = () => server.setState({ disk: "Diskless" });
+  server.handlers[RESUME] = () => server.setState({ suspended: "no" });
   const parts: HelperParts = {
     ...{ name: "md", directory, signal, files: filesOf(signal), memory: new Map() },
     exec: (command) => server.context().exec(command),
     isRunning: (pid) => pid === Deno.pid,
-    spawnDetached: (command) => Promise.resolve(void server.did.push(command.join(" "))),
+    spawnDetached: (command) => Promise.resolve(void server.commands.push(command.join(" "))),
   };
   return {
     ...{ server, parts, folder: directory, root },
@@ -59,11 +59,11 @@ Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has detach
   await Deno.writeTextFile(`${one.folder}/leaving`, "");
   await runHelper(one.parts, "local-io-error");
   await one.leave(false);
-  assert.deepEqual([one.marks(), one.server.did], [[], []]);
+  assert.deepEqual([one.marks(), one.server.commands], [[], []]);
   for (const event of ["local-io-error", "split-brain", "unfence-peer"]) {
     assert.equal(await runHelper(one.parts, event), 0);
   }
-  assert.deepEqual([one.marks(), one.server.did], [["disk-failed", "news", "two-histories"], [
+  assert.deepEqual([one.marks(), one.server.commands], [["disk-failed", "news", "two-histories"], [
     "drbdadm disconnect --force md",
   ]]);
 });
@@ -72,21 +72,21 @@ Deno.test("windrbd: a graceful stop unmounts its own volume, and no other", asyn
   await using one = await mirror();
   await Deno.writeTextFile(`${one.folder}/volume`, "ours");
   for (const [there, unmount] of [["ours", ["mountvol.exe D: /P"]], ["theirs", []]] as const) {
-    one.server.becomes({ role: "Primary" });
-    one.server.does["mountvol.exe D: /L"] = () => ({ stdout: `    ${there}\n` });
+    one.server.setState({ role: "Primary" });
+    one.server.handlers["mountvol.exe D: /L"] = () => ({ stdout: `    ${there}\n` });
     await one.leave(false);
-    assert.deepEqual(one.server.did.splice(0), ["mountvol.exe D: /L", ...unmount, DEMOTE]);
+    assert.deepEqual(one.server.commands.splice(0), ["mountvol.exe D: /L", ...unmount, DEMOTE]);
   }
 });
 
 Deno.test("windrbd: a volume that stays mounted is a failure, and only an emergency demotes despite it", async () => {
   await using one = await mirror();
   await Deno.writeTextFile(`${one.folder}/volume`, "ours");
-  one.server.does["mountvol.exe D: /L"] = () => ({ stdout: "ours" });
+  one.server.handlers["mountvol.exe D: /L"] = () => ({ stdout: "ours" });
   for (const [emergency, wanted] of [[true, 1], [false, 2]] as const) {
     let tries = 0;
-    one.server.does["mountvol.exe D: /P"] = () => ({ status: ++tries === 1 ? 1 : 0 });
-    one.server.becomes({ role: "Primary" });
+    one.server.handlers["mountvol.exe D: /P"] = () => ({ status: ++tries === 1 ? 1 : 0 });
+    one.server.setState({ role: "Primary" });
     await one.leave(emergency);
     assert.equal(tries, wanted);
   }
@@ -96,11 +96,11 @@ Deno.test("windrbd: a volume that stays mounted is a failure, and only an emerge
 
 Deno.test("windrbd: held writes resume only when they can reach neither disk", async (t) => {
   await using one = await mirror();
-  const held = () => one.server.becomes({ role: "Primary", suspended: "fencing", disk: "UpToDate" });
+  const held = () => one.server.setState({ role: "Primary", suspended: "fencing", disk: "UpToDate" });
   for (const leave of [() => one.leave(true), () => one.leave(false, 0)]) {
     held();
     await leave();
-    assert.deepEqual(one.server.did.splice(0), [
+    assert.deepEqual(one.server.commands.splice(0), [
       DETACH,
       "drbdadm disconnect --force md",
       RESUME,
@@ -109,19 +109,19 @@ Deno.test("windrbd: held writes resume only when they can reach neither disk", a
     ]);
   }
   held();
-  delete one.server.does[DETACH];
+  delete one.server.handlers[DETACH];
   await wording(t, await rejectionOf(one.leave(true)));
-  assert.deepEqual([one.server.did, one.marks()], [[DETACH], []]);
+  assert.deepEqual([one.server.commands, one.marks()], [[DETACH], []]);
 });
 
 Deno.test("windrbd: in an emergency, a demotion that hangs loses its disk", async () => {
   await using one = await mirror();
   const [{ exec }, resumed] = [one.parts, Promise.withResolvers<void>()];
-  one.server.becomes({ role: "Primary" });
-  one.server.does[RESUME] = () => resumed.resolve();
+  one.server.setState({ role: "Primary" });
+  one.server.handlers[RESUME] = () => resumed.resolve();
   one.parts.exec = async (command) => (command[1] === "secondary" && await resumed.promise, exec(command));
   await one.leave(true, 0);
-  assert.deepEqual(one.server.did.slice(1), [DETACH, "drbdadm disconnect --force md", RESUME, DEMOTE]);
+  assert.deepEqual(one.server.commands.slice(1), [DETACH, "drbdadm disconnect --force md", RESUME, DEMOTE]);
 });
 
 Deno.test("windrbd: only an unused mirror of this agent is removed, and its marks follow the partition", async (t) => {
@@ -130,11 +130,11 @@ Deno.test("windrbd: only an unused mirror of this agent is removed, and its mark
   await Deno.writeTextFile(file, `${WRITTEN_BY_BATON}\n"/elsewhere/handler.cmd fence-peer"`);
   await runHelper(one.parts, "remove", file);
   await Deno.writeTextFile(file, `"${one.folder}/handler.cmd fence-peer"`, { append: true });
-  one.server.becomes({ role: "Primary" });
+  one.server.setState({ role: "Primary" });
   await wording(t, masked(await rejectionOf(runHelper(one.parts, "remove", file))));
-  one.server.becomes({ role: "Secondary" });
+  one.server.setState({ role: "Secondary" });
   await wording(t, masked(await rejectionOf(runHelper(one.parts, "remove", file))));
-  one.server.does["drbdsetup down md"] = () => void (one.server.state = undefined);
+  one.server.handlers["drbdsetup down md"] = () => void (one.server.state = undefined);
   await runHelper(one.parts, "remove", file);
   await assert.rejects(Deno.stat(file), Deno.errors.NotFound);
   const directories = {

@@ -8,7 +8,7 @@ import vip from "../../../plugins/aws-vip/resource.ts";
 import type { Region } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
-import { assertFound, notWell, onBench, type PreflightBench } from "./bench.ts";
+import { assertFound, onBench, type PreflightBench, problemsOf } from "./bench.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -39,7 +39,7 @@ Deno.test("createRoute: what preflight says that activation adds is what it adds
   }, async (bench) => {
     before = routed(region(bench));
     const report = await bench.run();
-    assert.deepEqual(notWell(report), []);
+    assert.deepEqual(problemsOf(report), []);
     announced = report.findings.flatMap(({ message }) =>
       /^(rtb-\w+) has no route /.exec(message)?.[1] ??
         []
@@ -198,10 +198,10 @@ Deno.test("preflight and start both report that a script with CRLF line endings 
       /start\.sh .*carriage return/,
     );
     await Deno.writeTextFile(path(directory), "#!/bin/sh -e\r\nexit 0\r\n");
-    const passed = notWell(await run()).map(({ message }) => message).join();
+    const passed = problemsOf(await run()).map(({ message }) => message).join();
     assert.match(passed, /carriage return.*\/bin\/sh .*"-e\\r" .*"-e"/);
     await Deno.writeTextFile(path(directory), "#!/opt/nosuch/interpreter -x\n");
-    const missing = notWell(await run()).map(({ message }) => message).join();
+    const missing = problemsOf(await run()).map(({ message }) => message).join();
     assert.match(missing, /start\.sh .*interpreter \/opt\/nosuch\/interpreter/);
     await assert.rejects(
       () => exec([path(directory)], { signal: new AbortController().signal }),

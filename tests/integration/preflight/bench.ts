@@ -14,7 +14,7 @@ import type { FindingStatus } from "../../../core/plugin/finding.ts";
 import type { PeerSurvey } from "../../../core/features/preflight/peers.ts";
 import { runPreflight } from "../../../core/features/preflight/run.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { wayTo } from "../../conformance/sandbox_way.ts";
+import { accessTo } from "../../conformance/sandbox_way.ts";
 import { setEnv } from "../../environment/variables.ts";
 import type { RoleSpec } from "../../../sandbox/roles.ts";
 import { eipTopology, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
@@ -25,7 +25,7 @@ export const SELF = "server2";
 const NAT = "10.0.10.100";
 
 /** What to break before the preflight. */
-export interface Break {
+export interface Breakage {
   /** Text replacements in cluster.yaml. */
   file?: [string, string][];
   /** Actions that the role may use. */
@@ -77,7 +77,7 @@ monitors:
 /** Makes a cluster, breaks it, and hands it to `work`. */
 export async function onBench(
   kind: "vip" | "eip",
-  broken: Break,
+  broken: Breakage,
   work: (bench: PreflightBench) => Promise<void>,
 ): Promise<void> {
   const topology = kind === "vip" ? vipTopology() : eipTopology();
@@ -98,7 +98,7 @@ export async function onBench(
     await Deno.writeTextFile(join(directory, "cluster.yaml"), file);
     const plugins = pluginLoader({ builtIns, dropInDirs: [] });
     const config = await loadConfig(join(directory, "cluster.yaml"), { plugins });
-    if (broken.env === undefined) config.aws.way = { ...config.aws.way, ...wayTo(sandbox, SELF) };
+    if (broken.env === undefined) config.aws.way = { ...config.aws.way, ...accessTo(sandbox, SELF) };
     const made = contexts = new Contexts(SELF, os, config.aws, () => ({ debug() {}, info() {}, warn() {} }), () => 0);
     const bench: PreflightBench = {
       sandbox,
@@ -146,7 +146,7 @@ async function layOut(directory: string, { mac, privateIp }: { mac: string; priv
 }
 
 /** The findings that are not ok. */
-export function notWell({ findings }: PreflightReport): ReportedFinding[] {
+export function problemsOf({ findings }: PreflightReport): ReportedFinding[] {
   return findings.filter(({ status }) => status !== "ok");
 }
 
@@ -155,7 +155,7 @@ export type Wanted = [status: FindingStatus, code: number, subject: string];
 
 /** Asserts that the findings that are not ok are exactly `wanted`. Returns them as lines for a snapshot. */
 export function assertFound(report: PreflightReport, ...wanted: Wanted[]): string[] {
-  const found = notWell(report);
+  const found = problemsOf(report);
   const lines = found.map(({ status, code, subject, message, remedy }) =>
     masked(`${status} ${code} ${subject}: ${message}; ${remedy}`)
   ).sort();

@@ -1,12 +1,12 @@
 /** The findings of a preflight with a secondary address and with a floating one. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { assertFound, type Break, notWell, onBench, type PreflightBench } from "./bench.ts";
+import { assertFound, type Breakage, onBench, type PreflightBench, problemsOf } from "./bench.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 const VIP = "aws-vip, ip: 10.1.0.20, vpc: vpc-1234abcd";
-const secondary = (ip: string, more: Partial<Break> = {}): Break => ({
+const secondary = (ip: string, more: Partial<Breakage> = {}): Breakage => ({
   file: [[VIP, `aws-secondary-ip, ip: ${ip}`]],
   ...more,
 });
@@ -15,7 +15,7 @@ const tried = ({ sandbox }: PreflightBench) =>
 
 Deno.test("preflight of a secondary address finds no problem, and assigns nothing", () =>
   onBench("vip", secondary("10.0.120.50"), async (bench) => {
-    assert.deepEqual(notWell(await bench.run()), []);
+    assert.deepEqual(problemsOf(await bench.run()), []);
     assert.ok(!tried(bench).some(({ action }) => action.startsWith("Assign")), "EC2 has no dry run for it");
     assert.ok(tried(bench).every(({ params }) => params.DryRun === "true"));
   }));
@@ -50,14 +50,14 @@ Deno.test("preflight of a floating address finds a server without its subnet", (
     ],
     world: ({ directory }) => Deno.writeTextFile(join(directory, "machine/nics/eth0/addresses/10.0.120.100"), ""),
   }, async (bench) => {
-    const found = notWell(await bench.run());
+    const found = problemsOf(await bench.run());
     assert.ok(
       found.some(({ subject, status, message }) => subject === "fip1" && status === "error" && /eth9/.test(message)),
       JSON.stringify(found),
     );
   }));
 
-const ADDRESSES: Record<string, [Parameters<typeof onBench>[0], Break]> = {
+const ADDRESSES: Record<string, [Parameters<typeof onBench>[0], Breakage]> = {
   "aws-vip": ["vip", {}],
   "aws-eip": ["eip", {}],
   "aws-secondary-ip": ["vip", secondary("10.0.120.50")],
@@ -68,7 +68,7 @@ for (const [type, [kind, change]] of Object.entries(ADDRESSES)) {
       ...change,
       world: ({ directory }) => Deno.writeTextFile(join(directory, "machine/nics/eth0/link"), "down"),
     }, async (bench) => {
-      const found = notWell(await bench.run()).map(({ status, symptom }) => `${status} ${symptom}`);
+      const found = problemsOf(await bench.run()).map(({ status, symptom }) => `${status} ${symptom}`);
       assert.deepEqual([...new Set(found)], ["warning no-link"]);
     }));
 }

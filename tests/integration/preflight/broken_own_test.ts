@@ -1,12 +1,12 @@
 /** Problems on the machine itself that preflight finds before an agent or a recovery would hit them. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { assertFound, type Break, onBench, type Wanted } from "./bench.ts";
+import { assertFound, type Breakage, onBench, type Wanted } from "./bench.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-function finds(what: string, broken: Break, ...wanted: Wanted[]) {
+function finds(what: string, broken: Breakage, ...wanted: Wanted[]) {
   Deno.test(`preflight of the machine finds ${what}`, (t) =>
     onBench("vip", broken, async (bench) => await wording(t, assertFound(await bench.run(), ...wanted))));
 }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Region } from "../../../sandbox/ec2/model.ts";
-import { assertFound, type Break, notWell, onBench, type PreflightBench, type Wanted } from "./bench.ts";
+import { assertFound, type Breakage, onBench, type PreflightBench, problemsOf, type Wanted } from "./bench.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -10,7 +10,7 @@ const region = ({ sandbox }: PreflightBench): Region => sandbox.region;
 const rowsOf = (bench: PreflightBench) =>
   region(bench).routeTables.flatMap(({ routes }) => routes).filter(({ destination }) => destination === "10.1.0.20/32");
 
-function finds(what: string, broken: Break, ...wanted: Wanted[]) {
+function finds(what: string, broken: Breakage, ...wanted: Wanted[]) {
   Deno.test(`preflight of a VIP finds ${what}`, (t) =>
     onBench("vip", broken, async (bench) => await wording(t, assertFound(await bench.run(), ...wanted))));
 }
@@ -19,7 +19,7 @@ Deno.test("preflight of the guide's cluster with a VIP finds no problem, and cha
   onBench("vip", {}, async (bench) => {
     const before = structuredClone(region(bench));
     const report = await bench.run();
-    assert.deepEqual(notWell(report), []);
+    assert.deepEqual(problemsOf(report), []);
     assert.ok(report.findings.length > 20);
     assert.deepEqual(region(bench), before);
     const dry = bench.sandbox.calls.list().filter(({ action }) => !action.startsWith("Describe"));
@@ -32,7 +32,7 @@ finds("a VIP inside the VPC", {
 
 Deno.test("preflight of a VIP finds a VPC that does not exist", () =>
   onBench("vip", { file: [["vpc-1234abcd", "vpc-99999999"]] }, async (bench) => {
-    const found = notWell(await bench.run());
+    const found = problemsOf(await bench.run());
     assert.ok(found.some(({ code, message }) => code === 5 && /vpc ID 'vpc-99999999' does not exist/.test(message)));
   }));
 
@@ -153,7 +153,7 @@ Deno.test("preflight of a VIP finds that EC2 is unreachable", () =>
     file: [["timeout: 3s }\nservers", "timeout: 300ms }\nservers"]],
     world: ({ sandbox }) => void sandbox.faults.add({ kind: "unreachable" }),
   }, async (bench) => {
-    const found = notWell(await bench.run({ thorough: false }));
+    const found = problemsOf(await bench.run({ thorough: false }));
     assert.ok(found.some(({ subject, code, status }) => subject === "awsvip1" && code === 6 && status === "unknown"));
     assert.ok(!found.some(({ status, subject }) => status === "error" && subject.startsWith("awsvip1")));
   }));

@@ -5,13 +5,13 @@ import { iamPolicy } from "../../../core/features/cloudformation/iam_policy.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { join } from "node:path";
-import { notWell, onBench, type PreflightBench, SELF } from "./bench.ts";
+import { onBench, type PreflightBench, problemsOf, SELF } from "./bench.ts";
 
 const never = new AbortController().signal;
 const actionsOf = (bench: PreflightBench) => iamPolicy(bench.config, {}).actions.map(({ action }) => action);
 
 /** Exercises everything except real fencing: a failover, every monitor, the fence's readiness and a graceful stop. */
-async function live({ config, directory }: PreflightBench): Promise<void> {
+async function exercise({ config, directory }: PreflightBench): Promise<void> {
   const os = new SimulatedOs(join(directory, "machine"), () => {});
   const contexts = new Contexts(SELF, os, config.aws, () => ({ debug() {}, info() {}, warn() {} }), () => 60_000);
   try {
@@ -42,8 +42,8 @@ for (const kind of ["vip", "eip"] as const) {
     await onBench(kind, {}, (bench) => Promise.resolve(void (policy = actionsOf(bench))));
     // Nothing else is allowed now, so whatever was missing would fail here.
     await onBench(kind, { allow: policy }, async (bench) => {
-      assert.deepEqual(notWell(await bench.run()), []);
-      await live(bench);
+      assert.deepEqual(problemsOf(await bench.run()), []);
+      await exercise(bench);
       const called = new Set(bench.sandbox.calls.list().map(({ action }) => `ec2:${action}`));
       assert.deepEqual([...called].sort(), [...policy].sort());
     });
@@ -54,7 +54,7 @@ for (const kind of ["vip", "eip"] as const) {
     await onBench(kind, {}, (bench) => Promise.resolve(void (policy = actionsOf(bench))));
     for (const action of policy) {
       await onBench(kind, { allow: policy.filter((one) => one !== action) }, async (bench) => {
-        const errors = notWell(await bench.run()).filter(({ status }) => status === "error");
+        const errors = problemsOf(await bench.run()).filter(({ status }) => status === "error");
         assert.ok(
           errors.some(({ remedy, message }) => `${message} ${remedy}`.includes(action)),
           `${action} is not missed`,

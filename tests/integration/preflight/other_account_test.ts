@@ -1,5 +1,5 @@
 /** What preflight finds about route tables in another account, which are accessed by assuming a role. */
-import { assertFound, type Break, notWell, onBench, type PreflightBench } from "./bench.ts";
+import { assertFound, type Breakage, onBench, type PreflightBench, problemsOf } from "./bench.ts";
 import assert from "node:assert/strict";
 import { wordingOf } from "../../wording.ts";
 
@@ -10,10 +10,10 @@ const THEIRS = "rtb-0000a002";
 const NO_ROUTE = /10\.1\.0\.20\/32 .*\brole arn:\S+; .*createRoute: true/;
 
 /** Runs a test with `options` on the VIP, and a table in another account with or without a route for it. */
-function withTheirs(
+function withOtherAccount(
   options: string,
   { routed, theirs = true, allow = [] }: { routed: boolean; theirs?: boolean; allow?: string[] },
-): Break {
+): Breakage {
   return {
     file: [["ip: 10.1.0.20,", `ip: 10.1.0.20, ${options},`]],
     roles: { [ROLE]: { allow: ["ec2:DescribeRouteTables", ...allow] } },
@@ -28,19 +28,19 @@ function withTheirs(
 Deno.test("preflight of a VIP names the tables that a role can access", () =>
   onBench(
     "vip",
-    withTheirs(`assumeRole: ["${ROLE}"]`, { routed: true, allow: ["ec2:ReplaceRoute"] }),
+    withOtherAccount(`assumeRole: ["${ROLE}"]`, { routed: true, allow: ["ec2:ReplaceRoute"] }),
     async (bench) => {
       const report = await bench.run();
-      assert.deepEqual(notWell(report), []);
+      assert.deepEqual(problemsOf(report), []);
       assert.ok(report.findings.some(({ message }) => message === `${ROLE} has access to ${THEIRS}`));
     },
   ));
 
 Deno.test("preflight of a VIP finds a role whose table has no route for it", () =>
-  onBench("vip", withTheirs(`assumeRole: ["${ROLE} ${THEIRS}"]`, { routed: false }), async (bench) => {
+  onBench("vip", withOtherAccount(`assumeRole: ["${ROLE} ${THEIRS}"]`, { routed: false }), async (bench) => {
     const report = await bench.run();
     assert.ok(
-      notWell(report).some(({ status, message, remedy }) =>
+      problemsOf(report).some(({ status, message, remedy }) =>
         status === "error" && NO_ROUTE.test(`${message}; ${remedy}`)
       ),
     );
@@ -49,10 +49,10 @@ Deno.test("preflight of a VIP finds a role whose table has no route for it", () 
 Deno.test("preflight of a VIP accepts a table in another account if the activation will add the route", () =>
   onBench(
     "vip",
-    withTheirs(`createRoute: true, assumeRole: ["${ROLE}"]`, { routed: false, allow: ["ec2:CreateRoute"] }),
+    withOtherAccount(`createRoute: true, assumeRole: ["${ROLE}"]`, { routed: false, allow: ["ec2:CreateRoute"] }),
     async (bench) => {
       const report = await bench.run();
-      assert.deepEqual(notWell(report), []);
+      assert.deepEqual(problemsOf(report), []);
       assert.ok(report.findings.some(({ message }) => message === `${ROLE} has access to ${THEIRS}`));
     },
   ));
@@ -60,7 +60,7 @@ Deno.test("preflight of a VIP accepts a table in another account if the activati
 Deno.test("preflight of a VIP finds a role whose account has no table in the VPC", (t) =>
   onBench(
     "vip",
-    withTheirs(`createRoute: true, assumeRole: ["${ROLE}"]`, { routed: true, theirs: false }),
+    withOtherAccount(`createRoute: true, assumeRole: ["${ROLE}"]`, { routed: true, theirs: false }),
     async (bench) => await wording(t, assertFound(await bench.run(), ["error", 5, "awsvip1"])),
   ));
 
@@ -72,7 +72,7 @@ for (
   ]] as const
 ) {
   Deno.test(`preflight of a VIP finds a role that may read its tables but not call ${action}`, (t) =>
-    onBench("vip", withTheirs(`${options}assumeRole: ["${ROLE}"]`, { routed }), async (bench) => {
+    onBench("vip", withOtherAccount(`${options}assumeRole: ["${ROLE}"]`, { routed }), async (bench) => {
       await wording(t, assertFound(await bench.run(), ["error", 5, "awsvip1"]));
     }));
 }

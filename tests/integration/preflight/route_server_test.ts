@@ -5,7 +5,7 @@ import { installedRoute } from "../../../plugins/bgp/monitor.ts";
 import type { Region, RouteServer } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
-import { notWell, onBench } from "./bench.ts";
+import { onBench, problemsOf } from "./bench.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -72,7 +72,7 @@ Deno.test("route server: each mistake gives one finding, with the least-privileg
     for (const [label, breakIt] of BREAKS) {
       Object.assign(region, structuredClone(before));
       breakIt(addRouteServer(region), region);
-      const found = notWell(await run()).filter(({ subject, symptom }) =>
+      const found = problemsOf(await run()).filter(({ subject, symptom }) =>
         subject === "bgp1" && symptom !== "bird-unusable"
       )
         .map(({ status, message, remedy }) => `${status}: ${message}; ${remedy}`);
@@ -98,9 +98,9 @@ Deno.test("route server: the monitor reports what is installed, and never an err
   assert.match(await checkOnce(memory), /^warning: .* to 10.0.110.100, not to this server/);
   server.routes.shift();
   assert.match(await checkOnce(memory), /^normal: .* installed the route in rtb-0000ab01, rtb-0000a002, rtb-0000b002$/);
-  const asked = calls.list().length;
+  const callsBefore = calls.list().length;
   await checkOnce(memory);
-  assert.equal(calls.list().length, asked, "a good verdict stands for a while");
+  assert.equal(calls.list().length, callsBefore, "a good verdict stands for a while");
   tableOf(region).routes.push(staticRoute);
   assert.match(await checkOnce(), /^warning: rtb-0000ab01 has rejected the route .* a static route/);
   server.tableIds = [];

@@ -6,10 +6,10 @@ import { answers } from "./helpers.ts";
 
 const topology = vipTopology();
 
-async function withMetadata(test: (sandbox: Sandbox, base: string) => Promise<void>, lifeMs?: number) {
+async function withMetadata(test: (sandbox: Sandbox, base: string) => Promise<void>, lifetimeMs?: number) {
   const sandbox = await startSandbox(topology, {
     servers: ["server2"],
-    ...(lifeMs ? { credentialLifeMs: lifeMs } : {}),
+    ...(lifetimeMs ? { credentialLifeMs: lifetimeMs } : {}),
   });
   try {
     await test(sandbox, sandbox.imdsEndpoint("server2"));

@@ -25,13 +25,13 @@ Deno.test("sandbox: S3 refuses actions that the policy does not allow, and unkno
   const options = { servers: ["server1"], buckets: ["baton-votes"], allow: { server1: allow } };
   const sandbox = await startSandbox(vipTopology(), options);
   const client = s3Client(sandbox.s3Endpoint("server1"));
-  const stranger = s3Client(sandbox.s3Endpoint("server1"), "ASIA000000000099SBOX");
+  const unknownUser = s3Client(sandbox.s3Endpoint("server1"), "ASIA000000000099SBOX");
   const object = { Bucket: "baton-votes", Key: "a/../b" };
   const put = (more: object) => s3Code(client.send(new PutObjectCommand({ ...object, Body: "x", ...more })));
   try {
     const { ETag } = await client.send(new PutObjectCommand({ ...object, Body: "x" }));
     assert.deepEqual([...sandbox.buckets.get("baton-votes")!.keys()], ["a/../b"]);
-    assert.equal(await s3Code(stranger.send(new GetObjectCommand(object))), "403 InvalidAccessKeyId");
+    assert.equal(await s3Code(unknownUser.send(new GetObjectCommand(object))), "403 InvalidAccessKeyId");
     // Without the list permission, a missing key looks like a denied read.
     assert.equal(await s3Code(client.send(new GetObjectCommand({ ...object, Key: "none" }))), "403 AccessDenied");
     assert.equal(await put({ IfMatch: ETag }), "ok");
@@ -41,7 +41,7 @@ Deno.test("sandbox: S3 refuses actions that the policy does not allow, and unkno
     assert.equal(await put({}), "ok");
   } finally {
     client.destroy();
-    stranger.destroy();
+    unknownUser.destroy();
     await sandbox.close();
   }
 });

@@ -91,8 +91,8 @@ Deno.test("slow or failing fencing: votes that need no fencing are advised", asy
 });
 
 Deno.test("settings that wait for an operator: the automatic ones are advised", () => {
-  const byHand = whatIf(withGroup(specOf("three"), { failover: "manual" }), [CRASH]);
-  assert.deepEqual(adviceOn(byHand), { "groups.failover1.failover": ["with `failover: auto`"] });
+  const manual = whatIf(withGroup(specOf("three"), { failover: "manual" }), [CRASH]);
+  assert.deepEqual(adviceOn(manual), { "groups.failover1.failover": ["with `failover: auto`"] });
   const started = whatIf(withGroup(specOf("three"), { startup: "manual" }), [CRASH]);
   assert.deepEqual(adviceOn(started), { "groups.failover1.startup": ["with `startup: auto`"] });
   assert.deepEqual(simulateScenario(started).startedByHand.get("failover1"), { kind: "manual-startup" });
@@ -135,15 +135,19 @@ Deno.test("monitors: advice when no server is healthy, and when a final action s
   const monitorIntervals = new Map([["azw", 1_000]]);
   const healthy = { monitors: ["azw"], otherwise: "none" as const };
   const spec = withGroup({ ...specOf("three"), monitors: [MONITOR] }, { healthy });
-  const ill: Scenario = {
+  const unhealthy: Scenario = {
     ...whatIf(spec, [monitorError("server2"), monitorError("server3")], { monitorIntervals }),
   };
-  const crashed = { ...ill, faults: [...ill.faults, { atMs: 5_000, fault: CRASH }] };
+  const crashed = { ...unhealthy, faults: [...unhealthy.faults, { atMs: 5_000, fault: CRASH }] };
   await wording(t, adviceLines(crashed));
-  const deadly: MonitorSpec = { ...MONITOR, recovery: { ...MONITOR.recovery, finalAction: "shutdown" } };
-  const all = whatIf({ ...specOf("three"), monitors: [deadly] }, ["server1", "server2", "server3"].map(monitorError), {
-    monitorIntervals,
-  });
+  const shuttingDown: MonitorSpec = { ...MONITOR, recovery: { ...MONITOR.recovery, finalAction: "shutdown" } };
+  const all = whatIf(
+    { ...specOf("three"), monitors: [shuttingDown] },
+    ["server1", "server2", "server3"].map(monitorError),
+    {
+      monitorIntervals,
+    },
+  );
   assert.deepEqual(adviceOn(all)["monitors.azw.recovery.finalAction"], ["with `finalAction: none`"]);
 });
 

@@ -53,6 +53,6 @@ export async function failDisk(guest: Guest, what: keyof typeof FAULTS, minor = 
 }
 
 /** Stops injecting faults; `drbdadm attach r0` then reattaches the disk. */
-export async function mendDisk(guest: Guest): Promise<void> {
+export async function repairDisk(guest: Guest): Promise<void> {
   await guest.run("echo 0 >/sys/module/drbd/parameters/enable_faults");
 }

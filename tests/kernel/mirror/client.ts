@@ -16,12 +16,12 @@ const PORT = 5432;
 /** The interval between two rows. */
 const ROW_INTERVAL_MS = 100;
 /** The delay between two connection attempts. Each attempt spawns processes in a database that is starting. */
-const AGAIN_MS = 400;
+const RECONNECT_DELAY_MS = 400;
 /** Without probes, a connection to a server that has lost its power would wait for ever. */
 const CONNECTION = "user=postgres connect_timeout=20 keepalives_idle=1 keepalives_interval=1 keepalives_count=120";
 
 /** The acknowledgement of a row. */
-interface Confirmed {
+interface AcknowledgedRow {
   id: number;
   by: Guest;
   /** On the clock of `performance.now()`. */
@@ -29,11 +29,11 @@ interface Confirmed {
 }
 
 /** Sends a statement and returns the line of its answer; undefined if the connection has ended. */
-type Ask = (statement: string) => Promise<string | undefined>;
+type Query = (statement: string) => Promise<string | undefined>;
 
 /** The client of both servers. */
 export class Client implements AsyncDisposable {
-  readonly confirmed: Confirmed[] = [];
+  readonly confirmed: AcknowledgedRow[] = [];
   /** Acknowledged rows that a database did not have. */
   readonly lost = new Set<number>();
   /** How often a database began to serve without a row that was acknowledged before. */
@@ -67,12 +67,12 @@ export class Client implements AsyncDisposable {
   }
 
   async #run(guest: Guest): Promise<void> {
-    for (; !this.#ended.signal.aborted; await sleep(AGAIN_MS)) {
+    for (; !this.#ended.signal.aborted; await sleep(RECONNECT_DELAY_MS)) {
       if (guest.isOn && await listens(guest)) await this.#connected(guest, (ask) => this.#write(guest, ask));
     }
   }
 
-  async #write(by: Guest, ask: Ask): Promise<void> {
+  async #write(by: Guest, ask: Query): Promise<void> {
     if (await ask("create table if not exists orders (id integer);") === undefined) return;
     if (await this.#findLost(ask)) this.staleFailovers++;
     this.connections++;
@@ -84,7 +84,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** Returns how many acknowledged rows are missing; undefined if there is no answer. */
-  async #findLost(ask: Ask): Promise<number | undefined> {
+  async #findLost(ask: Query): Promise<number | undefined> {
     const expected = this.confirmed.map(({ id }) => id);
     const answer = await ask("select string_agg(id::text, ',') from orders;");
     if (answer === undefined) return undefined;
@@ -94,7 +94,7 @@ export class Client implements AsyncDisposable {
     return missing.length;
   }
 
-  async #connected(guest: Guest, work: (ask: Ask) => Promise<void>): Promise<void> {
+  async #connected(guest: Guest, work: (ask: Query) => Promise<void>): Promise<void> {
     const host = `host=${addressOf(guest.number, "shell")} port=${PORT} ${CONNECTION}`;
     const psql = spawn("psql", ["-XAt", "-v", "ON_ERROR_STOP=1", host], { stdio: ["pipe", "pipe", "ignore"] });
     const closed = once(psql, "close");

@@ -251,8 +251,8 @@ export class MirrorCluster implements AsyncDisposable {
   }
 
   async #switchOn(guest: Guest): Promise<void> {
-    const lastWords = await guest.console(5);
-    if (REBOOTED.test(lastWords) || SHUT_DOWN.test(lastWords)) {
+    const lastOutput = await guest.console(5);
+    if (REBOOTED.test(lastOutput) || SHUT_DOWN.test(lastOutput)) {
       this.shutdowns++;
       console.log(`${guest.name} has shut down:\n${await this.#lastLines(guest)}`);
     }

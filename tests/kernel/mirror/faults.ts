@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { sleep } from "../../lab/commands.ts";
-import { failDisk, mendDisk } from "../lab/drbd.ts";
+import { failDisk, repairDisk } from "../lab/drbd.ts";
 import type { Guest } from "../../guests/guest.ts";
 import type { Kernel } from "../../guests/kernel.ts";
 import { DETECTION_MS, type MirrorCluster } from "./cluster.ts";
@@ -68,18 +68,18 @@ async function loseOneAfterTheOther({ cluster, activeServer, standby }: Scene): 
   await standby.pullPower();
 }
 
-async function loseDisk(cluster: MirrorCluster, failing: Guest, sound: Guest, minor: number): Promise<void> {
+async function loseDisk(cluster: MirrorCluster, failing: Guest, intact: Guest, minor: number): Promise<void> {
   await failDisk(failing, "write", minor);
   // The database writes its log at each row, and its data only now and then.
   if (minor === 0) {
     await Promise.all(
-      [failing, sound].map((guest) => guest.run("setsid -f sh -c 'date >/data/x; sync /data/x' >/dev/null 2>&1")),
+      [failing, intact].map((guest) => guest.run("setsid -f sh -c 'date >/data/x; sync /data/x' >/dev/null 2>&1")),
     );
   }
   // No disk, no connection, and not in use.
   await cluster.drbd(failing, /Unconfigured/);
-  await cluster.serves(sound);
-  await mendDisk(failing);
+  await cluster.serves(intact);
+  await repairDisk(failing);
   // As the console does it.
   assert.match(await cluster.recoverMirror(failing, true), /disk/);
   await cluster.recoverMirror(failing, false);

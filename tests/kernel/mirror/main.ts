@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { buildExecutable } from "../../build/executable.ts";
-import { ensureTools, unfit } from "../../lab/tools.ts";
+import { ensureTools, whyUnsupported } from "../../lab/tools.ts";
 import { KERNEL_TOOLS } from "../../guests/kernel.ts";
 import { kernelImage } from "../../guests/kernel_image.ts";
 import { inNamespace } from "../../guests/namespace.ts";
@@ -99,7 +99,7 @@ async function main(): Promise<number> {
   const { vote } = options;
   if (vote !== "witness" && vote !== "tie-breaker") refuse("--vote is witness or tie-breaker");
   if (options.inside) return await runTrial(turns, vote);
-  const reason = unfit();
+  const reason = whyUnsupported();
   if (reason !== undefined) refuse(reason);
   await ensureTools({ ...KERNEL_TOOLS, etcd: "etcd-server", psql: "postgresql-client", sfdisk: "fdisk" });
   await kernelImage();

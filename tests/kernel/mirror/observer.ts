@@ -12,7 +12,7 @@ import { SAMPLE_PORT } from "./units.ts";
 /** The interval between two samples. */
 const SAMPLE_INTERVAL_MS = 100;
 /** The timeout of a sample. A server that takes longer is skipped in this round. */
-const ANSWER_MS = 2_000;
+const SAMPLE_TIMEOUT_MS = 2_000;
 
 /** A primary volume that reaches a disk, and does not hold its writes. */
 const WRITABLE = /ro:Primary.* ds:\S*UpToDate.* r\S{5}/;
@@ -74,10 +74,10 @@ export class Observer implements AsyncDisposable {
     const connection = this.#connections.get(guest) ?? await Deno.connect({
       hostname: addressOf(guest.number, "shell"),
       port: SAMPLE_PORT,
-      signal: AbortSignal.timeout(ANSWER_MS),
+      signal: AbortSignal.timeout(SAMPLE_TIMEOUT_MS),
     });
     this.#connections.set(guest, connection);
-    const deadline = setTimeout(() => this.#hangUp(guest), ANSWER_MS);
+    const deadline = setTimeout(() => this.#hangUp(guest), SAMPLE_TIMEOUT_MS);
     try {
       await connection.write(new TextEncoder().encode("\n"));
       const buffer = new Uint8Array(16_384);

@@ -9,7 +9,7 @@ import type { Interval } from "../intervals.ts";
 import type { Direction } from "../network.ts";
 
 /** A fault with its times: a host that did not run, or a direction that was cut. `toMs` is Infinity while it lasts. */
-export interface Broken extends Interval {
+export interface BrokenInterval extends Interval {
   what: { host: string } | { direction: Direction };
 }
 
@@ -22,7 +22,7 @@ export interface Broken extends Interval {
 export function longestAbleMs(
   candidates: readonly string[],
   voters: readonly string[],
-  broken: readonly Broken[],
+  broken: readonly BrokenInterval[],
   within: Interval,
 ): number {
   let longestMs = 0;
@@ -50,9 +50,9 @@ export function longestAbleMs(
   return longestMs;
 }
 
-function able(me: string, voters: readonly string[], broken: readonly Broken[]): boolean {
+function able(me: string, voters: readonly string[], broken: readonly BrokenInterval[]): boolean {
   const runs = (host: string) => !broken.some(({ what }) => "host" in what && what.host === host);
-  const hears = (from: string, to: string) =>
+  const isLinkUp = (from: string, to: string) =>
     !broken.some(({ what }) => "direction" in what && what.direction[0] === from && what.direction[1] === to);
-  return runs(me) && voters.some((voter) => runs(voter) && hears(me, voter) && hears(voter, me));
+  return runs(me) && voters.some((voter) => runs(voter) && isLinkUp(me, voter) && isLinkUp(voter, me));
 }

@@ -8,45 +8,45 @@ import { TOLERATED_STALL_MS } from "../bounds.ts";
 import { randomOf } from "../random.ts";
 
 /** The target: the active server at the start of the fault, or the other server. */
-export type Part = "carrier" | "standby";
+export type Role = "carrier" | "standby";
 
 /** Which direction of a link is cut, seen from the target. */
-export type Way = "both" | "out" | "in";
+export type CutDirection = "both" | "out" | "in";
 
 /** The fault, and its target. */
-export type Blow =
+export type FaultSpec =
   /** kill -9 of the agent; it is started again afterwards. */
-  | { kind: "kill"; part: Part }
+  | { kind: "kill"; part: Role }
   /** SIGSTOP of the agent, and of nothing else. */
-  | { kind: "pause"; part: Part }
+  | { kind: "pause"; part: Role }
   /** SIGSTOP of every process of the server, for no longer than the timing tolerates. */
-  | { kind: "stall"; part: Part }
+  | { kind: "stall"; part: Role }
   /** The link between the two servers. */
-  | { kind: "link"; part: Part; way: Way }
+  | { kind: "link"; part: Role; way: CutDirection }
   /** The link between a server and the witness. */
-  | { kind: "witness link"; part: Part; way: Way }
+  | { kind: "witness link"; part: Role; way: CutDirection }
   /** kill -9 of etcd; it is started again afterwards. */
   | { kind: "witness stop" }
   /** SIGSTOP of etcd. */
   | { kind: "witness pause" };
 
 /** A fault with its start and its duration, in milliseconds. Restarting what was killed takes additional time. */
-export type Strike = Blow & { fromMs: number; lastsMs: number };
+export type TimedFault = FaultSpec & { fromMs: number; lastsMs: number };
 
 /** A random fault with its repair, between two healthy states of the cluster. */
-export interface Drawn {
+export interface RandomFault {
   number: number;
   /** The quiet time before it, so that faults don't always hit at the same point of the heartbeat cycle. */
   calmMs: number;
   /** One, or two of which the second begins while the first one lasts. */
-  strikes: readonly [Strike] | readonly [Strike, Strike];
+  strikes: readonly [TimedFault] | readonly [TimedFault, TimedFault];
 }
 
 /**
  * The range of each fault's duration: short ones are as likely as long ones. Beyond the failover time, the duration
  * makes little difference.
  */
-const LASTS_MS: Readonly<Record<Blow["kind"], readonly [fromMs: number, toMs: number]>> = {
+const LASTS_MS: Readonly<Record<FaultSpec["kind"], readonly [fromMs: number, toMs: number]>> = {
   kill: [50, 8_000],
   pause: [100, 30_000],
   stall: [20, TOLERATED_STALL_MS * 0.9],
@@ -57,7 +57,7 @@ const LASTS_MS: Readonly<Record<Blow["kind"], readonly [fromMs: number, toMs: nu
 };
 
 /** The relative frequency of each kind. */
-const SHARES: Readonly<Record<Blow["kind"], number>> = {
+const SHARES: Readonly<Record<FaultSpec["kind"], number>> = {
   kill: 4,
   pause: 4,
   stall: 2,
@@ -70,16 +70,16 @@ const SHARES: Readonly<Record<Blow["kind"], number>> = {
 /** The fraction of cases with two faults at once. */
 const DOUBLE_SHARE = 0.35;
 const ACTIVE_SERVER_SHARE = 0.65;
-const CALM_MS: readonly [number, number] = [100, 900];
+const QUIET_MS: readonly [number, number] = [100, 900];
 /** The second of two begins no later than this after the first. In milliseconds. */
 const MAX_APART_MS = 4_000;
 
 /** Fault number `number` (from 0) of a seed. */
-export function draw(seed: number, number: number): Drawn {
+export function draw(seed: number, number: number): RandomFault {
   // Each fault has its own random stream, so that a run can be split up and shortened.
   const random = randomOf(Math.imul(seed ^ 0x9e3779b9, 0x85ebca6b) + Math.imul(number + 1, 0xc2b2ae35));
-  const calmMs = between(random, CALM_MS);
-  const first: Strike = { ...blow(random), fromMs: 0, lastsMs: 0 };
+  const calmMs = between(random, QUIET_MS);
+  const first: TimedFault = { ...blow(random), fromMs: 0, lastsMs: 0 };
   first.lastsMs = lasts(random, first.kind);
   if (random() >= DOUBLE_SHARE) return { number, calmMs, strikes: [first] };
   let other = blow(random);
@@ -89,7 +89,7 @@ export function draw(seed: number, number: number): Drawn {
 }
 
 /** The name of a fault in the table. */
-export function nameOf(blow: Blow): string {
+export function nameOf(blow: FaultSpec): string {
   switch (blow.kind) {
     case "kill":
       return `kill -9 of the agent, ${blow.part}`;
@@ -109,21 +109,21 @@ export function nameOf(blow: Blow): string {
 }
 
 /** The sender of the direction that is cut. */
-export function from({ part, way }: { part: Part; way: Way }): Part {
-  return way === "in" ? otherPart(part) : part;
+export function from({ part, way }: { part: Role; way: CutDirection }): Role {
+  return way === "in" ? otherRole(part) : part;
 }
 
 /** Its receiver. */
-export function to(cut: { part: Part; way: Way }): Part {
-  return otherPart(from(cut));
+export function to(cut: { part: Role; way: CutDirection }): Role {
+  return otherRole(from(cut));
 }
 
-function otherPart(part: Part): Part {
+function otherRole(part: Role): Role {
   return part === "carrier" ? "standby" : "carrier";
 }
 
-function blow(random: () => number): Blow {
-  const kinds = Object.keys(SHARES) as Blow["kind"][];
+function blow(random: () => number): FaultSpec {
+  const kinds = Object.keys(SHARES) as FaultSpec["kind"][];
   let left = random() * kinds.reduce((sum, kind) => sum + SHARES[kind], 0);
   const kind = kinds.find((kind) => (left -= SHARES[kind]) < 0) ?? "kill";
   const part = random() < ACTIVE_SERVER_SHARE ? "carrier" : "standby";
@@ -137,17 +137,17 @@ function blow(random: () => number): Blow {
  * Returns whether two faults conflict: those on the same processes would end each other, and cutting a link twice is
  * one cut.
  */
-function collide(one: Blow, other: Blow): boolean {
+function collide(one: FaultSpec, other: FaultSpec): boolean {
   return target(one) === target(other);
 }
 
-function target(blow: Blow): string {
+function target(blow: FaultSpec): string {
   if (blow.kind === "kill" || blow.kind === "pause" || blow.kind === "stall") return `processes of the ${blow.part}`;
   if (blow.kind === "link") return "link";
   return blow.kind === "witness link" ? `witness link of the ${blow.part}` : "witness";
 }
 
-function lasts(random: () => number, kind: Blow["kind"]): number {
+function lasts(random: () => number, kind: FaultSpec["kind"]): number {
   const [fromMs, toMs] = LASTS_MS[kind];
   return Math.round(fromMs * (toMs / fromMs) ** random());
 }

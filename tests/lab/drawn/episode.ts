@@ -11,11 +11,11 @@ import { type Interval, pairwiseMs } from "../intervals.ts";
 import { WITNESS } from "../kinds.ts";
 import { describeActiveServers } from "../trial.ts";
 import { longestAbleMs } from "./ability.ts";
-import { type Drawn, nameOf } from "./draw.ts";
+import { nameOf, type RandomFault } from "./draw.ts";
 import type { Counted, Ledger } from "./ledger.ts";
 import type { Logs } from "./logs.ts";
 import { lengthMs, type Outage, outagesOf } from "./outages.ts";
-import type { Roles, Striker, Struck } from "./strike.ts";
+import type { FaultInjector, InjectedFault, Roles } from "./strike.ts";
 
 /** The observations of one random fault. Times are in milliseconds; instants count from the start of the fault. */
 export interface Episode {
@@ -23,10 +23,10 @@ export interface Episode {
   /** Both names, where there are two faults. */
   fault: string;
   double: boolean;
-  drawn: Drawn;
+  drawn: RandomFault;
   carrier: string;
   carried: string;
-  struck: Struck[];
+  struck: InjectedFault[];
   /** `lastedMs` includes the time in which the machine was too busy (`blindMs`). Only the rest is judged. */
   outages: { fromMs: number; lastedMs: number; blindMs: number; ableMs: number }[];
   /** From the last repair until the cluster was healthy again. */
@@ -45,11 +45,11 @@ export interface Episode {
 }
 
 /** The limit from the last repair until the cluster is healthy: the recovery, and a server that has just come back. */
-const WELL_MS = 2 * RECOVERY_MS;
+const HEALTHY_TIMEOUT_MS = 2 * RECOVERY_MS;
 /** The number of consecutive polls that must find the cluster healthy. */
 const HEALTHY_POLLS = 5;
 /** The additional wait before the run is given up. */
-const HOPELESS_MS = 60_000;
+const GIVE_UP_MS = 60_000;
 /** The greatest difference between a start or an end as the lab records it and as the client sees it. */
 const SLACK_MS = 100;
 /** How many journal lines are shown when the cluster never recovers. */
@@ -60,7 +60,7 @@ const AROUND_MS = 3_000;
 /** The input of an episode. */
 export interface Scene {
   cluster: LabCluster;
-  striker: Striker;
+  striker: FaultInjector;
   ledger: Ledger;
   logs: Logs;
 }
@@ -68,7 +68,7 @@ export interface Scene {
 /**
  * Waits until a cluster is healthy; false if that takes longer than `ms`. Adds servers whose agent exited to `ended`.
  */
-export async function becomesWell(cluster: LabCluster, ms: number, ended: Set<string>): Promise<boolean> {
+export async function waitUntilHealthy(cluster: LabCluster, ms: number, ended: Set<string>): Promise<boolean> {
   let polls = 0;
   return await until(ms, async () => {
     for (const server of cluster.servers) if (server.died) ended.add(server.name);
@@ -83,7 +83,11 @@ export async function becomesWell(cluster: LabCluster, ms: number, ended: Set<st
  *
  * @param sinceMs the end of the previous episode, so that the time between the two is checked too
  */
-export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Promise<{ seen: Episode; endMs: number }> {
+export async function episode(
+  scene: Scene,
+  drawn: RandomFault,
+  sinceMs: number,
+): Promise<{ seen: Episode; endMs: number }> {
   const { cluster, striker } = scene;
   cluster.client.forget(sinceMs - 1_000);
   striker.forget();
@@ -93,19 +97,19 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
   const roles: Roles = { carrier: activeServer, standby };
   const startMs = nowMs();
   const struck = await Promise.all(drawn.strikes.map((strike) => striker.strike(strike, roles, startMs)));
-  const mendedMs = nowMs();
+  const repairedMs = nowMs();
   const ended = new Set<string>();
   const problems: string[] = [];
-  if (!await becomesWell(cluster, WELL_MS, ended)) {
-    problems.push(`not well ${WELL_MS} ms after the last mending`);
-    if (!await becomesWell(cluster, HOPELESS_MS, ended)) {
+  if (!await waitUntilHealthy(cluster, HEALTHY_TIMEOUT_MS, ended)) {
+    problems.push(`not well ${HEALTHY_TIMEOUT_MS} ms after the last mending`);
+    if (!await waitUntilHealthy(cluster, GIVE_UP_MS, ended)) {
       const names = drawn.strikes.map(nameOf).join(" + ");
       const lines = (await journals(cluster, startMs, nowMs())).slice(-MAX_LINES).join("\n");
       throw new Error(`fault ${drawn.number} (${names}) is never over\n${await cluster.logs(30)}\n${lines}`);
     }
   }
   const endMs = nowMs();
-  const wellMs = Math.round(endMs - mendedMs);
+  const wellMs = Math.round(endMs - repairedMs);
   for (const name of ended) problems.push(`the agent of ${name} ended by itself`);
   // Gives the lab time to read the client's latest records.
   await sleep(SLACK_MS);
@@ -113,7 +117,7 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
   const lines = await scene.logs.next();
   const slow = slowDisks(scene);
   const outages = outagesSeen(scene, slow, sinceMs, endMs);
-  const judged = outages.map((outage) => judgeOutage(scene, outage, drawn, startMs, mendedMs));
+  const judged = outages.map((outage) => judgeOutage(scene, outage, drawn, startMs, repairedMs));
   problems.push(...judged.flatMap(({ problems }) => problems));
   const activeServers = await judgeActiveServers(scene, lines, sinceMs, endMs);
   problems.push(...activeServers.problems);
@@ -205,9 +209,9 @@ function outagesSeen(
 function judgeOutage(
   { cluster, striker: { broken } }: Scene,
   outage: Outage,
-  drawn: Drawn,
+  drawn: RandomFault,
   startMs: number,
-  mendedMs: number,
+  repairedMs: number,
 ): { ableMs: number; problems: string[] } {
   const servers = cluster.servers.map(({ name }) => name);
   const voters = [...servers, WITNESS.name];
@@ -216,7 +220,7 @@ function judgeOutage(
     Math.round(outage.fromMs - startMs)
   } ms into the fault,`;
   const problems: string[] = [];
-  if (outage.fromMs < startMs - SLACK_MS || outage.fromMs > mendedMs + RECOVERY_MS) {
+  if (outage.fromMs < startMs - SLACK_MS || outage.fromMs > repairedMs + RECOVERY_MS) {
     problems.push(`${at} had no fault as its reason`);
   }
   if (ableMs > RECOVERY_MS) {

@@ -6,28 +6,28 @@
 import type { LabCluster } from "../cluster.ts";
 import { nowMs } from "../commands.ts";
 import { draw } from "./draw.ts";
-import { becomesWell, type Episode, episode } from "./episode.ts";
+import { type Episode, episode, waitUntilHealthy } from "./episode.ts";
 import { Ledger } from "./ledger.ts";
 import { Logs } from "./logs.ts";
-import { Striker } from "./strike.ts";
+import { FaultInjector } from "./strike.ts";
 
 /** The timeout for a cluster that has just settled, which is normally healthy at once. */
-const WELL_MS = 30_000;
+const HEALTHY_TIMEOUT_MS = 30_000;
 
 /** Injects the faults with these numbers of a seed into a cluster that has settled. */
-export async function drawnFaults(
+export async function runRandomFaults(
   cluster: LabCluster,
   directory: string,
   { seed, numbers }: { seed: number; numbers: readonly number[] },
-  report: (news: { episode: Episode }) => void,
+  report: (result: { episode: Episode }) => void,
 ): Promise<void> {
   const scene = {
     cluster,
-    striker: new Striker(cluster),
+    striker: new FaultInjector(cluster),
     ledger: new Ledger(),
     logs: new Logs(directory, cluster.servers.map(({ name }) => name)),
   };
-  if (!await becomesWell(cluster, WELL_MS, new Set())) {
+  if (!await waitUntilHealthy(cluster, HEALTHY_TIMEOUT_MS, new Set())) {
     throw new Error(`the cluster is not well\n${await cluster.logs(20)}`);
   }
   let sinceMs = nowMs();

@@ -43,7 +43,7 @@ export function distributionTable(all: readonly Distribution[]): string {
 }
 
 /** Describes how busy the machine was, so that its stalls are not mistaken for Baton's. */
-export function busy(episodes: readonly Episode[]): string {
+export function describeLoad(episodes: readonly Episode[]): string {
   const most = (of: (episode: Episode) => number) => Math.max(0, ...episodes.map(of));
   return `the service waited for a processor for up to ${most(({ starvedMs }) => starvedMs)} ms and for its disk for ` +
     `up to ${most(({ slowDiskMs }) => slowDiskMs)} ms, the observer did not look for up to ` +
@@ -51,7 +51,7 @@ export function busy(episodes: readonly Episode[]): string {
 }
 
 /** Describes a failed episode, with everything that is known about it. */
-export function complaint(episode: Episode, seed: number): string {
+export function describeFailedEpisode(episode: Episode, seed: number): string {
   const { number, fault, drawn, carrier: activeServer, carried, struck, outages, problems, journal } = episode;
   return [
     `fault ${number} of seed ${seed}: ${fault}`,

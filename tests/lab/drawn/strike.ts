@@ -9,26 +9,26 @@ import { nowMs, signalTo, sleep, until } from "../commands.ts";
 import { WITNESS } from "../kinds.ts";
 import type { Direction } from "../network.ts";
 import type { LabServer } from "../server.ts";
-import type { Broken } from "./ability.ts";
-import { from, nameOf, type Part, type Strike, to, type Way } from "./draw.ts";
+import type { BrokenInterval } from "./ability.ts";
+import { type CutDirection, from, nameOf, type Role, type TimedFault, to } from "./draw.ts";
 
 /** The time within which a started agent responds. */
 const STARTED_MS = 20_000;
 
 /** The servers in their roles. */
-export type Roles = Readonly<Record<Part, LabServer>>;
+export type Roles = Readonly<Record<Role, LabServer>>;
 
 /** The actual times of one injected fault, as Unix time in milliseconds. */
-export interface Struck {
+export interface InjectedFault {
   name: string;
   fromMs: number;
   toMs: number;
 }
 
 /** Injects faults into one cluster. */
-export class Striker {
+export class FaultInjector {
   /** All that was broken since {@linkcode forget}. */
-  readonly broken: Broken[] = [];
+  readonly broken: BrokenInterval[] = [];
   readonly #cuts: Direction[][] = [];
   #cutting: Promise<void> = Promise.resolve();
 
@@ -39,10 +39,10 @@ export class Striker {
   }
 
   /** Waits for the fault's start time, injects it, and repairs it. */
-  async strike(strike: Strike, roles: Roles, startMs: number): Promise<Struck> {
+  async strike(strike: TimedFault, roles: Roles, startMs: number): Promise<InjectedFault> {
     await sleep(startMs + strike.fromMs - nowMs());
     const fromMs = nowMs();
-    const notes = this.#broken(strike, roles).map((what): Broken => ({ what, fromMs, toMs: Infinity }));
+    const notes = this.#broken(strike, roles).map((what): BrokenInterval => ({ what, fromMs, toMs: Infinity }));
     this.broken.push(...notes);
     await this.#execute(strike, roles);
     const toMs = nowMs();
@@ -50,7 +50,7 @@ export class Striker {
     return { name: nameOf(strike), fromMs, toMs };
   }
 
-  async #execute(strike: Strike, roles: Roles): Promise<void> {
+  async #execute(strike: TimedFault, roles: Roles): Promise<void> {
     const { witness } = this.cluster;
     const last = () => sleep(strike.lastsMs);
     switch (strike.kind) {
@@ -110,7 +110,7 @@ export class Striker {
     return this.#cutting = this.#cutting.then(() => this.cluster.network.cut(this.#cuts.flat()));
   }
 
-  #broken(strike: Strike, roles: Roles): Broken["what"][] {
+  #broken(strike: TimedFault, roles: Roles): BrokenInterval["what"][] {
     switch (strike.kind) {
       case "kill":
       case "pause":
@@ -129,7 +129,7 @@ export class Striker {
   }
 }
 
-function directions(sender: string, receiver: string, way: Way, turned = false): Direction[] {
+function directions(sender: string, receiver: string, way: CutDirection, turned = false): Direction[] {
   const there: Direction = turned ? [receiver, sender] : [sender, receiver];
   return way === "both" ? [there, [there[1], there[0]]] : [there];
 }

@@ -38,7 +38,7 @@ export const DEFAULT = " (default)";
 const GIVEN = /^(?:file|command|request) |^plugin (?:\w*Plugin|OptionSpec)\b/;
 
 /** Returns a line for each promise of `earlier` that `later` does not keep. */
-export function broken(earlier: Surface, later: Surface): string[] {
+export function breakingChanges(earlier: Surface, later: Surface): string[] {
   const found: string[] = [];
   for (const [path, before] of earlier) {
     const now = later.get(path);

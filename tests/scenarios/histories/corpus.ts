@@ -15,19 +15,19 @@ import { parsePlan, type Plan } from "../../sim/plan.ts";
 import { type Line, textOf } from "../../../core/simulation/trace.ts";
 
 /** The result that a history must have. */
-export type Promise = typeof PROMISES[number];
+export type ExpectedResult = typeof EXPECTED_RESULTS[number];
 
-const PROMISES = [
+const EXPECTED_RESULTS = [
   "one carrier, and all runs in the end",
   "two carriers that are found, and all runs in the end",
   "two carriers until a stop ends, and all runs in the end",
 ] as const;
 
 /** A saved history. */
-export interface Kept {
+export interface SavedHistory {
   /** The comments and the expected result, verbatim. */
   head: string[];
-  promise: Promise;
+  promise: ExpectedResult;
   planLines: string[];
   plan: Plan;
   traceLines: string[];
@@ -36,19 +36,21 @@ export interface Kept {
 const SEPARATOR = "----";
 
 /** Parses a saved history. */
-export function parseKept(text: string): Kept {
+export function parseSavedHistory(text: string): SavedHistory {
   const lines = text.split("\n").map((line) => line.trimEnd());
   const at = lines.findIndex((line) => line.startsWith("holds "));
   const end = lines.indexOf(SEPARATOR);
-  const promise = PROMISES.find((one) => lines[at] === `holds ${one}`);
-  if (promise === undefined) throw new Error(`a line "holds ..." is missing; it is one of: ${PROMISES.join("; ")}`);
+  const promise = EXPECTED_RESULTS.find((one) => lines[at] === `holds ${one}`);
+  if (promise === undefined) {
+    throw new Error(`a line "holds ..." is missing; it is one of: ${EXPECTED_RESULTS.join("; ")}`);
+  }
   const planLines = lines.slice(at + 1, end === -1 ? undefined : end).filter((line) => line !== "");
   const traceLines = end === -1 ? [] : lines.slice(end + 1).filter((line) => line !== "");
   return { head: lines.slice(0, at + 1), promise, planLines, plan: parsePlan(planLines.join("\n")), traceLines };
 }
 
 /** Formats a saved history with the trace lines of an actual run. */
-export function formatKept({ head, planLines }: Kept, traceLines: readonly string[]): string {
+export function formatSavedHistory({ head, planLines }: SavedHistory, traceLines: readonly string[]): string {
   return [...head, ...planLines, SEPARATOR, ...traceLines].join("\n") + "\n";
 }
 

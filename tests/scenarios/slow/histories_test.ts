@@ -4,7 +4,7 @@
  */
 import { strict as assert } from "node:assert";
 import { play } from "../../sim/history.ts";
-import { formatKept, keyLines, parseKept } from "../histories/corpus.ts";
+import { formatSavedHistory, keyLines, parseSavedHistory } from "../histories/corpus.ts";
 
 const here = new URL("../histories/", import.meta.url);
 const update = Deno.env.get("UPDATE") === "1";
@@ -13,7 +13,7 @@ const files = [...Deno.readDirSync(here)].map(({ name }) => name).filter((name) 
 for (const file of files) {
   Deno.test(`history: ${file.slice(0, -".txt".length).replaceAll("_", " ")}`, () => {
     const text = Deno.readTextFileSync(new URL(file, here));
-    const kept = parseKept(text);
+    const kept = parseSavedHistory(text);
     const tolerant = kept.promise !== "one carrier, and all runs in the end";
     const { violation, world } = play(kept.plan, { keepTrace: true, tolerant });
     assert.equal(violation, undefined, file);
@@ -24,7 +24,7 @@ for (const file of files) {
       );
       assert.ok(traceLines.size > 0, "they are found");
     }
-    const played = formatKept(kept, keyLines(world.trace));
+    const played = formatSavedHistory(kept, keyLines(world.trace));
     if (update) {
       if (played !== text) Deno.writeTextFileSync(new URL(file, here), played);
       return;

@@ -56,7 +56,7 @@ export class Steps {
       case "long-outage":
         await Promise.all(cluster.guests.all.map((guest) => this.#cut(step, guest, this.#votersOf(guest))));
         await sleep(OUTAGE_MS[verb]);
-        return await this.#mend((other) => other === step);
+        return await this.#repair((other) => other === step);
       case "heal":
         return await this.heal(guest);
       case "agent-kill":
@@ -101,7 +101,7 @@ export class Steps {
   /** Ends the lasting faults of a server. */
   async heal(guest: Container): Promise<void> {
     this.cluster.power.restore(guest);
-    await this.#mend(({ server }) => server === guest.name);
+    await this.#repair(({ server }) => server === guest.name);
     await signalAgent(guest, "SIGCONT");
   }
 
@@ -120,7 +120,7 @@ export class Steps {
     await this.cluster.guests.network.replace([...this.#cuts.values()].flat());
   }
 
-  async #mend(isOver: (step: Step) => boolean): Promise<void> {
+  async #repair(isOver: (step: Step) => boolean): Promise<void> {
     for (const step of this.#cuts.keys()) if (isOver(step)) this.#cuts.delete(step);
     await this.cluster.guests.network.replace([...this.#cuts.values()].flat());
   }

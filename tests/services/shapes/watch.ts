@@ -7,7 +7,7 @@ import { connectTcp } from "../../../core/base/connect.ts";
 import type { Brief } from "../../../core/status/brief.ts";
 import type { Guests } from "../../guests/guests.ts";
 import { nowMs, sleep } from "../../lab/commands.ts";
-import { askAgent } from "../agent.ts";
+import { queryAgent } from "../agent.ts";
 import { ask } from "../client.ts";
 import type { Group } from "./groups.ts";
 import type { Run, Sample } from "./record.ts";
@@ -82,7 +82,7 @@ export class Watch implements AsyncDisposable {
     for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
       const atMs = nowMs();
       const [agents, served] = await Promise.all([
-        answers(this.guests.all.filter(({ isOn }) => isOn), (guest) => askAgent<Brief>(guest, "summary", ANSWER_MS)),
+        answers(this.guests.all.filter(({ isOn }) => isOn), (guest) => queryAgent<Brief>(guest, "summary", ANSWER_MS)),
         answers(this.groups, (group) => group.shape.isPeriodic ? this.#actor(group) : responder(group)),
       ]);
       this.samples.push({ atMs, agents, served });

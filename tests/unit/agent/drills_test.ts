@@ -88,19 +88,26 @@ async function cluster({ noPower = "" } = {}) {
   const [activeServer] = world.online("failover1");
   const [other, third] = world.spec.servers.filter((server) => server !== activeServer);
   const begin = async (on: string, asked: Partial<DrillRequest>) => {
-    const wish = { group: "failover1", how: "move", by: "ann", consentPower: false, dryRun: false, ...asked } as const;
-    const begun = await all.get(on)!.begin(wish);
+    const drillRequest = {
+      group: "failover1",
+      how: "move",
+      by: "ann",
+      consentPower: false,
+      dryRun: false,
+      ...asked,
+    } as const;
+    const begun = await all.get(on)!.begin(drillRequest);
     await Promise.all(work.splice(0));
     return "hindrance" in begun ? drillRefusalText(begun.hindrance) : begun;
   };
   /** Sends a server its part of a drill, as the coordinating server would. */
-  const hand = async (server: string, part: unknown) => {
+  const sendPart = async (server: string, part: unknown) => {
     await all.get(server)!.handlers[0]!.answer(part, { server: other!, signal: new AbortController().signal });
     await Promise.all(work.splice(0));
   };
   return {
     begin,
-    hand,
+    hand: sendPart,
     done,
     journal,
     clock,
@@ -197,7 +204,7 @@ Deno.test("drills: one at a time, whichever servers are asked", async () => {
 });
 
 Deno.test("drills: no request isolates a server for longer than a failover takes", async () => {
-  const { begin, hand, clock, isolations, carrier: activeServer, other } = await cluster();
+  const { begin, hand: sendPart, clock, isolations, carrier: activeServer, other } = await cluster();
   await begin(other, { how: "isolation" });
   clock.nowMs += OVER_MS;
   const part = {
@@ -208,15 +215,17 @@ Deno.test("drills: no request isolates a server for longer than a failover takes
     actor: activeServer,
     isolationMs: 1e12,
   };
-  await hand(activeServer, part);
+  await sendPart(activeServer, part);
   assert.equal(isolations.length, 2);
   assert.equal(isolations[1], isolations[0]);
   clock.nowMs += OVER_MS;
-  await assert.rejects(hand(activeServer, { ...part, group: "shop" }), /no group shop.*failover1/);
+  await assert.rejects(sendPart(activeServer, { ...part, group: "shop" }), /no group shop.*failover1/);
 });
 
 Deno.test("drills: a power drill is refused if the server that would fence runs with --no-power", async () => {
-  const { begin, hand, done, config, carrier: activeServer, other, third } = await cluster({ noPower: "server2" });
+  const { begin, hand: sendPart, done, config, carrier: activeServer, other, third } = await cluster({
+    noPower: "server2",
+  });
   assert.equal(other, "server2");
   config.fence = { type: "aws-stop", wait: "auto", timeoutMs: 1_000 } as typeof config.fence;
   const refusal = /server2 .*fence server1.*--no-power/;
@@ -227,6 +236,6 @@ Deno.test("drills: a power drill is refused if the server that would fence runs 
   }
   // An agent of an earlier release sends the request without checking.
   const part = { group: "failover1", how: "power", by: "ann", carrier: activeServer, actor: other, isolationMs: 0 };
-  await assert.rejects(hand(other, part), refusal);
+  await assert.rejects(sendPart(other, part), refusal);
   assert.deepEqual(done, []);
 });

@@ -13,7 +13,7 @@ const group = (name: string, app: string) =>
 const OLD = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "a")} }` }));
 
 /** Makes a running agent reload with `next`. Returns its actions in order. */
-async function goesOn(
+async function reload(
   next: ClusterConfig,
   more: Partial<ReconfigureParts> = {},
   before = OLD,
@@ -55,7 +55,7 @@ async function goesOn(
 
 Deno.test("reload: a new group can take start commands before the engine knows it, and is cleaned up afterwards", async () => {
   const next = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "a")}, ${group("h", "a")} }` }));
-  const { did, now } = await goesOn({ ...next, digest: "next" });
+  const { did, now } = await reload({ ...next, digest: "next" });
   assert.deepEqual(did, ["changed", "group h added", "file", "group h startUp"]);
   assert.equal(now?.digest, "next");
 });
@@ -64,13 +64,13 @@ Deno.test("reload: a monitor is runnable before the engine starts it, and restar
   const monitors = (more: string) => `monitors: { m: { type: aws-az, zone: z, recovery: { target: LocalServer${more}`;
   const groups = `groups: { ${group("g", "a")} }`;
   const rule = await read(yaml({ monitors: monitors(", finalAction: reboot } } }"), groups }));
-  assert.deepEqual((await goesOn(rule)).did, ["changed", "file"]);
+  assert.deepEqual((await reload(rule)).did, ["changed", "file"]);
   const more = await read(
     yaml({ monitors: monitors(" }, interval: 7s }, n: { type: aws-az, zone: z } }"), groups }),
   );
-  assert.deepEqual((await goesOn(more)).did, ["changed", "monitor n added", "file", "monitor m changed"]);
+  assert.deepEqual((await reload(more)).did, ["changed", "monitor n added", "file", "monitor m changed"]);
   const gone = await read(yaml({ monitors: "", groups }));
-  assert.deepEqual((await goesOn(gone)).did, ["changed", "file", "monitor m removed"]);
+  assert.deepEqual((await reload(gone)).did, ["changed", "file", "monitor m removed"]);
 });
 
 Deno.test("reload: new tie-breakers count once the engine knows them, and are refused if they are unreachable", async () => {
@@ -98,8 +98,8 @@ Deno.test("reload: new tie-breakers count once the engine knows them, and are re
 
 Deno.test("reload: a group that started while the configuration was loading keeps its options, and nothing changes", async (t) => {
   const next = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "other")} }` }));
-  assert.deepEqual((await goesOn(next)).did, ["changed", "group g changed", "file"]);
-  await wording(t, (await goesOn(next, { down: () => [] })).did);
+  assert.deepEqual((await reload(next)).did, ["changed", "group g changed", "file"]);
+  await wording(t, (await reload(next, { down: () => [] })).did);
 });
 
 Deno.test("reload: tie-breakers that were tested for a refused configuration are released", async () => {
@@ -123,10 +123,10 @@ Deno.test("reload: tie-breakers that were tested for a refused configuration are
 
 Deno.test("reload: a group with changed resources is recreated, and a running group's dead man's switch learns of a new server", async () => {
   const groups = `groups: { ${group("g", "a").replace("app-g", "other")} }`;
-  const rebuilt = await goesOn(await read(yaml({ monitors: MONITORS, groups })));
+  const rebuilt = await reload(await read(yaml({ monitors: MONITORS, groups })));
   assert.deepEqual(rebuilt.did, ["changed", "group g removed", "group g added", "file", "group g startUp"]);
   const servers = [...OLD.servers, { name: "server3", interconnect: [{ host: "10.0.0.3", port: 7710 }] }];
-  assert.deepEqual((await goesOn({ ...OLD, servers }, { down: () => [] })).did, [
+  assert.deepEqual((await reload({ ...OLD, servers }, { down: () => [] })).did, [
     "changed",
     "file",
     "group g has a new switch",

@@ -94,7 +94,7 @@ export function recording(
 }
 
 /** Returns an operation that ignores abort signals and runs for `ms`. */
-export const stubborn = (ms: number, then: () => void = () => {}) => () => {
+export const unabortable = (ms: number, then: () => void = () => {}) => () => {
   const work = sleep(ms).then(then).finally(() => running.delete(work));
   running.add(work);
   return work;

@@ -52,7 +52,7 @@ export class FakeOs {
   /** The process marks for which `killMarked` was called. */
   readonly killed: string[] = [];
   /** The processes that can't be killed. */
-  undead: string[] = [];
+  unkillable: string[] = [];
   /** The duration of each keepalive that the agent sent to a switch, in milliseconds. */
   readonly alive: number[] = [];
   hurried = 0;
@@ -65,7 +65,7 @@ export class FakeOs {
 
   killMarked(mark: string): Promise<string[]> {
     this.killed.push(mark);
-    return Promise.resolve(this.undead);
+    return Promise.resolve(this.unkillable);
   }
 
   marked(): Promise<string[]> {

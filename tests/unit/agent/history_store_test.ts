@@ -65,9 +65,9 @@ Deno.test("history: only the latest liveness record of an incarnation is kept, a
       for (const atMs of [10, 20]) store.append([line(0, { atMs, event: { type: "alive" } })]);
       store.append(lines(1, 10));
       store.append([line(1, { incarnation: "two" })]);
-      const signs = (limit: number) =>
+      const livenessRecords = (limit: number) =>
         store.select({ limit }).filter(({ event }) => event.type === "alive").map(({ atMs }) => atMs);
-      assert.deepEqual([signs(1), signs(2)], [[], [20]]);
+      assert.deepEqual([livenessRecords(1), livenessRecords(2)], [[], [20]]);
     });
     return Promise.resolve();
   }));

@@ -20,8 +20,8 @@ const reasons = (from: number, to: number) =>
 
 Deno.test("lines reach the file, the memory and the listener in the order in which they were recorded", () =>
   inFolder(async (dir) => {
-    const heard: JournalLine[] = [];
-    const journal = new Journal(dir, "server1", (line) => heard.push(line));
+    const received: JournalLine[] = [];
+    const journal = new Journal(dir, "server1", (line) => received.push(line));
     for (let at = 0; at < 50; at += 5) {
       journal.record(reasons(at, at + 5));
       if (at % 10 === 0) await new Promise((resolve) => setTimeout(resolve, 1));
@@ -30,7 +30,7 @@ Deno.test("lines reach the file, the memory and the listener in the order in whi
     const wanted = reasons(0, 50).map(messageOf);
     const lines = await linesOf(join(dir, "journal.jsonl"));
     assert.deepEqual(lines.map(({ text }) => text), wanted);
-    assert.deepEqual(heard.map(({ text }) => text), wanted);
+    assert.deepEqual(received.map(({ text }) => text), wanted);
     assert.deepEqual(journal.recent(3).map(({ text }) => text), [47, 48, 49].map(textOf));
     assert.equal(lines[0]!.server, "server1");
     assert.equal(lines[0]!.group, "g");

@@ -3,13 +3,13 @@ import type { AgentView } from "../../../core/agent/view.ts";
 import { StatusAges } from "../../../core/agent/status_ages.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { Stage } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/stage.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
 Deno.test("status ages: problems, the verdict and the locations of groups show how long they have lasted", () => {
   let world: World | undefined;
-  const stage = new Stage((last) => world = last);
+  const stage = new ScenarioRunner((last) => world = last);
   const perform = (...commands: string[]) => commands.forEach((command) => stage.perform(command));
   perform("cluster servers=server1,server2 witness", "group failover1", "start all", "run 5s");
   const agent = {
@@ -41,7 +41,7 @@ Deno.test("status ages: problems, the verdict and the locations of groups show h
 
 timerTest("status ages: a starved agent skips the periodic check for problems, and resumes it afterwards", async () => {
   let world;
-  const stage = new Stage((last) => world = last);
+  const stage = new ScenarioRunner((last) => world = last);
   for (const command of ["cluster servers=server1,server2 witness", "group failover1", "start all", "run 5s"]) {
     stage.perform(command);
   }

@@ -5,16 +5,16 @@ import { isLasting } from "../../../core/features/history/story/record.ts";
 import { buildWhyReport, changesOf } from "../../../core/features/history/story/story.ts";
 import { sleep } from "./helpers.ts";
 import { timerTest } from "../fake_clock.ts";
-import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
+import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "../history/recorded.ts";
 
 const FILE = ["cluster servers=server1,server2,server3", "group failover1", "start all", "run 15s"];
 const SERVERS = ["server1", "server2", "server3"];
 
 /** Returns the latest changes as the agent on `server` knows them. `asked` lists the servers that it has queried. */
-function changesAt(cluster: Recorded, server: string) {
+function changesAt(cluster: RecordedCluster, server: string) {
   const asked: string[] = [];
   const clockMs = () => cluster.world!.machine(server).clockMs;
-  const wallMs = () => BEGIN_MS + cluster.world!.nowMs + SERVERS.indexOf(server) * APART_MS;
+  const wallMs = () => BEGIN_MS + cluster.world!.nowMs + SERVERS.indexOf(server) * CLOCK_OFFSET_MS;
   const written = () => cluster.records.filter(({ event }) => event.type !== "alive");
   let noted = written().length;
   const changes = new LatestChanges({
@@ -26,7 +26,7 @@ function changesAt(cluster: Recorded, server: string) {
       asked.push(...others);
       const records = cluster.records.filter((record) => {
         const { server: of, wallMs, event } = record;
-        const ms = wallMs - (SERVERS.indexOf(of) - SERVERS.indexOf(server)) * APART_MS;
+        const ms = wallMs - (SERVERS.indexOf(of) - SERVERS.indexOf(server)) * CLOCK_OFFSET_MS;
         const chosen = ms <= toMs && (ms >= fromMs || isLasting(record));
         return [server, ...others].includes(of) && (chosen || event.type === "alive");
       });
@@ -44,7 +44,7 @@ function changesAt(cluster: Recorded, server: string) {
 }
 
 Deno.test("latest changes: each server reports the same outage as baton why, and counts it once", async () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE);
   const all = SERVERS.slice(1).map((server) => changesAt(cluster, server));
   for (const { look: refresh } of all) {
@@ -77,7 +77,7 @@ Deno.test("latest changes: each server reports the same outage as baton why, and
 });
 
 Deno.test("latest changes: the history is not read again until something happens", async () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "move failover1 server2", "run 3s");
   const { look: refresh, asked } = changesAt(cluster, "server3");
   await refresh();
@@ -93,7 +93,7 @@ Deno.test("latest changes: the history is not read again until something happens
 });
 
 Deno.test("latest changes: a frozen group whose agent is away has not gone down", async () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "freeze failover1", "run 2s");
   const { look: refresh } = changesAt(cluster, "server3");
   const { latest } = await refresh();

@@ -122,7 +122,7 @@ Deno.test("a number in a reason is only displayed, so it is clamped instead", ()
 Deno.test("an impossible number in a beacon is rejected, even from Baton's own packet writer", () => {
   const moment = { incarnation: "x", sentMs: 1.5 };
   const head = { cluster: "c", from: "server1", to: "server2" };
-  const refuses = (sign: BeaconPacket) => unpackBeacon(KEY, "c", "server2", packBeacon(KEY, sign)) === undefined;
+  const refuses = (beacon: BeaconPacket) => unpackBeacon(KEY, "c", "server2", packBeacon(KEY, beacon)) === undefined;
   assertRefused({ ...head, kind: "here", moment, echo: moment, bytes: 900 }, refuses, 3);
   assertRefused({ ...head, kind: "name", echo: moment, at: "10.0.0.9:7710" }, refuses, 1);
 });

@@ -120,9 +120,18 @@ Deno.test("operations: an operator's long text is truncated, so that no server r
     const intent = { version: 1, run: true, frozen: { reason: text }, by: text };
     const request = { version: 1, on: true, by: text, reason: text };
     const voteRecord = { epoch: 1, holder: null, won: false, released: true };
-    const news = { voteRecord, idle: true, open: true, status: "offline", ready: true, errors: 0, intent, served: 0 };
+    const groupState = {
+      voteRecord,
+      idle: true,
+      open: true,
+      status: "offline",
+      ready: true,
+      errors: 0,
+      intent,
+      served: 0,
+    };
     return heartbeatOf("server1", 1, {
-      groups: { g: news as HeartbeatGroup },
+      groups: { g: groupState as HeartbeatGroup },
       standing: { drain: { server1: request }, suspend: { m: request } },
     });
   };

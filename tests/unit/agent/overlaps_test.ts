@@ -7,7 +7,8 @@ import { eventually, FakeOs, resource, sleep } from "./helpers.ts";
 const LONG = { activateTimeoutMs: 240_000, deactivateTimeoutMs: 240_000 };
 const told = (answers) =>
   answers.map(({ type, resource, unfinished, failure }) => [type, resource, unfinished ?? failure?.message]);
-const forEver = (actions, name) => (signal) => delay(240_000, signal).finally(() => actions.push(`${name} aborted`));
+const untilAborted = (actions, name) => (signal) =>
+  delay(240_000, signal).finally(() => actions.push(`${name} aborted`));
 
 Deno.test("preactivation: it runs once, concurrently with the start, and its result is used by one start only", async () => {
   const actions = [];
@@ -75,12 +76,10 @@ for (const [name, stop] of [["a stop", down("app")], ["self-fencing", selfFencin
   Deno.test(`${name} aborts a probe and the announcements`, async () => {
     const actions = [];
     const resources = [
-      resource(
-        "app",
-        { activate: ({ afterwards }) => Promise.resolve(afterwards(forEver(actions, "announcing"))) },
-        LONG,
-      ),
-      resource("ip", { preactivate: ({ signal }) => forEver(actions, "probe")(signal) }, LONG),
+      resource("app", {
+        activate: ({ afterwards }) => Promise.resolve(afterwards(untilAborted(actions, "announcing"))),
+      }, LONG),
+      resource("ip", { preactivate: ({ signal }) => untilAborted(actions, "probe")(signal) }, LONG),
     ];
     await withOrders(resources, async ({ order }) => {
       await order({ ...up("app"), preactivates: ["ip"] });

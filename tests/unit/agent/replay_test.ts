@@ -29,7 +29,7 @@ function engineOf(me: string, incarnation: string, nowMs: number): Engine {
 }
 
 /** Runs two engines against each other and records every packet that goes to server1. */
-function talk(one: Engine, two: Engine, fromMs: number, toMs: number): Uint8Array[] {
+function exchange(one: Engine, two: Engine, fromMs: number, toMs: number): Uint8Array[] {
   const record: Uint8Array[] = [];
   const engines = { server1: one, server2: two };
   for (let nowMs = fromMs; nowMs < toMs; nowMs += 50) {
@@ -64,7 +64,7 @@ function replay(one: Engine, record: readonly Uint8Array[], fromMs: number, forM
 
 Deno.test("replayed packets do not keep a dead server online", () => {
   const one = engineOf("server1", "a", 0);
-  const record = talk(one, engineOf("server2", "b", 0), 0, 3_000);
+  const record = exchange(one, engineOf("server2", "b", 0), 0, 3_000);
   assert.equal(one.view().servers[1]!.status, "online");
   assert.ok(record.length > 10);
   assert.equal(replay(one, record, 3_000, 6_000).status, "offline");
@@ -72,15 +72,15 @@ Deno.test("replayed packets do not keep a dead server online", () => {
 
 Deno.test("packets from an earlier incarnation of a server do not count for its current one", () => {
   const one = engineOf("server1", "a", 0);
-  const old = talk(one, engineOf("server2", "b", 0), 0, 3_000);
+  const old = exchange(one, engineOf("server2", "b", 0), 0, 3_000);
   const fresh = engineOf("server2", "c", 3_000);
-  talk(one, fresh, 3_000, 6_000);
+  exchange(one, fresh, 3_000, 6_000);
   assert.equal(one.view().servers[1]!.status, "online");
   assert.equal(replay(one, old, 6_000, 6_000).status, "offline");
 });
 
 Deno.test("replayed packets do not make a dead server appear online to one that has just started", () => {
-  const record = talk(engineOf("server1", "a", 0), engineOf("server2", "b", 0), 0, 3_000);
+  const record = exchange(engineOf("server1", "a", 0), engineOf("server2", "b", 0), 0, 3_000);
   const again = engineOf("server1", "d", 10_000);
   const seen = replay(again, record, 10_000, 6_000);
   assert.notEqual(seen.status, "online");

@@ -10,7 +10,7 @@ import { heartbeatOf } from "./helpers.ts";
 const KEY = new TextEncoder().encode("k".repeat(64));
 const PEER = { host: "10.0.0.2", port: 7001 };
 
-function signs() {
+function beacons() {
   const posted: string[] = [];
   const one = new Beacons({
     cluster: "c",
@@ -28,10 +28,10 @@ function signs() {
 }
 
 Deno.test("beacons: heartbeats of up to 500 bytes need none, larger ones do after three without an acknowledgement", () => {
-  const small = signs();
+  const small = beacons();
   small.send(10, 500);
   assert.deepEqual(small.posted, []);
-  const large = signs();
+  const large = beacons();
   large.send(3, 501);
   assert.deepEqual(large.posted, []);
   large.send(2, 501);
@@ -39,20 +39,20 @@ Deno.test("beacons: heartbeats of up to 500 bytes need none, larger ones do afte
 });
 
 Deno.test("beacons: they stop only when the peer has accepted a heartbeat of this incarnation", () => {
-  const { one, posted, send } = signs();
+  const { one, posted, send } = beacons();
   send(4, 1_000);
   assert.equal(posted.length, 1);
-  const heard = (incarnation: string, taken: boolean) =>
+  const acknowledge = (incarnation: string, taken: boolean) =>
     one.noteHeartbeat(
       heartbeatOf("server2", 1, { acks: { server1: { incarnation, sentMs: 1, taken } } } as never),
       PEER,
       "server1-1",
     );
-  heard("server1-0", true);
-  heard("server1-1", false);
+  acknowledge("server1-0", true);
+  acknowledge("server1-1", false);
   send(1, 1_000);
   assert.equal(posted.length, 2);
-  heard("server1-1", true);
+  acknowledge("server1-1", true);
   send(3, 1_000);
   assert.equal(posted.length, 2);
 });

@@ -4,7 +4,7 @@ import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
 /** Queues startup cleanups that take these times. Returns when each began. */
-function begins(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {
+function startTimes(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {
   const [queue, startedMs] = [new CleanupQueue(() => isOverloaded), performance.now()];
   return Promise.all(sweepsMs.map((ms, index) =>
     queue.run(async () => {
@@ -18,14 +18,14 @@ function begins(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {
 const eight = (ms) => Array(8).fill(ms);
 
 timerTest("cleanup queue: startup cleanups begin in rounds, and one slow cleanup delays no round", async () => {
-  assert.deepEqual(await begins([60_000, ...eight(10), ...eight(10)]), [...eight(0), ...eight(10), 20]);
+  assert.deepEqual(await startTimes([60_000, ...eight(10), ...eight(10)]), [...eight(0), ...eight(10), 20]);
 });
 
 timerTest("cleanup queue: slow cleanups delay the next round only while the agent is overloaded", async () => {
-  assert.deepEqual(await begins([...eight(9_000), 10]), [...eight(0), 500]);
-  assert.deepEqual(await begins([...eight(9_000), 10], { isOverloaded: true }), [...eight(0), 9_000]);
+  assert.deepEqual(await startTimes([...eight(9_000), 10]), [...eight(0), 500]);
+  assert.deepEqual(await startTimes([...eight(9_000), 10], { isOverloaded: true }), [...eight(0), 9_000]);
 });
 
 timerTest("cleanup queue: the cleanup of a group that may be running never waits", async () => {
-  assert.deepEqual(await begins([...eight(100), 10, 10], { urgent: [9] }), [...eight(0), 100, 0]);
+  assert.deepEqual(await startTimes([...eight(100), 10, 10], { urgent: [9] }), [...eight(0), 100, 0]);
 });

@@ -152,9 +152,9 @@ Deno.test("errors about limits, conflicts, foreign owners, missing attachments a
   ];
   await wording(t, codes.map((code) => `${code}: ${remedyFor(code)}`));
   // An Elastic IP of a NAT gateway: EC2 answers with the code for wrong credentials.
-  const words = "You do not have permission to access the specified resource.";
-  assert.match(remedyFor("AuthFailure", words), /eipalloc-1 .*another account.*NAT gateway/);
-  assert.doesNotMatch(remedyFor("AuthFailure", words), /credentials/);
+  const denial = "You do not have permission to access the specified resource.";
+  assert.match(remedyFor("AuthFailure", denial), /eipalloc-1 .*another account.*NAT gateway/);
+  assert.doesNotMatch(remedyFor("AuthFailure", denial), /credentials/);
   assert.match(
     remedyFor("OperationNotPermitted", "You are not allowed to manage 'ela-attach' attachments."),
     /eipalloc-1 .*another account.*load balancer/,

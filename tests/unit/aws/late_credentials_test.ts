@@ -7,9 +7,9 @@ const { signal } = new AbortController();
 const NONE = new Error("Could not load credentials from any providers");
 
 /** Returns a client whose credentials arrive on the given attempt, and a counter of the attempts. */
-function client(comesWith: number) {
+function client(successfulAttempt: number) {
   const count = { asked: 0 };
-  const credentials = () => ++count.asked >= comesWith ? Promise.resolve({}) : Promise.reject(NONE);
+  const credentials = () => ++count.asked >= successfulAttempt ? Promise.resolve({}) : Promise.reject(NONE);
   return { count, config: { credentials } };
 }
 

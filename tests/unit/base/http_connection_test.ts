@@ -112,11 +112,11 @@ Deno.test("http connection: an oversized body is not read, a truncated or malfor
 });
 
 Deno.test("http connection: 100 Continue is sent when the body is read, and the client decides on keep-alive", async () => {
-  const polite = connection("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nab");
-  const request = await polite.http.next();
-  assert.equal(polite.written(), "");
+  const expectsContinue = connection("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nab");
+  const request = await expectsContinue.http.next();
+  assert.equal(expectsContinue.written(), "");
   assert.equal(text(await request!.body(2)), "ab");
-  assert.equal(polite.written(), "HTTP/1.1 100 Continue\r\n\r\n");
+  assert.equal(expectsContinue.written(), "HTTP/1.1 100 Continue\r\n\r\n");
   for (
     const [head, keep, stays] of [
       ["GET / HTTP/1.1", true, true],

@@ -6,7 +6,7 @@ import { timerTest } from "../fake_clock.ts";
 const [OLD, NEW] = [["10.0.0.1"], ["10.0.0.2"]];
 
 /** Returns a resolver whose lookups end with these results, each after its time. */
-function playing(...lookups: [ms: number, result: string[] | Error][]): Resolver {
+function scriptedResolver(...lookups: [ms: number, result: string[] | Error][]): Resolver {
   return new Resolver(async () => {
     const [ms, result] = lookups.shift()!;
     await sleep(ms);
@@ -17,7 +17,7 @@ function playing(...lookups: [ms: number, result: string[] | Error][]): Resolver
 
 timerTest("resolver: a changed record counts at once, and an error falls back except for checks", async () => {
   const gone = new Error("no such name");
-  const resolver = playing([1, gone], [1, OLD], [1, NEW], [1, gone], [1, gone]);
+  const resolver = scriptedResolver([1, gone], [1, OLD], [1, NEW], [1, gone], [1, gone]);
   await assert.rejects(resolver.lastGood("a"), gone);
   await resolver.lastGood("a");
   assert.deepEqual(await resolver.lastGood("a"), { addresses: NEW, isStale: false });
@@ -26,7 +26,7 @@ timerTest("resolver: a changed record counts at once, and an error falls back ex
 });
 
 timerTest("resolver: a slow lookup costs 50 ms once, and its late answer is kept", async () => {
-  const resolver = playing([1, OLD], [5_000, NEW], [1, new Error()]);
+  const resolver = scriptedResolver([1, OLD], [5_000, NEW], [1, new Error()]);
   await resolver.lastGood("a");
   const startedMs = performance.now();
   for (let use = 0; use < 10; use++) assert.deepEqual((await resolver.lastGood("a")).addresses, OLD);
@@ -36,7 +36,7 @@ timerTest("resolver: a slow lookup costs 50 ms once, and its late answer is kept
 });
 
 timerTest("resolver: one lost packet delays only one check", async () => {
-  const resolver = playing([5_000, OLD], [1, NEW]);
+  const resolver = scriptedResolver([5_000, OLD], [1, NEW]);
   const lost = resolver.current("a");
   await sleep(1_000);
   assert.deepEqual(await resolver.current("a"), NEW);
@@ -44,7 +44,7 @@ timerTest("resolver: one lost packet delays only one check", async () => {
 });
 
 timerTest("resolver: a watched name is resolved before its first use", async () => {
-  const resolver = playing([1, OLD], [1, NEW], [1, new Error()]);
+  const resolver = scriptedResolver([1, OLD], [1, NEW], [1, new Error()]);
   const stop = new AbortController();
   resolver.watch("a");
   const refreshing = resolver.keepFresh(stop.signal);

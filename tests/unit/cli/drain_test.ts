@@ -14,52 +14,53 @@ function drained(before: (world: World) => void, force = false) {
   world.run(12_000);
   before(world);
   const server = world.machine("server1");
-  const fate = (patient = false) => drainProgress(describeView(server.engine!.view()), "server1", patient);
-  assert.match(fate().text, /server1 .*undrained/);
+  const progressNow = (keepWaiting = false) =>
+    drainProgress(describeView(server.engine!.view()), "server1", keepWaiting);
+  assert.match(progressNow().text, /server1 .*undrained/);
   server.deliver({ type: "operator", request: { op: "drain", server: "server1", force, by: "alice" } });
-  return { world, fate };
+  return { world, fate: progressNow };
 }
 
 Deno.test("drain: it is in progress until no group is left, and then done", async (t) => {
-  const { world, fate } = drained(() => {});
-  const { text, ...progress } = fate();
+  const { world, fate: progressNow } = drained(() => {});
+  const { text, ...progress } = progressNow();
   assert.deepEqual(progress, { is: "in progress", brief: "moving failover1", isAdvancing: true });
   while (world.machine("server1").active("failover1")) world.run(1);
-  assert.equal(fate().is, "in progress", "it is not online on the other server yet");
+  assert.equal(progressNow().is, "in progress", "it is not online on the other server yet");
   world.run(3_000);
-  assert.equal(fate().is, "done");
-  await wording(t, [text, fate().text]);
+  assert.equal(progressNow().is, "done");
+  await wording(t, [text, progressNow().text]);
 });
 
 Deno.test("drain: a group that no other server can take is reported with the reason, and moves later", async (t) => {
-  const { world, fate } = drained((world) => {
+  const { world, fate: progressNow } = drained((world) => {
     world.machine("server2").crash();
     world.run(5_000);
   });
-  const { is, text } = fate();
+  const { is, text } = progressNow();
   assert.equal(is, "over");
   await wording(t, text);
-  assert.equal(fate(true).is, "in progress", "somebody who wants to wait does");
+  assert.equal(progressNow(true).is, "in progress", "somebody who wants to wait does");
   world.machine("server2").start();
   world.run(8_000);
-  assert.equal(fate().is, "done");
+  assert.equal(progressNow().is, "done");
 });
 
 Deno.test("drain: for a group that failed to start elsewhere, the next step is named", () => {
-  const { world, fate } = drained((world) => {
+  const { world, fate: progressNow } = drained((world) => {
     const { trouble } = world.machine("server2");
     trouble.activate.set("vip1", 2);
   });
   world.run(15_000);
-  assert.match(fate().text, /server2 .*baton reset failover1/);
+  assert.match(progressNow().text, /server2 .*baton reset failover1/);
 });
 
 Deno.test("drain: a forced drain names the groups that are down", async (t) => {
-  const { world, fate } = drained((world) => {
+  const { world, fate: progressNow } = drained((world) => {
     world.machine("server2").crash();
     world.run(5_000);
   }, true);
   world.run(3_000);
-  assert.equal(fate().is, "done");
-  await wording(t, fate().text);
+  assert.equal(progressNow().is, "done");
+  await wording(t, progressNow().text);
 });

@@ -12,10 +12,10 @@ const wording = wordingOf(import.meta);
 
 /** Returns one probe every 100 ms, each answered after `tookMs`. In `row`, `.` is a success and `x` a failure. */
 function checks(row: string, tookMs = 5): Check[] {
-  return [...row].map((sign, index) => ({
+  return [...row].map((symbol, index) => ({
     startedMs: 100 * index,
     endedMs: 100 * index + tookMs,
-    served: sign === ".",
+    served: symbol === ".",
   }));
 }
 
@@ -30,12 +30,12 @@ Deno.test("probe: the outage lasts from the first failure to the first answer af
   assert.equal(measuredOutage(late).outageMs, 305);
 });
 
-const WISH: DrillParams = { group: "web", how: "move", consentPower: false, maxOutageMs: null, promisedMs: 30_000 };
+const REQUEST: DrillParams = { group: "web", how: "move", consentPower: false, maxOutageMs: null, promisedMs: 30_000 };
 const BEGAN = Date.parse("2026-01-01T14:02:03.400Z");
 const withoutTime = (text: string) =>
   text.replaceAll(localTime(BEGAN), "TIME").replaceAll(/\d\d:\d\d:\d\d\.\d+/g, "TIME");
 
-function rehearsed(more: Partial<DrillRun> = {}): DrillRun {
+function drillResult(more: Partial<DrillRun> = {}): DrillRun {
   const [from, to] = [{ server: "server1", epoch: 1 }, { server: "server2", epoch: 2 }];
   return {
     carrier: "server1",
@@ -67,20 +67,20 @@ function rehearsed(more: Partial<DrillRun> = {}): DrillRun {
 
 Deno.test("drill: the probe's measurement counts, or else what the servers recorded", () => {
   const probe = measuredOutage(checks("..xxx.."));
-  assert.deepEqual(verdictOf(WISH, rehearsed()), { outageMs: 3_000, limitMs: 30_000, passed: true });
-  assert.deepEqual(verdictOf(WISH, rehearsed({ probe })), { outageMs: 305, limitMs: 30_000, passed: true });
-  const exact = rehearsed();
+  assert.deepEqual(verdictOf(REQUEST, drillResult()), { outageMs: 3_000, limitMs: 30_000, passed: true });
+  assert.deepEqual(verdictOf(REQUEST, drillResult({ probe })), { outageMs: 305, limitMs: 30_000, passed: true });
+  const exact = drillResult();
   exact.whyReport!.story!.outageMs = 873.155029296875;
-  assert.equal(verdictOf(WISH, exact).outageMs, 873, "the journal has this number");
-  assert.equal(verdictOf({ ...WISH, maxOutageMs: 2_000 }, rehearsed()).passed, false);
-  assert.equal(verdictOf({ ...WISH, promisedMs: 2_000 }, rehearsed()).passed, false);
-  assert.equal(verdictOf(WISH, rehearsed({ whyReport: null })).passed, false, "nobody knows");
-  assert.equal(verdictOf(WISH, rehearsed({ probe: { ...probe, outageMs: null } })).passed, false, "it goes on");
+  assert.equal(verdictOf(REQUEST, exact).outageMs, 873, "the journal has this number");
+  assert.equal(verdictOf({ ...REQUEST, maxOutageMs: 2_000 }, drillResult()).passed, false);
+  assert.equal(verdictOf({ ...REQUEST, promisedMs: 2_000 }, drillResult()).passed, false);
+  assert.equal(verdictOf(REQUEST, drillResult({ whyReport: null })).passed, false, "nobody knows");
+  assert.equal(verdictOf(REQUEST, drillResult({ probe: { ...probe, outageMs: null } })).passed, false, "it goes on");
 });
 
 Deno.test("drill: the report has the phases, what was measured, the promise, and an early end", async (t) => {
-  const reportText = (label: string, wish: Partial<DrillParams>, more: Partial<DrillRun> = {}) => {
-    const text = drillText({ ...WISH, ...wish }, rehearsed(more), styleFor(false));
+  const reportText = (label: string, request: Partial<DrillParams>, more: Partial<DrillRun> = {}) => {
+    const text = drillText({ ...REQUEST, ...request }, drillResult(more), styleFor(false));
     for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
     return `${label}: ${withoutTime(text).replaceAll(/\s+/g, " ")}`;
   };
@@ -110,9 +110,9 @@ Deno.test("drill: invalid arguments are refused before any agent is contacted", 
 });
 
 Deno.test("drill: a server is reported as powered off only if fencing has confirmed it", () => {
-  const wish: DrillParams = { ...WISH, how: "power" };
+  const request: DrillParams = { ...REQUEST, how: "power" };
   const reportText = (more: Partial<DrillRun>) =>
-    drillText(wish, rehearsed(more), styleFor(false)).replaceAll(/\s+/g, " ");
+    drillText(request, drillResult(more), styleFor(false)).replaceAll(/\s+/g, " ");
   assert.match(reportText({ fencing: { confirmed: true, message: "off" } }), /server1 is powered off/);
   assert.match(reportText({}), /not confirmed .*server1/);
   const fencing = { confirmed: false, message: "access denied" };

@@ -9,7 +9,7 @@ import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-const WELL: DropInState = {
+const HEALTHY: DropInState = {
   type: "port443",
   kind: "monitor",
   file: "/etc/baton/plugins/port443.ts",
@@ -25,7 +25,7 @@ const WELL: DropInState = {
   outdated: null,
 };
 
-const render = (state: Partial<DropInState>) => renderDropIns([{ ...WELL, ...state }], styleFor(false));
+const render = (state: Partial<DropInState>) => renderDropIns([{ ...HEALTHY, ...state }], styleFor(false));
 
 Deno.test("status: a drop-in shows where it runs, what it uses and how its calls went", () => {
   const calls = "12 calls, 2 failed, the latest call took 3 ms, the longest 40 ms";
@@ -69,7 +69,7 @@ Deno.test("status: drop-ins are listed under a heading, and only if there are an
       reasons: [],
       dropIns,
     } as unknown as Status, styleFor(false));
-  const lines = status([WELL]);
+  const lines = status([HEALTHY]);
   assert.ok(lines[lines.indexOf("Drop-in plugins:") + 1]?.includes("port443"), lines.join("\n"));
   for (const none of [[], undefined]) assert.ok(!status(none).includes("Drop-in plugins"));
 });

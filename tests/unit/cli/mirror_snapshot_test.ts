@@ -1,20 +1,20 @@
 /** Tests the snapshot that is taken of a volume before its writes are discarded. */
 import assert from "node:assert/strict";
 import { snapshotAdvice, takeSnapshot, victimsOf } from "../../../core/features/mirror/command.ts";
-import { Played } from "../plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../plugins/drbd/played.ts";
 
 const { signal } = new AbortController();
 const BY_ID = "/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_vol0123456789abcdef0";
 const VOLUME = "vol-0123456789abcdef0";
 
 Deno.test("snapshot: the volume of a lost server is identified by its configured path", async () => {
-  const victim = (await victimsOf(new Played({ dataPartition: BY_ID }).context(), "server2"))[0];
+  const victim = (await victimsOf(new FakeMirrorServer({ dataPartition: BY_ID }).context(), "server2"))[0];
   assert.deepEqual(victim, { server: "server2", partition: BY_ID, volume: VOLUME });
   assert.match(snapshotAdvice(victim), new RegExp(`create-snapshot --volume-id ${VOLUME}`));
 });
 
 Deno.test("snapshot: a server queries its own disk, whatever the configuration calls it", async () => {
-  const { exec: run, ...context } = new Played().context();
+  const { exec: run, ...context } = new FakeMirrorServer().context();
   const own = {
     ...context,
     exec: async (command: [string, ...string[]]) => ({ ...await run(command), stdout: SERIAL }),

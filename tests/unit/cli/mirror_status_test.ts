@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
 import { showProgress, sidesOf, sideText } from "../../../core/features/mirror/status.ts";
-import { Played } from "../plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../plugins/drbd/played.ts";
 
 Deno.test("mirror --follow: it ends with the resynchronization or verification, and does not wait for a paused one", async () => {
   const cases = [
@@ -11,12 +11,12 @@ Deno.test("mirror --follow: it ends with the resynchronization or verification, 
     ["PausedSyncS", [], /is paused/],
   ] as const;
   await Promise.all(cases.map(async ([replication, expected, end]) => {
-    const server = new Played();
-    server.becomes({ replication, differingKiB: 65_516 });
+    const server = new FakeMirrorServer();
+    server.setState({ replication, differingKiB: 65_516 });
     const lines: string[] = [];
     const print = (line: string) => {
       lines.push(line);
-      setTimeout(() => server.becomes({ replication: "Established", differingKiB: 0 }), 100);
+      setTimeout(() => server.setState({ replication: "Established", differingKiB: 0 }), 100);
     };
     assert.match(await showProgress(server.context(), print), end);
     assert.equal(lines.length, expected.length);

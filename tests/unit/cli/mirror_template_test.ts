@@ -38,7 +38,7 @@ Deno.test("cloudformation: each server gets an encrypted volume that outlives it
     });
     assert.match(JSON.stringify(Outputs[`${id}Data1Partition`]), /nvme-Amazon_Elastic_Block_Store_/);
   }
-  for (const way of ["In", "Out"]) assert.equal(Resources[`MirrorTcp${way}7790`].Properties.FromPort, 7790);
+  for (const direction of ["In", "Out"]) assert.equal(Resources[`MirrorTcp${direction}7790`].Properties.FromPort, 7790);
   assert.equal(Resources.MirrorUdpIn7790, undefined);
   assert.ok(Resources.InterconnectUdpIn7710 && Resources.InterconnectTcpOut7710);
   assert.match(

@@ -23,9 +23,9 @@ const KEY = new TextEncoder().encode("k".repeat(64));
 const AT: Origin = { host: "10.0.0.2", port: 7710, path: 0 };
 
 /** Returns what server1's interconnect reports about server2 after an unusable packet. */
-function reportAfter(come: (signs: Beacons) => void): UnclearEvent {
+function reportAfter(provoke: (beacons: Beacons) => void): UnclearEvent {
   const reported: UnclearEvent[] = [];
-  come(
+  provoke(
     new Beacons({
       cluster: "c",
       me: "server1",
@@ -41,10 +41,10 @@ function reportAfter(come: (signs: Beacons) => void): UnclearEvent {
 }
 
 /** Delivers beacons (small packets) from server2 whose heartbeats never arrive. */
-function smallOnly(signs: Beacons): void {
+function deliverOnlyBeacons(beacons: Beacons): void {
   for (const sentMs of [1, 2]) {
     const moment = { incarnation: "x", sentMs };
-    const sign: BeaconPacket = {
+    const beacon: BeaconPacket = {
       cluster: "c",
       from: "server2",
       to: "server1",
@@ -53,18 +53,19 @@ function smallOnly(signs: Beacons): void {
       echo: null,
       bytes: 900,
     };
-    signs.receiveBeacon(packBeacon(KEY, sign), KEY, AT);
+    beacons.receiveBeacon(packBeacon(KEY, beacon), KEY, AT);
   }
 }
 
 /** For each cause: how to provoke it, and what `baton explain` must name. */
-const CAUSES: Record<string, [come: (signs: Beacons) => void, explained: RegExp]> = {
-  key: [(signs) => signs.noteUnreadable("key", "", AT), /different keys/],
+const CAUSES: Record<string, [come: (beacons: Beacons) => void, explained: RegExp]> = {
+  key: [(beacons) => beacons.noteUnreadable("key", "", AT), /different keys/],
   name: [
-    (signs) => void signs.checkWrongAddress("server2", { incarnation: "x", sentMs: 1 }, { ...AT, host: "10.0.0.9" }),
+    (beacons) =>
+      void beacons.checkWrongAddress("server2", { incarnation: "x", sentMs: 1 }, { ...AT, host: "10.0.0.9" }),
     /same server name/,
   ],
-  size: [smallOnly, /loses large packets/],
+  size: [deliverOnlyBeacons, /loses large packets/],
 };
 
 function viewOf({ cause, message }: UnclearEvent): AgentView {
@@ -94,9 +95,9 @@ function viewOf({ cause, message }: UnclearEvent): AgentView {
   } as unknown as AgentView;
 }
 
-for (const [cause, [come, explained]] of Object.entries(CAUSES)) {
+for (const [cause, [provoke, explained]] of Object.entries(CAUSES)) {
   Deno.test(`unusable packets because of their ${cause}: status, explain and metrics name the cause`, async (t) => {
-    const reported = reportAfter(come);
+    const reported = reportAfter(provoke);
     assert.equal(reported.cause, cause);
     const view = viewOf(reported);
 

@@ -9,7 +9,7 @@ import { buildWhyReport } from "../../../core/features/history/story/story.ts";
 import { presentOf } from "../../../core/http/present.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import { parse } from "../../scenarios/transcript.ts";
-import { Recorded } from "../history/recorded.ts";
+import { RecordedCluster } from "../history/recorded.ts";
 import { statusOf } from "./healthy_status.ts";
 
 const SCENARIOS = new URL("../../scenarios/", import.meta.url);
@@ -19,7 +19,7 @@ const NO_AGENT = { witness: null, fence: null, preflight: null, changes: {}, las
 
 /** Runs a scenario until a server that is asked for its problems sees the group online nowhere. */
 function outageIn(file: string) {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   for (const { command } of parse(Deno.readTextFileSync(new URL(file, SCENARIOS))).blocks) {
     cluster.play(command);
     const [verb, server = ""] = command.split(" ");

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { simulateWhatIf } from "../../../core/features/whatif/hidden_command.ts";
 import { faultsIn, type WhatIfResult } from "../../../core/features/whatif/question.ts";
 import { DEFAULT_TIMES } from "../../../core/features/whatif/model/question.ts";
-import { Recorded } from "../history/recorded.ts";
+import { RecordedCluster } from "../history/recorded.ts";
 import { endpointOf } from "../http/endpoint.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -12,7 +12,7 @@ const wording = wordingOf(import.meta);
 const SERVERS = ["server1", "server2"];
 
 function ask(vote: string, text: string, group?: string): WhatIfResult {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   const groups = ["group reports resources=web servers=server2,server1", "group orders resources=vip,db"];
   cluster.play(`cluster servers=${SERVERS} ${vote}`, ...groups, "start all", "run 1s");
   const faults = faultsIn(text, SERVERS).map((fault) => ({ atMs: 0, fault }));

@@ -13,7 +13,7 @@ import { viewAfter } from "../problems/healthy.ts";
 import { BEGAN_MS, sampleOutage } from "../http/told.ts";
 import { statusOf } from "./healthy_status.ts";
 import { info, type Reason } from "../../../core/cluster/reasons.ts";
-import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
+import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "../history/recorded.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -33,10 +33,10 @@ Deno.test("baton why: the phases add up, fit 80 columns, and missing data is nam
   assert.ok(text.startsWith(`${localTime(BEGAN_MS)}: web moved from server1 to server2, in a drill by`), text);
   const seconds = [...text.matchAll(/^ {2}([+=]) (\d+\.\d\d) s/gm)].map(([, sign, number]) => [sign, Number(number)]);
   assert.deepEqual(seconds, [["+", 2.81], ["+", 0.19], ["=", 3]]);
-  const words = text.replaceAll(/\s+/g, " ");
-  assert.match(words, /The clock of server1 is 60 min behind that of server2\./);
-  assert.match(words, /The clock offset between server3 and server2 was not measured/);
-  assert.match(words, /The history of server1 is unavailable: no answer\./);
+  const flatText = text.replaceAll(/\s+/g, " ");
+  assert.match(flatText, /The clock of server1 is 60 min behind that of server2\./);
+  assert.match(flatText, /The clock offset between server3 and server2 was not measured/);
+  assert.match(flatText, /The history of server1 is unavailable: no answer\./);
 });
 
 Deno.test("baton why: by default the steps are short, and a failure keeps its code and message", async (t) => {
@@ -141,7 +141,7 @@ Deno.test("baton why: without an outage report it says where to look", () => {
 });
 
 Deno.test("baton why: a group whose agent was replaced under a freeze long afterwards has not gone down", async () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 15s");
   cluster.play("move failover1 server2", "run 2min", "freeze failover1", "run 1s");
   cluster.keepAlive("server2");
@@ -151,7 +151,7 @@ Deno.test("baton why: a group whose agent was replaced under a freeze long after
   const ask = ({ toMs = Infinity }) => {
     asked += 1;
     const records = cluster.records.filter(({ server, wallMs, event }) =>
-      event.type === "alive" || wallMs - (Number(server.slice(-1)) - 1) * APART_MS <= toMs
+      event.type === "alive" || wallMs - (Number(server.slice(-1)) - 1) * CLOCK_OFFSET_MS <= toMs
     );
     return Promise.resolve({ server: "server1", nowMs: BEGIN_MS + cluster.world!.nowMs, records, missing: [] });
   };

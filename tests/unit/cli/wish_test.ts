@@ -36,18 +36,18 @@ function viewOf(more: Partial<DescribedGroup>, servers: Partial<Server>[] = []):
   return { groups: [group] } as unknown as DescribedView;
 }
 
-const fate = (view: DescribedView, wish: GroupRequest): Progress => progressOf(view, "web", wish, NOW);
+const progressFor = (view: DescribedView, request: GroupRequest): Progress => progressOf(view, "web", request, NOW);
 const toServer2 = { version: 3, run: true, to: "server2", by: "alice" };
 
 Deno.test("progress: a request is done when the group is in the requested state", async (t) => {
   const online = viewOf({ carrier: "server1", intent: { ...toServer2, to: "server1" } }, [{ status: "online" }]);
-  for (const wish of [{ op: "start" }, { op: "move", to: "server1" }] as const) {
-    assert.deepEqual(fate(online, wish), { is: "done", text: "web is online on server1, epoch 4" });
+  for (const request of [{ op: "start" }, { op: "move", to: "server1" }] as const) {
+    assert.deepEqual(progressFor(online, request), { is: "done", text: "web is online on server1, epoch 4" });
   }
   const stopped = { version: 3, run: false, by: "alice" };
-  assert.equal(fate(viewOf({ intent: stopped }), { op: "stop" }).is, "done");
+  assert.equal(progressFor(viewOf({ intent: stopped }), { op: "stop" }).is, "done");
   const lastKnown = { server: "server2", agoMs: 5_000 };
-  const { text, is } = fate(viewOf({ intent: stopped, known: false, lastKnown }), { op: "stop" });
+  const { text, is } = progressFor(viewOf({ intent: stopped, known: false, lastKnown }), { op: "stop" });
   assert.equal(is, "in progress", "a server in a minority does not know that the group is down");
   await wording(t, text.replace(localClock(NOW - 5_000), "TIME"));
 });
@@ -57,17 +57,17 @@ Deno.test("progress: a superseded request is over at once", async (t) => {
   const elsewhere = viewOf({ intent: { version: 4, run: true, to: "server1", by: "bob" } });
   const move = { op: "move", to: "server2" } as const;
   const outcomes = {
-    "start, then stopped": fate(stopped, { op: "start" }),
-    "move, then stopped": fate(stopped, move),
-    "move, then moved elsewhere": fate(elsewhere, move),
-    "move, then started": fate(viewOf({}), move),
-    "stop, then started": fate(viewOf({}), { op: "stop" }),
+    "start, then stopped": progressFor(stopped, { op: "start" }),
+    "move, then stopped": progressFor(stopped, move),
+    "move, then moved elsewhere": progressFor(elsewhere, move),
+    "move, then started": progressFor(viewOf({}), move),
+    "stop, then started": progressFor(viewOf({}), { op: "stop" }),
   };
   for (const { text: _, ...progress } of Object.values(outcomes)) {
     assert.deepEqual(progress, { is: "over", final: true });
   }
   await wording(t, Object.entries(outcomes).map(([label, { text }]) => `${label}: ${text}`));
-  assert.deepEqual(fate({ groups: [] } as unknown as DescribedView, { op: "stop" }).is, "over");
+  assert.deepEqual(progressFor({ groups: [] } as unknown as DescribedView, { op: "stop" }).is, "over");
 });
 
 Deno.test("progress: a dead target and a failed stop are reported, and a pending start is not", () => {
@@ -76,27 +76,33 @@ Deno.test("progress: a dead target and a failed stop are reported, and a pending
     ready: false,
     why: { kind: "silent" as const, forMs: 900, text: "has been silent for 900 ms" },
   }];
-  assert.deepEqual(fate(viewOf({ carrier: "server1", intent: toServer2 }, dead), { op: "move", to: "server2" }), {
-    is: "over",
-    text: "web can't move to server2, which has been silent for 900 ms; web is on server1",
-    final: false,
-  });
-  const coming = [{}, { status: "online-pending" as const, ready: false, why: null }];
-  assert.deepEqual(fate(viewOf({ carrier: "server2", intent: toServer2 }, coming), { op: "move", to: "server2" }), {
-    is: "in progress",
-    text: "online-pending on server2; it is so",
-    brief: "starting on server2",
-    isAdvancing: true,
-  });
+  assert.deepEqual(
+    progressFor(viewOf({ carrier: "server1", intent: toServer2 }, dead), { op: "move", to: "server2" }),
+    {
+      is: "over",
+      text: "web can't move to server2, which has been silent for 900 ms; web is on server1",
+      final: false,
+    },
+  );
+  const starting = [{}, { status: "online-pending" as const, ready: false, why: null }];
+  assert.deepEqual(
+    progressFor(viewOf({ carrier: "server2", intent: toServer2 }, starting), { op: "move", to: "server2" }),
+    {
+      is: "in progress",
+      text: "online-pending on server2; it is so",
+      brief: "starting on server2",
+      isAdvancing: true,
+    },
+  );
   const stopped = { version: 3, run: false, by: "alice" };
   const stuck = viewOf({ carrier: "server1", intent: stopped }, [{ status: "offline-failure" }]);
-  assert.match(fate(stuck, { op: "stop" }).text, /not be stopped on server1.*baton explain web/);
+  assert.match(progressFor(stuck, { op: "stop" }).text, /not be stopped on server1.*baton explain web/);
 });
 
 Deno.test("progress: the short line names a wait only if the state does not imply it", async (t) => {
   const briefOf = (waiting: Why | null, status?: Server["status"]): string | undefined => {
     const group = { carrier: status ? "server1" : null, waiting: waiting && describeWhy(waiting), startAfter: [] };
-    const progress = fate(viewOf({ ...group, intent: toServer2 }, status && [{ status }]), {
+    const progress = progressFor(viewOf({ ...group, intent: toServer2 }, status && [{ status }]), {
       op: "move",
       to: "server2",
     });
@@ -116,8 +122,8 @@ Deno.test("progress: the short line names a wait only if the state does not impl
 
 Deno.test("progress: a freeze is done when enough voters have stored it, and a thaw when the active server has ended it", () => {
   const frozen = { server: "server1", confirmed: true, ending: false, missing: [], leftMs: null };
-  const freeze = (more: Partial<DescribedGroup>) => fate(viewOf(more), { op: "freeze" });
-  const thaw = (more: Partial<DescribedGroup>) => fate(viewOf(more), { op: "thaw" });
+  const freeze = (more: Partial<DescribedGroup>) => progressFor(viewOf(more), { op: "freeze" });
+  const thaw = (more: Partial<DescribedGroup>) => progressFor(viewOf(more), { op: "thaw" });
   assert.equal(freeze({ frozen }).is, "done");
   assert.equal(freeze({ frozen: { ...frozen, confirmed: false } }).is, "in progress");
   assert.equal(freeze({ frozen: { ...frozen, server: null, confirmed: false } }).is, "in progress");
@@ -143,7 +149,7 @@ Deno.test("progress: a stop and a drain wait for a restarted agent that is still
     ]
   ) {
     const view = viewOf({ intent, voteRecord: { epoch: 4, holder, won: true, released } }, cleaning);
-    assert.equal(fate(view, { op: "stop" }).is, expected);
+    assert.equal(progressFor(view, { op: "stop" }).is, expected);
     assert.equal(drainProgress({ ...view, servers: drained }, "server2", false).is, expected);
   }
 });

@@ -4,11 +4,11 @@
  */
 import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
-import { Stage } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/stage.ts";
 
 function cluster(options: string, third = "witness") {
   let world!: World;
-  const stage = new Stage((seen) => world = seen);
+  const stage = new ScenarioRunner((seen) => world = seen);
   const play = (...commands: string[]) => commands.forEach((command) => stage.perform(command));
   play(`cluster ${third}`, `group g resources=db,app retries=0 startup=manual ${options}`, "mistake server1 app");
   play("start all", "run 5s");

@@ -13,9 +13,9 @@ import { clusterOf, type Kind } from "../../sim/kinds.ts";
 const { fast, relaxed } = TIMING_PRESETS;
 
 function bench(detectionMs: number) {
-  const desk = newLocal({ me: "server1", incarnation: "1", remembers: true, nowMs: 1_000, seed: 1 });
-  const local = new Local(clusterOf("three", 1), desk, { ...emptyDurableState(), detectionMs });
-  return { desk, local, detectionPromise: new DetectionPromise(newDetectionPromise(local), local) };
+  const localState = newLocal({ me: "server1", incarnation: "1", remembers: true, nowMs: 1_000, seed: 1 });
+  const local = new Local(clusterOf("three", 1), localState, { ...emptyDurableState(), detectionMs });
+  return { desk: localState, local, detectionPromise: new DetectionPromise(newDetectionPromise(local), local) };
 }
 
 function cutOff(world: World, server: string): void {
@@ -36,12 +36,12 @@ Deno.test("on its first start, a server promises the configured detection time a
 });
 
 Deno.test("a longer promise from an earlier configuration is honoured once more for its full length, and then dropped", () => {
-  const { desk, local, detectionPromise } = bench(relaxed.detectionMs);
+  const { desk: localState, local, detectionPromise } = bench(relaxed.detectionMs);
   assert.equal(detectionPromise.excessMs, relaxed.detectionMs - fast.detectionMs);
-  desk.nowMs += relaxed.detectionMs - 1;
+  localState.nowMs += relaxed.detectionMs - 1;
   detectionPromise.expirePromises();
   assert.equal(local.durable.detectionMs, relaxed.detectionMs);
-  desk.nowMs += 1;
+  localState.nowMs += 1;
   detectionPromise.expirePromises();
   assert.equal(detectionPromise.excessMs, 0);
   assert.equal(local.durable.detectionMs, fast.detectionMs);

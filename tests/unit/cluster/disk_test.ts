@@ -22,7 +22,7 @@ function engineOf(me: string, spec = SPEC): Engine {
  * Returns server1 and server2, which can reach each other. server2 has received a claim from server1 and has begun to
  * persist its vote.
  */
-function asked(): { server1: Engine; server2: Engine; write: number; nowMs: number } {
+function withPendingVote(): { server1: Engine; server2: Engine; write: number; nowMs: number } {
   const [server1, server2] = [engineOf("server1"), engineOf("server2")];
   for (const engine of [server1, server2]) step(engine, { type: "swept", group: GROUP }, 0);
   for (let nowMs = intervalMs; nowMs < 20 * detectionMs; nowMs += intervalMs) {
@@ -46,7 +46,7 @@ const heartbeatAt = (engine: Engine, nowMs: number): Heartbeat => {
 };
 
 Deno.test("a vote that is not on disk yet is sent as a promise and wins nothing, until it is written", () => {
-  const { server1, server2, write, nowMs } = asked();
+  const { server1, server2, write, nowMs } = withPendingVote();
   const at = nowMs + intervalMs;
   const early = heartbeatAt(server2, at);
   assert.equal(early.groups[GROUP]!.voteRecord.holder, null);
@@ -58,8 +58,8 @@ Deno.test("a vote that is not on disk yet is sent as a promise and wins nothing,
     const mine = step(server1, { type: "tick" }, ms).heartbeat;
     if (!mine) continue;
     assert.ok(mine.groups[GROUP]!.claim !== undefined, `the claim waits at ${ms} ms`);
-    const heard = server2.step({ type: "heartbeat", heartbeat: mine }, ms).heartbeat;
-    const theirs = heard ?? server2.step({ type: "tick" }, ms + 1).heartbeat;
+    const reply = server2.step({ type: "heartbeat", heartbeat: mine }, ms).heartbeat;
+    const theirs = reply ?? server2.step({ type: "tick" }, ms + 1).heartbeat;
     if (theirs) assert.deepEqual(step(server1, { type: "heartbeat", heartbeat: theirs }, ms + 1).commands, []);
   }
   const late = server2.step({ type: "written", number: write }, at + 5 * leaseMs).heartbeat;

@@ -7,7 +7,7 @@ const ALL = ["server1", "server2", "server3"];
  * Returns the outcome of a configuration that removes server3 and that server2 has prepared, after server2 has read
  * these stamps. A stamp is the configuration revision stored in a witness record.
  */
-function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
+function outcomeAfter(...stamps: { asked: string[]; generation?: number }[]) {
   const local = {
     me: "server2",
     spec: { servers: ALL, witness: true, timing: { detectionMs: 1 } },
@@ -23,17 +23,17 @@ function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
 }
 
 Deno.test("revisions: the coordinator's stamp commits a prepared configuration, and the stamp of another one supersedes it", () => {
-  assert.equal(fateAfter(), undefined);
-  assert.equal(fateAfter({ asked: ALL }), "counts");
-  assert.equal(fateAfter({ asked: ["server3", "server1"] }), "superseded");
-  assert.equal(fateAfter({ asked: ["server1", "server2"], generation: 2 }), "superseded");
+  assert.equal(outcomeAfter(), undefined);
+  assert.equal(outcomeAfter({ asked: ALL }), "counts");
+  assert.equal(outcomeAfter({ asked: ["server3", "server1"] }), "superseded");
+  assert.equal(outcomeAfter({ asked: ["server1", "server2"], generation: 2 }), "superseded");
 });
 
 Deno.test("revisions: a stamp that a server has added after its commit decides nothing, in any order", () => {
   const added = { asked: ["server1", "server2"] };
-  assert.equal(fateAfter(added), undefined);
-  assert.equal(fateAfter(added, { asked: ALL }), "counts");
-  assert.equal(fateAfter({ asked: ALL }, added), "counts");
+  assert.equal(outcomeAfter(added), undefined);
+  assert.equal(outcomeAfter(added, { asked: ALL }), "counts");
+  assert.equal(outcomeAfter({ asked: ALL }, added), "counts");
 });
 
 Deno.test("revisions: a restarted coordinator withdraws its stamps only if it had left a server out", () => {

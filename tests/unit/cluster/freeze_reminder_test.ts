@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { overrules } from "../../../core/cluster/protocol/message.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { Stage } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/stage.ts";
 
 function frozen(...commands: string[]) {
   let world: World | undefined;
-  const stage = new Stage((last) => world = last);
+  const stage = new ScenarioRunner((last) => world = last);
   const play = (...more: string[]) => more.forEach((command) => stage.perform(command));
   play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s", ...commands);
   const viewOf = (server: string) => world!.machine(server).engine!.view().groups[0]!;

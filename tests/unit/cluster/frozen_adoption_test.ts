@@ -20,7 +20,7 @@ function engineOf(me: string, number: number): Engine {
 }
 
 /** Returns the commands of server1 while it exchanges heartbeats with server2. Disk writes complete at once. */
-function talk(one: Engine, two: Engine): Command[] {
+function exchange(one: Engine, two: Engine): Command[] {
   const commands: Command[] = [];
   const step = (engine: Engine, event: Event, nowMs: number): void => {
     const { commands: given, persist, heartbeat } = engine.step(event, nowMs);
@@ -38,12 +38,12 @@ function talk(one: Engine, two: Engine): Command[] {
 Deno.test("freeze: a group that may be running here is stopped if its pin has been ended", () => {
   const one = engineOf("server1", 1);
   assert.equal(one.queries.adopts(group), true);
-  assert.ok(talk(one, engineOf("server2", 2)).some((command) => command.do === "emergency-stop"));
+  assert.ok(exchange(one, engineOf("server2", 2)).some((command) => command.do === "emergency-stop"));
   assert.equal(one.queries.adopts(group), false);
 });
 
 Deno.test("freeze: a group that may be running here is left alone while its pin is in force", () => {
   const one = engineOf("server1", 1);
-  assert.deepEqual(talk(one, engineOf("server2", 1)).filter((command) => "group" in command), []);
+  assert.deepEqual(exchange(one, engineOf("server2", 1)).filter((command) => "group" in command), []);
   assert.equal(one.queries.adopts(group), true);
 });

@@ -1,11 +1,11 @@
 /** Tests that the status of a freeze is accurate, because operators rely on it to stop agents. */
 import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
-import { Stage } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/stage.ts";
 
 function stage(...commands: string[]) {
   let world: World | undefined;
-  const stage = new Stage((last) => world = last);
+  const stage = new ScenarioRunner((last) => world = last);
   const play = (...more: string[]) => more.forEach((command) => stage.perform(command));
   play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s", ...commands);
   return { play, engineOf: (server: string) => world!.machine(server).engine! };

@@ -20,16 +20,16 @@ function onThree(): {
 Deno.test("known active server: an isolated server reports it as unknown, with the last known one, while the majority knows it", () => {
   const { world, of } = onThree();
   const activeServer = of("server1").activeServer!;
-  const [lonely, other] = ["server1", "server2", "server3"].filter((server) => server !== activeServer) as [
+  const [isolated, other] = ["server1", "server2", "server3"].filter((server) => server !== activeServer) as [
     string,
     string,
   ];
   for (const server of [activeServer, other]) {
-    world.cut(lonely, server);
-    world.cut(server, lonely);
+    world.cut(isolated, server);
+    world.cut(server, isolated);
   }
   world.run(60_000);
-  assert.deepEqual(of(lonely), { activeServer: null, known: false, last: activeServer });
+  assert.deepEqual(of(isolated), { activeServer: null, known: false, last: activeServer });
   assert.deepEqual(
     [of(activeServer), of(other)],
     [activeServer, activeServer].map((name) => ({ activeServer: name, known: true, last: undefined })),

@@ -24,7 +24,7 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
     others: true,
     leaving: false,
   };
-  const hands: RecoveryActions = {
+  const actions: RecoveryActions = {
     frozen: () => undefined,
     targetActive: () => state.active,
     targetPaused: () => false,
@@ -67,35 +67,35 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
     monitors: [spec],
     emergencyStop: "shutdown" as const,
   };
-  const desk = newLocal({ me: "server1", incarnation: "1", remembers: true, nowMs: 0, seed: 1 });
-  const local = new Local(cluster, desk, emptyDurableState());
-  const run = new MonitorRun(spec, newMonitor(spec.name), local, hands);
+  const localState = newLocal({ me: "server1", incarnation: "1", remembers: true, nowMs: 0, seed: 1 });
+  const local = new Local(cluster, localState, emptyDurableState());
+  const run = new MonitorRun(spec, newMonitor(spec.name), local, actions);
   run.startOrStop();
   const judge = (status: "normal" | "warning" | "error" | "unknown") => run.judge({ status, code: 6, message: "said" });
   /** Returns the scripts that were requested since the last call. */
   const scripts = () => {
-    const ordered = desk.commands.flatMap((command) => command.do === "script" ? [command] : []);
-    desk.commands = [];
+    const ordered = localState.commands.flatMap((command) => command.do === "script" ? [command] : []);
+    localState.commands = [];
     return ordered.map(({ request, step, count }) => ({ request, step, count }));
   };
   scripts();
   const takeMessages = () => {
-    const texts = desk.reasons.map(messageOf);
-    desk.reasons = [];
+    const texts = localState.reasons.map(messageOf);
+    localState.reasons = [];
     return texts.join("\n");
   };
   /** The journal events of this kind since the last call of `said`. */
-  const logged = (kind: string) => desk.reasons.filter((reason) => reason.kind === kind);
-  return { done, state, run, judge, desk, scripts, said: takeMessages, logged };
+  const logged = (kind: string) => localState.reasons.filter((reason) => reason.kind === kind);
+  return { done, state, run, judge, desk: localState, scripts, said: takeMessages, logged };
 }
 
 Deno.test("the symptom of a verdict is in the state and in the journal, until the monitor is normal again", () => {
-  const { run, desk } = bench();
+  const { run, desk: localState } = bench();
   run.judge({ status: "error", code: 5, symptom: "connection-refused", message: "refused" });
   assert.equal(run.state.symptom, "connection-refused");
   const failure = { code: 5, symptom: "connection-refused", message: "refused" };
   assert.ok(
-    desk.reasons.some((reason) => reason.kind === "monitor-error" && isDeepStrictEqual(reason.failure, failure)),
+    localState.reasons.some((reason) => reason.kind === "monitor-error" && isDeepStrictEqual(reason.failure, failure)),
   );
   run.judge({ status: "normal", message: "well" });
   assert.equal(run.state.symptom, undefined);
@@ -174,11 +174,11 @@ Deno.test("an unknown result is neither a failure nor a success: it is ignored, 
 });
 
 Deno.test("an unknown result is reported again if its reason changes under the same code", () => {
-  const { run, desk } = bench({ onUnknown: "warn" });
+  const { run, desk: localState } = bench({ onUnknown: "warn" });
   for (const symptom of ["no-credentials", "no-credentials", "no-zone"]) {
     run.judge({ status: "unknown", code: 5, symptom, message: symptom });
   }
-  assert.deepEqual(desk.reasons.flatMap(({ failure }) => failure?.message ?? []), ["no-credentials", "no-zone"]);
+  assert.deepEqual(localState.reasons.flatMap(({ failure }) => failure?.message ?? []), ["no-credentials", "no-zone"]);
 });
 
 Deno.test("the recovery script runs first, and nothing else runs meanwhile", () => {
@@ -346,11 +346,11 @@ Deno.test("a unit that is starting or stopping resets nothing", () => {
 });
 
 Deno.test("a refusal ends a deferral, so the next crash recovery gets its full time", () => {
-  const { done, run, desk } = bench({}, ADAPTIVE);
+  const { done, run, desk: localState } = bench({}, ADAPTIVE);
   for (let round = 0; round < 2; round++) {
     run.judge({ status: "error", symptom: "starting", message: "recovering" });
     run.judge(REFUSAL);
-    desk.nowMs += 600_000;
+    localState.nowMs += 600_000;
   }
   assert.deepEqual(done, []);
 });

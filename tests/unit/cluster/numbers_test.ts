@@ -140,8 +140,12 @@ Deno.test("a heartbeat whose time also lies in the future does not lock its send
 Deno.test("a claim that more moves were served than requested does not block later moves", () => {
   const { activeServer, peer, nowMs } = runningPair();
   const heartbeat = heartbeatOf(peer, nowMs + intervalMs);
-  const news = { ...heartbeat.groups[GROUP]!, served: MAX_COUNT };
-  step(activeServer, { type: "heartbeat", heartbeat: { ...heartbeat, groups: { [GROUP]: news } } }, nowMs + intervalMs);
+  const groupState = { ...heartbeat.groups[GROUP]!, served: MAX_COUNT };
+  step(
+    activeServer,
+    { type: "heartbeat", heartbeat: { ...heartbeat, groups: { [GROUP]: groupState } } },
+    nowMs + intervalMs,
+  );
   const { intent, served } = heartbeatOf(activeServer, nowMs + 2 * intervalMs).groups[GROUP]!;
   assert.ok(served <= intent.version, `${served} of ${intent.version}`);
 });
@@ -158,12 +162,12 @@ Deno.test("a beacon that echoes a heartbeat that was not sent yet does not prove
     message: "only small ones come",
     moment,
   } as const;
-  const signs = (echoMs: number, ms: number) => {
+  const sendBeacon = (echoMs: number, ms: number) => {
     step(activeServer, { ...unclear, echo: { incarnation: "server1-1", sentMs: echoMs } }, ms);
     return heartbeatOf(activeServer, ms + intervalMs).signs;
   };
-  assert.deepEqual(signs(1e12, at + 1), {});
-  assert.deepEqual(signs(sentMs, at + 2 * intervalMs), { server2: moment });
+  assert.deepEqual(sendBeacon(1e12, at + 1), {});
+  assert.deepEqual(sendBeacon(sentMs, at + 2 * intervalMs), { server2: moment });
 });
 
 Deno.test("a forged echo of a future heartbeat does not keep an active server running next to its successor", () => {

@@ -6,7 +6,7 @@ import { problemsOf } from "../../../core/problems/problems.ts";
 import { moveTargets } from "../../../core/problems/reserve.ts";
 import { describeProblem } from "../../../core/sentences/problems/tell.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { Stage } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/stage.ts";
 import { heartbeatOf } from "../agent/helpers.ts";
 
 const BROKEN: Obstacle = { kind: "preflight", group: "g", name: "db", blocks: true, code: 5, message: "missing" };
@@ -17,7 +17,7 @@ const BROKEN: Obstacle = { kind: "preflight", group: "g", name: "db", blocks: tr
  */
 function cluster(obstacle: Obstacle, votes = "servers=server1,server2 witness", group = "") {
   let world!: World;
-  const stage = new Stage((made) => world = made);
+  const stage = new ScenarioRunner((made) => world = made);
   for (const command of [`cluster ${votes}`, `group g ${group}`.trim(), "start all", "run 10s"]) stage.perform(command);
   const report = (server: string, ...obstacles: Obstacle[]): void => {
     world.machine(server).deliver({ type: "obstacles", obstacles });

@@ -5,14 +5,14 @@ import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { step } from "./quick_disk.ts";
 
-function engineOf(me: string, life: number): Engine {
+function engineOf(me: string, incarnationNumber: number): Engine {
   const durable = emptyDurableState();
   return new Engine({
     spec: clusterOf("two", 1),
     me,
-    incarnation: `${me}-${life}`,
+    incarnation: `${me}-${incarnationNumber}`,
     durable,
-    remembers: life > 1,
+    remembers: incarnationNumber > 1,
     nowMs: 0,
     seed: 1,
   });

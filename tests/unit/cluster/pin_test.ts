@@ -26,7 +26,7 @@ Deno.test("pins: neither the order nor the number of times in which they are rec
 
 Deno.test("pins: the end of one server's pin leaves those of other servers as they are", () => {
   const both: GroupPins = { server1: { number: 1 }, server2: { number: 1, boot: "boot" } };
-  const heard = mergePins(both, { server1: { number: 2 } });
-  assert.deepEqual(Object.values(heard).map(isInForce), [false, true]);
-  assert.equal(mergePins(heard, both), heard, "an end is not taken back by an older word");
+  const merged = mergePins(both, { server1: { number: 2 } });
+  assert.deepEqual(Object.values(merged).map(isInForce), [false, true]);
+  assert.equal(mergePins(merged, both), merged, "an end is not taken back by an older word");
 });

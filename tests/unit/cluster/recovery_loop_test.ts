@@ -11,7 +11,7 @@ const failed = { kind: "monitor-error", monitor: "httpw1", failure: { message: "
 function bench() {
   const reasons: Reason[] = [];
   const local = { nowMs: 0, me: "server1", say: (reason: Reason) => reasons.push(reason), order: () => {} };
-  const hands: RecoveryActions = {
+  const actions: RecoveryActions = {
     frozen: () => undefined,
     targetActive: () => true,
     targetInTransition: () => false,
@@ -26,7 +26,7 @@ function bench() {
     name: "httpw1",
     recovery: { target: { kind: "group", group: "web" }, maxReactivations: 3, maxFailovers: 1, finalAction: "none" },
   } as unknown as MonitorSpec;
-  const escalation = new Escalation(spec, newEscalation(), local as unknown as Local, hands);
+  const escalation = new Escalation(spec, newEscalation(), local as unknown as Local, actions);
   /** Runs one error, a recovery of `steps` steps, and the return to normal. */
   const episode = (afterMs: number, steps = 1) => {
     local.nowMs += afterMs;

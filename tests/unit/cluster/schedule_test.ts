@@ -48,9 +48,9 @@ Deno.test("the same seed gives the same numbers, all of them in range", () => {
   fc.assert(fc.property(fc.integer(), fc.integer({ min: -50, max: 50 }), fc.nat({ max: 100 }), (seed, from, width) => {
     const [one, two] = [new Random(seed), new Random(seed)];
     for (let i = 0; i < 50; i++) {
-      const drawn = one.between(from, from + width);
-      assert.equal(drawn, two.between(from, from + width));
-      assert.ok(drawn >= from && drawn <= from + width);
+      const value = one.between(from, from + width);
+      assert.equal(value, two.between(from, from + width));
+      assert.ok(value >= from && value <= from + width);
       assert.ok([1, 2, 3].includes(one.pick([1, 2, 3])));
       two.next();
     }

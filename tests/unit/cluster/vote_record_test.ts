@@ -20,21 +20,21 @@ const voteRecord: fc.Arbitrary<VoteRecord> = fc.record({
 
 Deno.test("learn never lowers an epoch, and never takes a release back", () => {
   fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
-    const learnt = updateRecord(mine, theirs, sender);
-    assert.ok(learnt.epoch >= mine.epoch);
-    if (learnt.epoch === mine.epoch && learnt.holder !== mine.holder) {
+    const learned = updateRecord(mine, theirs, sender);
+    assert.ok(learned.epoch >= mine.epoch);
+    if (learned.epoch === mine.epoch && learned.holder !== mine.holder) {
       assert.ok(mine.released && !mine.won && theirs.won && theirs.holder === sender, "the other has given it up");
-    } else if (learnt.epoch === mine.epoch) {
-      if (mine.released) assert.ok(learnt.released);
-      if (mine.won) assert.ok(learnt.won);
+    } else if (learned.epoch === mine.epoch) {
+      if (mine.released) assert.ok(learned.released);
+      if (mine.won) assert.ok(learned.won);
     }
   }));
 });
 
 Deno.test("learn accepts a later epoch only from its winner", () => {
   fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
-    const learnt = updateRecord(mine, theirs, sender);
-    if (learnt.epoch > mine.epoch) {
+    const learned = updateRecord(mine, theirs, sender);
+    if (learned.epoch > mine.epoch) {
       assert.equal(theirs.holder, sender);
       assert.ok(theirs.won);
     }

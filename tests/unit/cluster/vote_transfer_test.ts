@@ -26,8 +26,8 @@ class Node {
   state!: EngineState;
   parts!: Parts;
   /** Whether it has begun to leave. It then transfers its votes once, and accepts none. */
-  gave = false;
-  #lives = 0;
+  isLeaving = false;
+  #incarnations = 0;
   #sequence = 0;
 
   constructor(readonly name: string) {
@@ -35,11 +35,19 @@ class Node {
   }
 
   start(nowMs: number): void {
-    this.#lives += 1;
-    this.gave = false;
-    const incarnation = `${this.name}-${this.#lives}`;
+    this.#incarnations += 1;
+    this.isLeaving = false;
+    const incarnation = `${this.name}-${this.#incarnations}`;
     const durable = structuredClone(this.durable);
-    this.state = newState({ spec, me: this.name, incarnation, durable, remembers: this.#lives > 1, nowMs, seed: 1 });
+    this.state = newState({
+      spec,
+      me: this.name,
+      incarnation,
+      durable,
+      remembers: this.#incarnations > 1,
+      nowMs,
+      seed: 1,
+    });
     this.parts = partsOf(spec, this.state);
   }
 
@@ -75,15 +83,15 @@ class Node {
       votes: this.votes,
       voterSet: spec.servers,
       groups: {},
-      leaving: this.gave,
-      left: this.gave,
+      leaving: this.isLeaving,
+      left: this.isLeaving,
       voteTransfer: this.parts.voteTransfer.forHeartbeat(),
       third: false,
       detectionMs: spec.timing.detectionMs,
     });
   }
 
-  hear(heartbeat: Heartbeat, nowMs: number): void {
+  receive(heartbeat: Heartbeat, nowMs: number): void {
     this.state.local.nowMs = nowMs;
     const admitted = heartbeat.from === this.name ? undefined : this.parts.peers.admit(heartbeat);
     if (admitted) this.parts.voteTransfer.receive(admitted);
@@ -132,7 +140,7 @@ class Mesh {
       case "deliver": {
         const at = action.pick % Math.max(1, packets.length);
         const packet = action.keep ? packets[at] : packets.splice(at, 1)[0];
-        packet?.to.hear(structuredClone(packet.heartbeat), nowMs);
+        packet?.to.receive(structuredClone(packet.heartbeat), nowMs);
         return;
       }
       case "drop":
@@ -140,8 +148,8 @@ class Mesh {
         return;
       case "give": {
         const giver = nodes[action.from]!;
-        if (giver.gave || action.from === action.to || !giver.parts.voteTransfer.knowsSerial) return;
-        giver.gave = true;
+        if (giver.isLeaving || action.from === action.to || !giver.parts.voteTransfer.knowsSerial) return;
+        giver.isLeaving = true;
         giver.parts.voteTransfer.give(nodes[action.to]!.name);
         return;
       }
@@ -159,13 +167,13 @@ class Mesh {
         this.nowMs += 10;
         from.sync();
         const heartbeat = from.heartbeat(this.nowMs);
-        for (const to of this.nodes) to.hear(structuredClone(heartbeat), this.nowMs + 1);
+        for (const to of this.nodes) to.receive(structuredClone(heartbeat), this.nowMs + 1);
       }
     }
   }
 
   /** For each vote, the servers that would cast it now. */
-  get hands(): Map<string, string[]> {
+  get voteHolders(): Map<string, string[]> {
     return new Map(
       SERVERS.map((vote) => [vote, this.nodes.filter(({ votes }) => votes.includes(vote)).map(({ name }) => name)]),
     );
@@ -178,8 +186,8 @@ Deno.test("no vote ever has two holders, whatever happens to the messages", () =
       const mesh = new Mesh();
       for (const action of acts) {
         mesh.perform(action);
-        for (const [vote, hands] of mesh.hands) {
-          assert.ok(hands.length <= 1, `the vote of ${vote} is held by ${hands.join(" and ")}`);
+        for (const [vote, voteHolders] of mesh.voteHolders) {
+          assert.ok(voteHolders.length <= 1, `the vote of ${vote} is held by ${voteHolders.join(" and ")}`);
         }
       }
     }),
@@ -195,7 +203,7 @@ Deno.test("once all servers are back and reachable, each holds its own vote agai
       mesh.packets.length = 0;
       for (const node of mesh.nodes) node.start(mesh.nowMs);
       mesh.exchange(12);
-      for (const [vote, hands] of mesh.hands) assert.deepEqual(hands, [vote]);
+      for (const [vote, voteHolders] of mesh.voteHolders) assert.deepEqual(voteHolders, [vote]);
     }),
     { numRuns: 300 },
   );
@@ -207,17 +215,17 @@ Deno.test("a server that may have lost its serial number keeps its vote until it
   assert.ok(first.parts.voteTransfer.knowsSerial);
   first.parts.voteTransfer.give(second.name);
   mesh.exchange(3);
-  assert.deepEqual(mesh.hands.get("server1"), ["server2"]);
+  assert.deepEqual(mesh.voteHolders.get("server1"), ["server2"]);
   first.start(mesh.nowMs);
   mesh.exchange(4);
-  assert.deepEqual(mesh.hands.get("server1"), ["server1"]);
+  assert.deepEqual(mesh.voteHolders.get("server1"), ["server1"]);
 
   first.durable = emptyDurableState();
   first.start(mesh.nowMs);
   assert.ok(!first.parts.voteTransfer.knowsSerial);
   for (let round = 0; round < 4; round++) {
-    first.hear(third.heartbeat(mesh.nowMs += 10), mesh.nowMs);
-    third.hear(first.heartbeat(mesh.nowMs += 10), mesh.nowMs);
+    first.receive(third.heartbeat(mesh.nowMs += 10), mesh.nowMs);
+    third.receive(first.heartbeat(mesh.nowMs += 10), mesh.nowMs);
   }
   assert.ok(first.parts.peers.everHeard("server3"));
   assert.ok(!first.parts.voteTransfer.knowsSerial, "server2, which had the vote, has not been heard");

@@ -8,8 +8,8 @@ import { REASONS } from "../../../core/explain/reasons.ts";
 
 const FILE = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
 
-async function simulate(words: string) {
-  const argv = ["-c", FILE, "--json", ...words.split(" ")];
+async function simulate(commandLine: string) {
+  const argv = ["-c", FILE, "--json", ...commandLine.split(" ")];
   return JSON.parse((await simulated(argv, simulateOptions(argv), styleFor(false))).text).questions[0];
 }
 

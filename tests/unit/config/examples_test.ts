@@ -13,10 +13,10 @@ Deno.test("examples: the VIP cluster matches the EXPRESSCLUSTER guide", async ()
   assert.equal(config.path, examplePath("vip.yaml"));
   assert.equal(config.digest, createHash("sha256").update(await readExample("vip.yaml")).digest("hex"));
   const [vip] = config.groups[0]?.resources ?? [];
-  const unasked = { createRoute: false, sourceDestCheck: "warn" };
+  const defaults = { createRoute: false, sourceDestCheck: "warn" };
   assert.deepEqual([...vip?.options ?? []], [
-    ["server1", { ip: "10.1.0.20", vpc: "vpc-1234abcd", eni: "eni-4bc00502", ...unasked }],
-    ["server2", { ip: "10.1.0.20", vpc: "vpc-1234abcd", eni: "eni-5a3a7902", ...unasked }],
+    ["server1", { ip: "10.1.0.20", vpc: "vpc-1234abcd", eni: "eni-4bc00502", ...defaults }],
+    ["server2", { ip: "10.1.0.20", vpc: "vpc-1234abcd", eni: "eni-5a3a7902", ...defaults }],
   ]);
   assert.equal(vip?.plugin.address, true);
   assert.deepEqual(config.monitors.map(({ name, type, timing }) => [name, type, timing]), [
@@ -54,7 +54,7 @@ Deno.test("examples: the EIP cluster matches the EXPRESSCLUSTER guide", async ()
 
 Deno.test("examples: the guide's own variants are the same clusters, with a weak vote and a mirror", async () => {
   for (const name of ["vip", "eip"] as const) {
-    const [sound, weak] = await Promise.all(
+    const [strong, weak] = await Promise.all(
       [`${name}.yaml`, `guide-${name}.yaml`].map(async (file) =>
         loadConfig(examplePath(file), {
           plugins: exampleLoader,
@@ -64,9 +64,9 @@ Deno.test("examples: the guide's own variants are the same clusters, with a weak
       ),
     );
     const rest = (
-      { path: _path, digest: _digest, quorum: _quorum, witness: _witness, ...config }: typeof sound & object,
+      { path: _path, digest: _digest, quorum: _quorum, witness: _witness, ...config }: typeof strong & object,
     ) => config;
-    assert.deepEqual(rest(weak!), rest(sound!));
+    assert.deepEqual(rest(weak!), rest(strong!));
     const { type, options } = weak!.quorum[0]!;
     const { host, port, addresses } = options.get("server1")!;
     const device = name === "vip"

@@ -58,9 +58,9 @@ Deno.test("schema: it is as strict as the parser about keys, enumerations and fo
     [monitor("type: aws-az, zone: z, retries: -1"), false],
     [monitor("type: aws-az, zone: z, recovery: { onUnknown: panic }"), false],
   ];
-  for (const [text, sound] of files) {
-    assert.equal((await problemsOf(text)).length === 0, sound, `the reader on\n${text}`);
-    assert.equal(fits(schema, parse(text)), sound, `the schema on\n${text}`);
+  for (const [text, isValid] of files) {
+    assert.equal((await problemsOf(text)).length === 0, isValid, `the reader on\n${text}`);
+    assert.equal(fits(schema, parse(text)), isValid, `the schema on\n${text}`);
   }
 });
 

@@ -54,7 +54,7 @@ Deno.test("map options: nested values, lists, bad names and non-maps are refused
 
 Deno.test("map options: the JSON Schema takes maps of single values, and nothing else", async () => {
   const schema = await jsonSchema(builtIns);
-  const sound = (given: string) => fits(schema, parse(yaml(given)));
-  assert.ok(sound("{ a: 1, b: x, c: true }"));
-  for (const given of ["[a]", "text", "{ a: [1] }", "{ a: { b: 1 } }"]) assert.ok(!sound(given), given);
+  const isValid = (given: string) => fits(schema, parse(yaml(given)));
+  assert.ok(isValid("{ a: 1, b: x, c: true }"));
+  for (const given of ["[a]", "text", "{ a: [1] }", "{ a: { b: 1 } }"]) assert.ok(!isValid(given), given);
 });

@@ -19,9 +19,9 @@ function file(groups: number, timing: string): string {
 const stopWarnings = ({ warnings }) => warnings.filter((text) => /^timing: .*\d+ stop commands/.test(text));
 
 Deno.test("check compares a server's stop commands with the stop time, and suggests a sufficient detection time", async (t) => {
-  const crowded = await read(file(20, "fast"));
-  await wording(t, stopWarnings(crowded));
-  await wording(t, describeTiming(crowded).filter((line) => line.includes("20 stop commands")));
+  const manyGroups = await read(file(20, "fast"));
+  await wording(t, stopWarnings(manyGroups));
+  await wording(t, describeTiming(manyGroups).filter((line) => line.includes("20 stop commands")));
   // The suggested detection time is enough, and a shorter one is not.
   assert.deepEqual(stopWarnings(await read(file(20, "{ detection: 6s }"))), []);
   assert.match(stopWarnings(await read(file(20, "{ detection: 5s }"))).join(), /detection: 6s/);

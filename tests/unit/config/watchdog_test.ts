@@ -86,9 +86,9 @@ Deno.test("watchdog: an accepted one resets before another server may take over,
     assert.ok(slowest <= detectionMs);
     assert.ok(timeoutMs <= resetWithinMs(timing));
   }));
-  const sound = Object.entries(TIMING_PRESETS).map(([name, timing]) => {
+  const accepted = Object.entries(TIMING_PRESETS).map(([name, timing]) => {
     const seconds = [...Array(30).keys()].filter((n) => n > 0 && watchdogProblems(timing, n * 1_000).length === 0);
     return [name, seconds[0], seconds.at(-1)];
   });
-  assert.deepEqual(sound, [["fast", 1, 1], ["standard", 2, 4], ["relaxed", 5, 13]]);
+  assert.deepEqual(accepted, [["fast", 1, 1], ["standard", 2, 4], ["relaxed", 5, 13]]);
 });

@@ -5,7 +5,7 @@ import { AREAS_OF_TYPES } from "../../../core/explain/areas.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { named, reach, sourcesBelow, unnumbered, writtenOut } from "./given_codes.ts";
+import { literalCodes, namedCodes, reach, sourcesBelow, unnumbered } from "./given_codes.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -16,7 +16,7 @@ const given = [...sources].filter(([path]) => !/^core\/(?:simulation|features\/w
 const numberOf = (name: string) => (FAULT_CODES as Record<string, number>)[name] ?? Number(name);
 
 Deno.test("catalogue: every code of a fault or verdict has an entry", () => {
-  const uses = given.flatMap(([path, source]) => [...named(path, source), ...writtenOut(path, source)]);
+  const uses = given.flatMap(([path, source]) => [...namedCodes(path, source), ...literalCodes(path, source)]);
   assert.ok(uses.length > 60 && uses.some(({ path }) => path === "examples/plugins/port443.ts"));
   const missing = uses.filter(({ name }) => meaningOf(numberOf(name)) === undefined);
   assert.deepEqual(missing, []);
@@ -25,12 +25,12 @@ Deno.test("catalogue: every code of a fault or verdict has an entry", () => {
 Deno.test("catalogue: no built-in type and no part of the agent uses a numeric literal as a code", () => {
   // A drop-in imports nothing, so it has to use literals.
   const dropIn = /^(?:examples\/plugins\/|core\/features\/plugin_kit\/templates\.ts$)/;
-  const bare = given.filter(([path]) => !dropIn.test(path)).flatMap((each) => writtenOut(...each));
+  const bare = given.filter(([path]) => !dropIn.test(path)).flatMap((each) => literalCodes(...each));
   assert.deepEqual(bare, [], "use FAULT_CODES");
 });
 
 Deno.test("catalogue: no entry is unused or duplicated", () => {
-  const names = given.filter(([path]) => path !== "core/base/fault.ts").flatMap((each) => named(...each));
+  const names = given.filter(([path]) => path !== "core/base/fault.ts").flatMap((each) => namedCodes(...each));
   const used = new Set(names.map(({ name }) => numberOf(name)));
   assert.deepEqual(CODES.map(({ code }) => code).filter((code) => !used.has(code)), []);
   assert.equal(new Set(CODES.map(({ code }) => code)).size, CODES.length);
@@ -47,9 +47,9 @@ Deno.test("catalogue: every verdict that is not normal has a code", () => {
 });
 
 Deno.test("catalogue: the source scanners find what they should", () => {
-  assert.equal(named("a.ts", `x(FAULT_CODES.timeout)`)[0]?.name, "timeout");
-  assert.equal(writtenOut("a.ts", `throw new EtcdFault(\n  17, "x")`)[0]?.name, "17");
-  assert.equal(writtenOut("a.ts", `return { status: "error", code: 6, message }`)[0]?.name, "6");
+  assert.equal(namedCodes("a.ts", `x(FAULT_CODES.timeout)`)[0]?.name, "timeout");
+  assert.equal(literalCodes("a.ts", `throw new EtcdFault(\n  17, "x")`)[0]?.name, "17");
+  assert.equal(literalCodes("a.ts", `return { status: "error", code: 6, message }`)[0]?.name, "6");
   assert.deepEqual(unnumbered("a.ts", `return { status: "error", message: "x" };`), ["a.ts:1"]);
   assert.deepEqual(unnumbered("a.ts", `return { status: "error", message: "x", code };`), []);
 });
@@ -69,18 +69,18 @@ const TYPES = [
 Deno.test("catalogue: an entry lists exactly the types that can produce its code", () => {
   const wrong: string[] = [];
   const codesIn = new Map(
-    [...sources].map(([file, text]) => [file, named(file, text).map(({ name }) => numberOf(name))]),
+    [...sources].map(([file, text]) => [file, namedCodes(file, text).map(({ name }) => numberOf(name))]),
   );
   for (const { id, path } of TYPES) {
     assert.ok(sources.has(path), path);
     const own = [...reach(path, sources)].filter((file) => file.startsWith("plugins/"));
-    const all = [...own, ...lent(own)];
+    const all = [...own, ...contextFiles(own)];
     for (const { code, from } of CODES) {
-      const gives = (files: string[]) => files.some((file) => codesIn.get(file)!.includes(code));
+      const produces = (files: string[]) => files.some((file) => codesIn.get(file)!.includes(code));
       const listed = from.includes("every") || from.includes(id);
       // A shared file may produce a code that never applies to this type, so only the type's own file is proof.
-      if (gives([path]) && !listed) wrong.push(`${code} is given by ${id}, which is not named`);
-      if (from.includes(id) && !gives(all) && !/^monitor (?:script|exec)$/.test(id)) {
+      if (produces([path]) && !listed) wrong.push(`${code} is given by ${id}, which is not named`);
+      if (from.includes(id) && !produces(all) && !/^monitor (?:script|exec)$/.test(id)) {
         wrong.push(`${id} can't give ${code}`);
       }
     }
@@ -91,7 +91,7 @@ Deno.test("catalogue: an entry lists exactly the types that can produce its code
 });
 
 /** Returns the files whose functions a type gets through its context instead of importing them. */
-function lent(files: readonly string[]): string[] {
+function contextFiles(files: readonly string[]): string[] {
   const text = files.map((file) => sources.get(file)).join("\n");
   const packages: [RegExp, RegExp][] = [
     [/\b(?:ec2|imds|storeSettings)\b/, /^core\/aws\//],

@@ -11,7 +11,7 @@ import { blankComments, importsOf, lineAt } from "../house_source.ts";
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
 /** A place in the source that uses a fault code. */
-export interface Given {
+export interface CodeUse {
   path: string;
   line: number;
   /** `timeout`, or the digits. */
@@ -33,7 +33,7 @@ export async function sourcesBelow(...directories: string[]): Promise<Map<string
 }
 
 /** Uses of `FAULT_CODES.name`. */
-export function named(path: string, source: string): Given[] {
+export function namedCodes(path: string, source: string): CodeUse[] {
   return [...source.matchAll(/\bFAULT_CODES\.(\w+)/g)].map((match) => ({
     path,
     line: lineAt(source, match.index),
@@ -42,7 +42,7 @@ export function named(path: string, source: string): Given[] {
 }
 
 /** Returns the faults and verdicts whose code is a numeric literal. */
-export function writtenOut(path: string, source: string): Given[] {
+export function literalCodes(path: string, source: string): CodeUse[] {
   const patterns = [/\bnew \w*Fault\(\s*(\d+)/g, /\bcode: (\d+)\b(?!\s*:)/g];
   return patterns.flatMap((pattern) =>
     [...source.matchAll(pattern)].map((match) => ({ path, line: lineAt(source, match.index), name: match[1]! }))

@@ -6,7 +6,7 @@
 import { lineAt } from "../house_source.ts";
 
 /** A fault or verdict that a source file creates. */
-export interface Made {
+export interface FaultSite {
   /** `path:line`. */
   place: string;
   /** The names in `FAULT_CODES`. Empty if the code comes from elsewhere. */
@@ -18,8 +18,8 @@ export interface Made {
 }
 
 /** Returns all faults that the source creates, and all verdict literals that are not normal. */
-export function madeIn(path: string, source: string): Made[] {
-  const made = (start: number, text: string): Made => ({
+export function faultSitesIn(path: string, source: string): FaultSite[] {
+  const made = (start: number, text: string): FaultSite => ({
     place: `${path}:${lineAt(source, start)}`,
     codes: [...text.matchAll(/\bFAULT_CODES\.(\w+)/g)].map((match) => match[1]!),
     symptoms: [...text.matchAll(/\bsymptom: "([a-z\d-]+)"/g)].map((match) => match[1]!),

@@ -21,7 +21,7 @@ const line = (code: string, level: string, text: string, facts = {}) => ({
 });
 
 const TIMED_OUT = { code: 6, message: "the read timed out" };
-const RESTS = { kind: "cools-down", forMs: 9_000, text: "failed to start it and waits 9 s" };
+const COOLING_DOWN = { kind: "cools-down", forMs: 9_000, text: "failed to start it and waits 9 s" };
 
 /**
  * Returns the view of a cluster in trouble: server2 and the witness are unreachable, the fence is denied, and app1 does
@@ -64,11 +64,16 @@ function viewOf(): AgentView {
           failure,
           text: "app1 failed (1 : start: /opt/app ended with status 3: no licence)",
         },
-        waiting: { kind: "server", server: "server1", is: RESTS, text: "server1 failed to start it and waits 9 s" },
+        waiting: {
+          kind: "server",
+          server: "server1",
+          is: COOLING_DOWN,
+          text: "server1 failed to start it and waits 9 s",
+        },
         intent: { version: 0, run: true, by: "" },
         voteRecord: { epoch: 4, holder: "server2", won: true, released: false },
         resources: [{ name: "app1", status: "online-failure", failure }],
-        servers: [{ name: "server1", status: "online-failure", ready: false, why: RESTS, errors: 1 }],
+        servers: [{ name: "server1", status: "online-failure", ready: false, why: COOLING_DOWN, errors: 1 }],
       }],
       monitors: [{
         name: "nat1",

@@ -6,14 +6,14 @@ import { soundSymptom, SYMPTOMS } from "../../../core/base/symptom.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { bareCode } from "../house_source.ts";
 import { sourcesBelow } from "./given_codes.ts";
-import { madeIn, messagesIn } from "./given_symptoms.ts";
+import { faultSitesIn, messagesIn } from "./given_symptoms.ts";
 
 const sources = await sourcesBelow("core", "plugins");
 /** The sources that real agents run, which excludes the simulator and the examples for plugin authors. */
 const real = [...sources].filter(([path]) =>
   !/^core\/(?:simulation|features\/(?:whatif\/model|plugin_kit)|explain|cli)\//.test(path)
 );
-const made = real.flatMap((each) => madeIn(...each));
+const made = real.flatMap((each) => faultSitesIn(...each));
 
 Deno.test("symptoms: every fault and every failing verdict in the source has one", () => {
   assert.ok(made.length > 100, String(made.length));

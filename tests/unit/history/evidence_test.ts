@@ -57,7 +57,7 @@ class Server {
   }
 
   /** Records an activation or deactivation that takes one second. */
-  does(second: number, action: "activate" | "deactivate", cause: string): this {
+  runs(second: number, action: "activate" | "deactivate", cause: string): this {
     this.#second = second;
     this.#recorder.ordered({ do: action, ...OF_GROUP, resource: "db", cause, attempt: 1 } as never);
     this.#recorder.changing("g", "db");
@@ -68,8 +68,8 @@ class Server {
   }
 
   restarts(second: number): this {
-    return this.logs(second, "deactivating", STOPS).does(second, "deactivate", "recover")
-      .does(second + 1, "activate", "recover");
+    return this.logs(second, "deactivating", STOPS).runs(second, "deactivate", "recover")
+      .runs(second + 1, "activate", "recover");
   }
 
   get story(): DescribedOutage {
@@ -77,7 +77,7 @@ class Server {
   }
 
   /** The cause and the seconds of each phase. */
-  get booked(): string {
+  get attribution(): string {
     return this.story.phases.filter(({ fromMs, toMs }) => toMs > fromMs)
       .map(({ kind, cause, fromMs, toMs }) => `${cause ?? kind} ${(toMs - fromMs) / 1_000}`).join(", ");
   }
@@ -89,13 +89,13 @@ class Server {
 
 Deno.test("evidence: a wrong route is an outage, however it is fixed", () => {
   const wrong = () => new Server().checks(100, "route", "monitor-failed").checks(108, "route", "monitor-error");
-  assert.equal(wrong().restarts(108).logs(110, "online").booked, "detection 9, restart 1, restart 1");
-  assert.equal(wrong().checks(120, "route").booked, "detection 9, unrecovered 12");
+  assert.equal(wrong().restarts(108).logs(110, "online").attribution, "detection 9, restart 1, restart 1");
+  assert.equal(wrong().checks(120, "route").attribution, "detection 9, unrecovered 12");
   assert.deepEqual(wrong().outages, [null]);
   const repair = { resource: "vip", monitor: "route", failure, passedAgoMs: 9_000, failedAgoMs: 5_000, tookMs: 1_000 };
   const repaired = new Server().logs(108, "repaired", repair).logs(150, "repaired", repair);
   assert.deepEqual(repaired.outages, [9, 9]);
-  assert.equal(repaired.booked, "detection 8, repair 1");
+  assert.equal(repaired.attribution, "detection 8, repair 1");
 });
 
 Deno.test("evidence: the first failed check dates the outage, even if something else stops the group", () => {
@@ -123,9 +123,9 @@ Deno.test("evidence: failures that say nothing about clients date no outage", ()
 Deno.test("evidence: an administrator's restart is attributed to the administrator", () => {
   const waits = () => new Server().logs(100, "maintenance-wait", WORK);
   const ends = (outcome: string) => waits().logs(110, "maintenance-over", { resource: "db", outcome });
-  assert.equal(waits().booked, "administrator 101");
-  assert.equal(ends("back").booked, "administrator 11");
-  assert.equal(ends("timeout").restarts(110).logs(112, "online").booked, "administrator 11, restart 1, restart 1");
+  assert.equal(waits().attribution, "administrator 101");
+  assert.equal(ends("back").attribution, "administrator 11");
+  assert.equal(ends("timeout").restarts(110).logs(112, "online").attribution, "administrator 11, restart 1, restart 1");
   assert.deepEqual(ends("failed").checks(110, "up", "monitor-failed").checks(111, "up").outages, [12]);
 });
 
@@ -134,15 +134,18 @@ Deno.test("evidence: a wait is not attributed to the stop or the start that foll
     .logs(104, "recovery-script-ended", { monitor: "up" }).restarts(104)
     .logs(106, "monitor-not-yet", { monitor: "up", failure });
   assert.equal(server.story.phases.at(-1)!.text, "a is waiting for the check up to pass. (5 : refused)");
-  server.logs(120, "deactivating", STOPS).does(120, "deactivate", "failover").logs(121, "released")
-    .logs(131, "claim").does(131, "activate", "start").logs(132, "online");
-  assert.equal(server.booked, "detection 1, script 4, restart 1, restart 1, check 14, stop 1, no-server 10, start 1");
+  server.logs(120, "deactivating", STOPS).runs(120, "deactivate", "failover").logs(121, "released")
+    .logs(131, "claim").runs(131, "activate", "start").logs(132, "online");
+  assert.equal(
+    server.attribution,
+    "detection 1, script 4, restart 1, restart 1, check 14, stop 1, no-server 10, start 1",
+  );
 });
 
 Deno.test("evidence: a group that was stopped waits for the administrator, not for votes", () => {
-  const server = new Server().logs(100, "deactivating", STOPS).does(100, "deactivate", "stop").logs(101, "released")
-    .logs(160, "operator-starts", { by: "zoe" }).logs(160, "claim").does(160, "activate", "start").logs(161, "online");
-  assert.equal(server.booked, "stop 1, administrator 59, start 1");
+  const server = new Server().logs(100, "deactivating", STOPS).runs(100, "deactivate", "stop").logs(101, "released")
+    .logs(160, "operator-starts", { by: "zoe" }).logs(160, "claim").runs(160, "activate", "start").logs(161, "online");
+  assert.equal(server.attribution, "stop 1, administrator 59, start 1");
 });
 
 Deno.test("evidence: the outage report says so if the check still fails at its end", () => {

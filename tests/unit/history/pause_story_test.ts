@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { buildWhyReport } from "../../../core/features/history/story/story.ts";
 import { describeOutage } from "../../../core/features/history/story/text.ts";
-import { BEGIN_MS, Recorded } from "./recorded.ts";
+import { BEGIN_MS, RecordedCluster } from "./recorded.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -15,7 +15,7 @@ const outage = (time: string) => ["cut server1 server2", "witness all off", `run
  * pause began.
  */
 function after(...commands: string[]) {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, ...commands);
   const { trace, nowMs } = cluster.world!;
   const lastMs = (...kinds: string[]) => trace.findLast(({ reason }) => kinds.includes(reason.kind))!.ms;

@@ -4,12 +4,12 @@
 import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
 import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { Stage } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/stage.ts";
 
 /** The wall clock of the first server at the start of the simulation, in milliseconds since 1970. */
 export const BEGIN_MS = 1_800_000_000_000;
 /** How far each server's wall clock is ahead of the previous server's, in milliseconds. */
-export const APART_MS = 3_600_000;
+export const CLOCK_OFFSET_MS = 3_600_000;
 
 /** A period in which clients were served, in simulated time. `toMs` is Infinity if it has not ended. */
 export interface Service {
@@ -19,16 +19,16 @@ export interface Service {
 }
 
 /** A simulated cluster with recorded histories, and with the true periods of service to compare them with. */
-export class Recorded extends SimulatedHistory {
+export class RecordedCluster extends SimulatedHistory {
   /** Group -> when it was really served. */
   readonly services = new Map<string, Service[]>();
-  readonly #stage = new Stage((world) => {
+  readonly #stage = new ScenarioRunner((world) => {
     this.follow(world);
     for (const { name, resources } of world.spec.groups) this.#serve(world, name, resources.length);
   });
 
   constructor() {
-    super((index) => BEGIN_MS + index * APART_MS);
+    super((index) => BEGIN_MS + index * CLOCK_OFFSET_MS);
   }
 
   /** Executes scenario commands. */

@@ -1,9 +1,9 @@
 /** Tests that a server records about its peers only what its engine has accepted. */
 import assert from "node:assert/strict";
-import { Recorded } from "./recorded.ts";
+import { RecordedCluster } from "./recorded.ts";
 
 Deno.test("recorder: heartbeats that the engine refuses leave no record, and hide no later ones", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s");
   const { engine, clockMs } = cluster.world!.machines.find(({ name }) => name === "server1")!;
   const { incarnation, sentMs } = engine!.state().local;
@@ -30,7 +30,7 @@ Deno.test("recorder: heartbeats that the engine refuses leave no record, and hid
 });
 
 Deno.test("recorder: the outcome of a command includes a failure only if it failed", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2,server3", "group failover1");
   cluster.play("fail activation server1 vip1 1 times", "start all", "run 5s");
   const failed = cluster.records.flatMap(({ event }) => event.type === "outcome" ? ["failure" in event] : []);
@@ -39,7 +39,7 @@ Deno.test("recorder: the outcome of a command includes a failure only if it fail
 });
 
 Deno.test("recorder: a command has one outcome, even if its result arrives twice", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s");
   const count = cluster.records.length;
   cluster.recorders.get("server1")!.stepping({ type: "activated", group: "failover1", resource: "app1", epoch: 1 });

@@ -3,11 +3,11 @@
  */
 import assert from "node:assert/strict";
 import { changesOf } from "../../../core/features/history/story/story.ts";
-import { Recorded } from "./recorded.ts";
+import { RecordedCluster } from "./recorded.ts";
 
 /** Asserts that there are `count` outages, each as long as it was for clients. */
 function assertOutages(count: number, ...commands: string[]): void {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster witness", "group db", "start all", "run 20s", ...commands);
   const served = cluster.services.get("db")!;
   assert.equal(served.length, count + 1);

@@ -55,6 +55,6 @@ Deno.test("serving: a service that fails and recovers by itself has had an outag
 });
 
 Deno.test("serving: a start after which no check passes ends no outage", () => {
-  const inVain: [number, object][] = [[101, ONLINE], [104, STOPS], [104.001, fails(null, 3_000)]];
-  assert.deepEqual(outagesOf([100, STOPS], [100, fails(1_000, 0)], ...inVain, [106, ONLINE]).outages, [7_000]);
+  const failedStart: [number, object][] = [[101, ONLINE], [104, STOPS], [104.001, fails(null, 3_000)]];
+  assert.deepEqual(outagesOf([100, STOPS], [100, fails(1_000, 0)], ...failedStart, [106, ONLINE]).outages, [7_000]);
 });

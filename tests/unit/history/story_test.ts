@@ -8,7 +8,7 @@ import { buildWhyReport, type OutageReport } from "../../../core/features/histor
 import { outageTitle } from "../../../core/sentences/outage.ts";
 import { messageOf } from "../../../core/sentences/reason.ts";
 import { beginningText, phaseText } from "../../../core/features/history/story/text.ts";
-import { APART_MS, BEGIN_MS, Recorded } from "./recorded.ts";
+import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "./recorded.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -16,10 +16,10 @@ const wording = wordingOf(import.meta);
 const FILE = ["cluster servers=server1,server2 tie-breaker", "group failover1", "start all", "run 15s"];
 
 function storyOf(
-  { records, world }: { records: Recorded["records"]; world: Recorded["world"] },
+  { records, world }: { records: RecordedCluster["records"]; world: RecordedCluster["world"] },
   reference = "server2",
 ) {
-  const { story } = buildWhyReport(records, reference, { nowMs: BEGIN_MS + APART_MS + world!.nowMs });
+  const { story } = buildWhyReport(records, reference, { nowMs: BEGIN_MS + CLOCK_OFFSET_MS + world!.nowMs });
   assert.ok(story);
   const { phases, began, servedMs } = story;
   if (began && servedMs !== null) {
@@ -38,7 +38,7 @@ function lengths({ phases }: OutageReport): string[] {
 }
 
 Deno.test("outage report: a move by an operator combines the records of both servers", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "move failover1 server2", "run 3s");
   const story = storyOf(cluster);
   assert.deepEqual(lengths(story), [
@@ -49,7 +49,7 @@ Deno.test("outage report: a move by an operator combines the records of both ser
     "start server2 app1 10",
   ]);
   await wording(t, [outageTitle(story), ...beginningText(story)]);
-  assert.ok(Math.abs(story.began!.ms - (BEGIN_MS + APART_MS + 15_000)) < 5, "in the time of server2");
+  assert.ok(Math.abs(story.began!.ms - (BEGIN_MS + CLOCK_OFFSET_MS + 15_000)) < 5, "in the time of server2");
   // Every server gives the same report, on its own clock.
   const other = storyOf(cluster, "server1");
   assert.deepEqual(other.phases.map(({ kind }) => kind), story.phases.map(({ kind }) => kind));
@@ -57,7 +57,7 @@ Deno.test("outage report: a move by an operator combines the records of both ser
 });
 
 Deno.test("outage report: clients count as served until a resource is taken from them", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.lasting.add("app1");
   cluster.play(...FILE, "move failover1 server2", "run 3s");
   const moved = storyOf(cluster);
@@ -67,7 +67,7 @@ Deno.test("outage report: clients count as served until a resource is taken from
     "start server2 vip1 10",
     "start server2 app1 10",
   ]);
-  assert.ok(Math.abs(moved.began!.ms - (BEGIN_MS + APART_MS + 15_010)) < 5);
+  assert.ok(Math.abs(moved.began!.ms - (BEGIN_MS + CLOCK_OFFSET_MS + 15_010)) < 5);
 
   // The stop waits for an address that only a change in the cloud removes.
   cluster.lasting.add("any");
@@ -82,7 +82,7 @@ Deno.test("outage report: clients count as served until a resource is taken from
 });
 
 Deno.test("outage report: while an agent hangs, its dead man's switch stops the group, and the agent's later records do not date the outage", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE);
   cluster.world!.machine("server1").hang(14_000);
   cluster.play("run 40s");
@@ -111,7 +111,7 @@ Deno.test("outage report: a drill is marked as one, whichever server recorded it
     carrier: "server1",
     forMs: null,
   } as const;
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE);
   cluster.recorders.get("server2")!.reason(info(drill));
   cluster.play("kill server1", "run 5s");
@@ -131,7 +131,7 @@ Deno.test("outage report: a drill is marked as one, whichever server recorded it
 Deno.test("outage report: a drill has its own measured result, not that of a later drill", async (t) => {
   const part = { group: "failover1", by: "ann", how: "move", carrier: "server1" } as const;
   const result = { ...part, probed: true, outageMs: 210, promisedMs: 60_000, limitMs: 60_000 } as const;
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE);
   const recorder = cluster.recorders.get("server1")!;
   recorder.reason(info({ kind: "drill", ...part, forMs: null }));
@@ -148,7 +148,7 @@ Deno.test("outage report: a drill has its own measured result, not that of a lat
 });
 
 Deno.test("outage report: a drain moves a group", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, 'drain server1 "kernel"', "run 3s");
   assert.deepEqual(beginningText(storyOf(cluster)), [
     "alice drained server1: kernel.",
@@ -158,13 +158,13 @@ Deno.test("outage report: a drain moves a group", () => {
 });
 
 Deno.test("outage report: the active server's agent is killed, and its history is unavailable", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "kill server1");
   cluster.recorders.get("server2")!.connectionClosed("server1");
   cluster.play("run 5s");
   const story = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
   assert.equal(story.began!.how, "agent-ended");
-  assert.ok(Math.abs(story.began!.ms - (BEGIN_MS + APART_MS + 15_000)) < 5);
+  assert.ok(Math.abs(story.began!.ms - (BEGIN_MS + CLOCK_OFFSET_MS + 15_000)) < 5);
   const [detection, ...others] = lengths(story);
   assert.match(detection!, /^detection server2 2[89]\d\d$/);
   assert.deepEqual(others, ["votes server2 0", "start server2 vip1 10", "start server2 app1 10"]);
@@ -175,7 +175,7 @@ Deno.test("outage report: the active server's agent is killed, and its history i
 });
 
 Deno.test("outage report: a killed agent has not stopped its group, even if its last heartbeat and the release share a step", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "releases", "start all", "run 15s");
   const { engine } = cluster.world.machine("server2");
   const step = engine.step;
@@ -196,7 +196,7 @@ Deno.test("outage report: a killed agent has not stopped its group, even if its 
 });
 
 Deno.test("outage report: a killed agent ended before its switch's release, however late its closed connection is noticed", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "releases", "start all", "run 15s");
   cluster.play("kill server1", "run 750ms");
   assert.ok(cluster.records.some(({ event }) => event.reason?.kind === "peer-died"));
@@ -208,7 +208,7 @@ Deno.test("outage report: a killed agent ended before its switch's release, howe
 });
 
 Deno.test("outage report: a power loss is dated before the next heartbeat was due, and is confirmed only when the server returns", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "run 130ms", "crash server1", "run 5s");
   const [first, second] = cluster.services.get("failover1")!;
   const reallyMs = second!.fromMs - first!.toMs;
@@ -228,7 +228,7 @@ Deno.test("outage report: a power loss is dated before the next heartbeat was du
 });
 
 Deno.test("outage report: it stays the same when the killed server returns", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "kill server1");
   cluster.recorders.get("server2")!.connectionClosed("server1");
   cluster.play("run 5s", "start server1", "run 20s");
@@ -240,7 +240,7 @@ Deno.test("outage report: it stays the same when the killed server returns", () 
 });
 
 Deno.test("outage report: an agent that returns within the detection time", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "kill server1", "run 1s", "start server1", "run 20s");
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server], ["server1", "server1"]);
@@ -248,7 +248,7 @@ Deno.test("outage report: an agent that returns within the detection time", asyn
 });
 
 Deno.test("outage report: an isolated active server self-fences, and its own history shortens the outage", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server1 off", "run 5s");
   const known = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.equal(known.began!.how, "silent");
@@ -269,20 +269,20 @@ Deno.test("outage report: an isolated active server self-fences, and its own his
 });
 
 Deno.test("outage report: a group that came online without its service serves no clients", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2 tie-breaker", "group failover1 retries=0 activation-failovers=0");
   cluster.play("start all", "run 15s", "fail activation server2 app1 9 times", "move failover1 server2", "run 5s");
   await wording(t, outageTitle(storyOf(cluster)));
 });
 
 Deno.test("outage report: a split brain is the only cause of its stop, and a monitor's error is listed once", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "tolerate", "cut server1 server2", "run 8s", "mend server1 server2", "run 3s");
   const story = storyOf(cluster);
   assert.match(beginningText(story).at(-1)!, /^Split brain: failover1 /);
   await wording(t, phaseText(story.phases[0]!, story));
 
-  const failing = new Recorded();
+  const failing = new RecordedCluster();
   failing.play(FILE[0]!, FILE[1]!, "monitor app1w target=failover1 reactivations=0 failovers=1 retries=1");
   failing.play(...FILE.slice(2), ...Array(2).fill('verdict server1 app1w error 6 "refused"'), "run 3s");
   const because = beginningText(storyOf(failing));
@@ -291,7 +291,7 @@ Deno.test("outage report: a split brain is the only cause of its stop, and a mon
 });
 
 Deno.test("outage report: a fault that is over is not listed as a cause", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 15s");
   cluster.play("cut server1 server2", "run 5s", "mend server1 server2", "run 5s");
   cluster.play("cut server1 server2", "cut server1 server3", "run 8s", "heal", "run 5s");
@@ -302,7 +302,7 @@ Deno.test("outage report: a fault that is over is not listed as a cause", () => 
 
 Deno.test("outage report: a machine that slept served no clients meanwhile", () => {
   for (const arbiter of ["server1,server2 tie-breaker", "server1,server2,server3"]) {
-    const cluster = new Recorded();
+    const cluster = new RecordedCluster();
     cluster.play(`cluster servers=${arbiter}`, "group failover1", "start all", "run 15s", "tolerate");
     cluster.play("suspend server1 20s", "run 40s");
     for (const reference of ["server1", "server2"]) {
@@ -316,7 +316,7 @@ Deno.test("outage report: a machine that slept served no clients meanwhile", () 
 });
 
 Deno.test("outage report: a server that reached only the witness was alive until its last write there", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play("cluster servers=server1,server2 witness", "group failover1", "start all", "run 15s");
   cluster.play("cut server1 server2", "run 10s", "kill server1", "run 10s");
   const [first, second] = cluster.services.get("failover1")!;
@@ -327,18 +327,18 @@ Deno.test("outage report: a server that reached only the witness was alive until
 });
 
 Deno.test("outage report: connections that the network closed earlier do not begin the outage", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE);
   cluster.recorders.get("server2")!.connectionClosed("server1");
   cluster.play("run 20s", "kill server1");
   cluster.recorders.get("server2")!.connectionClosed("server1");
   cluster.play("run 5s");
   const { began } = storyOf(cluster);
-  assert.ok(Math.abs(began!.ms - (BEGIN_MS + APART_MS + 35_000)) < 5);
+  assert.ok(Math.abs(began!.ms - (BEGIN_MS + CLOCK_OFFSET_MS + 35_000)) < 5);
 });
 
 Deno.test("outage report: an unreachable server may still be active, and its own history shows no outage", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   // Only the active server reaches the tie-breaker.
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server2 off", "run 10s");
   const alone = storyOf({ records: cluster.without("server1"), world: cluster.world });
@@ -351,7 +351,7 @@ Deno.test("outage report: an unreachable server may still be active, and its own
 });
 
 Deno.test("outage report: if all servers lose power, the outage begins at the active server's last liveness record", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "crash server2");
   cluster.keepAlive("server1");
   cluster.play("crash server1", "run 60s", "start all", "run 10s");
@@ -362,7 +362,7 @@ Deno.test("outage report: if all servers lose power, the outage begins at the ac
 });
 
 Deno.test("outage report: an outage continues while no server runs the group", async (t) => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "stop failover1", "run 60s");
   const story = storyOf(cluster);
   assert.equal(story.to, null);
@@ -373,7 +373,7 @@ Deno.test("outage report: an outage continues while no server runs the group", a
 });
 
 Deno.test("outage report: a time selects an earlier outage", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "move failover1 server2", "run 30s", "move failover1 server1", "run 30s");
   const at = (seconds: number) =>
     buildWhyReport(cluster.records, "server1", { atMs: BEGIN_MS + seconds * 1_000, nowMs: Infinity }).story;
@@ -388,7 +388,7 @@ Deno.test("outage report: a time selects an earlier outage", () => {
 });
 
 Deno.test("outage report: a frozen group that runs without its agent is no outage, but its server's death after the thaw is", () => {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(...FILE, "freeze failover1", "run 1s", "leave server1", "run 10s");
   const { from } = storyOf(cluster);
   assert.equal(from, null, "only the first start of the group is told");

@@ -75,7 +75,7 @@ Deno.test("peer clocks: the fastest heartbeat counts, and a change is reported a
     reported.push([peer, Math.round(aheadMs), Math.round(errorMs)])
   );
   const me = { server: "a", incarnation: "a1" };
-  const hear = (nowMs: number, travelMs: number, aheadMs: number) =>
+  const receive = (nowMs: number, travelMs: number, aheadMs: number) =>
     clocks.onHeartbeat(
       {
         from: "b",
@@ -87,11 +87,11 @@ Deno.test("peer clocks: the fastest heartbeat counts, and a change is reported a
       me,
       nowMs,
     );
-  for (let nowMs = 0; nowMs <= 3_000; nowMs += 200) hear(nowMs, nowMs === 1_000 ? 1 : 150, 700);
+  for (let nowMs = 0; nowMs <= 3_000; nowMs += 200) receive(nowMs, nowMs === 1_000 ? 1 : 150, 700);
   assert.deepEqual(reported, [["b", 699, 21]]);
-  for (let nowMs = 3_200; nowMs <= 60_000; nowMs += 200) hear(nowMs, 1, 700);
+  for (let nowMs = 3_200; nowMs <= 60_000; nowMs += 200) receive(nowMs, 1, 700);
   assert.equal(reported.length, 1);
-  for (let nowMs = 60_200; nowMs <= 80_000; nowMs += 200) hear(nowMs, 1, 720);
+  for (let nowMs = 60_200; nowMs <= 80_000; nowMs += 200) receive(nowMs, 1, 720);
   assert.deepEqual(reported.slice(1).map(([peer, aheadMs]) => [peer, aheadMs]), [["b", 719]]);
 });
 

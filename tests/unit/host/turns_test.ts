@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { SpawnQueue } from "../../../core/drop_ins/spawn_queue.ts";
 
 /** Blocks the thread, as spawning a program does. */
-function holdUp(ms: number): void {
+function blockThread(ms: number): void {
   for (const untilMs = performance.now() + ms; performance.now() < untilMs;);
 }
 
@@ -16,7 +16,7 @@ Deno.test("spawn queue: the event loop runs between spawns, however many are que
   const timer = setInterval(() => seen.push(begun), 1);
   await Promise.all(Array.from({ length: 12 }, async () => {
     await turns.next(lane, FOREVER);
-    holdUp(3);
+    blockThread(3);
     begun += 1;
   }));
   await turns.idle();

@@ -88,10 +88,10 @@ Deno.test("/healthz is 200 with quorum, and 503 without it or during a shutdown;
   ];
   for (const [view, healthy, ready] of cases) {
     const { call } = endpoint(view);
-    for (const [path, word, well] of [["/healthz", healthy, "healthy"], ["/readyz", ready, "ready"]] as const) {
+    for (const [path, word, healthyWord] of [["/healthz", healthy, "healthy"], ["/readyz", ready, "ready"]] as const) {
       const answer = await call(path);
-      assert.deepEqual([answer.status, answer.body], [word === well ? 200 : 503, `${word}\n`], path);
-      if (word === well) continue;
+      assert.deepEqual([answer.status, answer.body], [word === healthyWord ? 200 : 503, `${word}\n`], path);
+      if (word === healthyWord) continue;
       const { body } = await call("/api/v1/problems");
       assert.ok(body.problems.some(({ kind, todo }: DescribedProblem) => kind === word && todo.length > 0));
     }

@@ -34,13 +34,13 @@ Deno.test("console: the cookie alone allows reading, and operating needs its pro
 });
 
 Deno.test("console: a session ends with its token, its expiry or a logout, but not through the logins of readers", () => {
-  const [revoked, late, left, crowded] = [loggedIn(), loggedIn(), loggedIn(), loggedIn()];
+  const [revoked, late, left, amongReaders] = [loggedIn(), loggedIn(), loggedIn(), loggedIn()];
   revoked.access.hashes = {};
   late.clock.ms = 13 * 3_600_000;
   left.sessions.close(left.headers());
   for (let pageNumber = 0; pageNumber < 300; pageNumber++) {
-    crowded.logIn("view");
-    assert.deepEqual([revoked, late, left, crowded].map(({ right }) => right()), ["none", "none", "none", "view"]);
+    amongReaders.logIn("view");
+    assert.deepEqual([revoked, late, left, amongReaders].map(({ right }) => right()), ["none", "none", "none", "view"]);
   }
 });
 

@@ -16,15 +16,17 @@ Deno.test("every route has a unique name, and everything in the document has a d
   const ids = ROUTES.map(({ id }) => id);
   assert.deepEqual(ids, [...new Set(ids)]);
   const { paths } = JSON.parse(await committed());
-  const dumb: string[] = [];
+  const undescribed: string[] = [];
   for (const { path, method, ...route } of ROUTES) {
     const declared = paths[path][method.toLowerCase()];
     const fields = declared.requestBody?.content["application/json"].schema.properties ?? {};
-    for (const { name, description } of declared.parameters ?? []) if (!description) dumb.push(`${path} ${name}`);
+    for (const { name, description } of declared.parameters ?? []) {
+      if (!description) undescribed.push(`${path} ${name}`);
+    }
     for (const [name, field] of Object.entries<{ description?: string }>(fields)) {
-      if (!field.description) dumb.push(`${path} ${name}`);
+      if (!field.description) undescribed.push(`${path} ${name}`);
     }
     assert.match(route.summary, /^[a-z].*[^.]$/, path);
   }
-  assert.deepEqual(dumb, []);
+  assert.deepEqual(undescribed, []);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { Judges } from "../../mutation/judges.ts";
+import { TestFinder } from "../../mutation/judges.ts";
 
 Deno.test("mutants: a file is tested by the tests that reach it, first by those on the same topic, then by the nearest", async () => {
   const sources: Record<string, string> = {
@@ -22,7 +22,7 @@ Deno.test("mutants: a file is tested by the tests that reach it, first by those 
       await Deno.mkdir(join(root, dirname(file)), { recursive: true });
       await Deno.writeTextFile(join(root, file), source);
     }
-    const judges = await Judges.of(root, Object.keys(sources));
+    const judges = await TestFinder.of(root, Object.keys(sources));
     const tests = judges.testsOf("core/room/cup_shelf.ts");
     assert.deepEqual(tests, [
       "tests/environment/room/cup_shelf_test.ts",

@@ -16,18 +16,18 @@ export async function f(a: number, b: number, log: Shape[]): Promise<number> {
 }
 `;
 
-const drawn = (what: string) =>
+const mutantsOf = (what: string) =>
   faultsOf(SOURCE).filter((fault) => fault.what === what && matters(SOURCE, fault)).map((
     { line, to },
   ) => [line, to.trim()]);
 
 Deno.test("mutants: conditions, bounds and calls of code, and nothing in comments, strings or types", () => {
-  assert.deepEqual(drawn("condition negated"), [[7, "if (!(a < b && b > 0)) {"]]);
-  assert.deepEqual(drawn("bound moved"), [[7, "if (a <= b && b > 0) {"], [7, "if (a < b && b >= 0) {"]]);
-  assert.deepEqual(drawn("or for and"), [[7, "if (a < b || b > 0) {"]]);
-  assert.deepEqual(drawn("await left out"), [[9, "Promise.resolve(a);"]]);
-  assert.deepEqual(drawn("largest for smallest"), [[12, "return Math.max(a, text.length);"]]);
-  assert.deepEqual(drawn("line left out"), [[8, ""], [9, ""]]);
+  assert.deepEqual(mutantsOf("condition negated"), [[7, "if (!(a < b && b > 0)) {"]]);
+  assert.deepEqual(mutantsOf("bound moved"), [[7, "if (a <= b && b > 0) {"], [7, "if (a < b && b >= 0) {"]]);
+  assert.deepEqual(mutantsOf("or for and"), [[7, "if (a < b || b > 0) {"]]);
+  assert.deepEqual(mutantsOf("await left out"), [[9, "Promise.resolve(a);"]]);
+  assert.deepEqual(mutantsOf("largest for smallest"), [[12, "return Math.max(a, text.length);"]]);
+  assert.deepEqual(mutantsOf("line left out"), [[8, ""], [9, ""]]);
 });
 
 Deno.test("mutants: an await is left out only where the function has something left to do", () => {

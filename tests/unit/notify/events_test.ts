@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import { reasonIn } from "../../../core/features/history/story/serving.ts";
 import { EventDetector } from "../../../core/features/notify/events.ts";
-import { Recorded } from "../history/recorded.ts";
+import { RecordedCluster } from "../history/recorded.ts";
 
 /** Returns the kinds of the events that server2 reports after `commands`. server1 ran the group before. */
 function kindsAfter(commands: string[], askedToLeave = false): string[] {
-  const cluster = new Recorded();
+  const cluster = new RecordedCluster();
   cluster.play(
     "cluster servers=server1,server2 tie-breaker",
     "group failover1",

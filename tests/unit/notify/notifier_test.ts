@@ -85,7 +85,7 @@ timerTest("notifier: the next agent delivers an event, and no later one does aga
   server.line({ kind: "online" });
   await sleep(5_000);
   server.works = true;
-  for (let life = 0; life < 2; life++) {
+  for (let restartCount = 0; restartCount < 2; restartCount++) {
     await server.start();
     await sleep(5_000);
     assert.deepEqual(server.delivered, ["event failover"]);

@@ -3,9 +3,13 @@ import { startingFor, trackProgram, watchPrograms } from "../../../core/os/progr
 import { turnToStart } from "../../../core/os/spawn_pacing.ts";
 
 Deno.test("programs: a dead man's switch is notified of its group's programs, and of those that no other switch covers", async () => {
-  const heard: string[] = [];
+  const notified: string[] = [];
   const watch = (mark: string) =>
-    watchPrograms({ mark, begun: (pid) => heard.push(`${mark}+${pid}`), ended: (pid) => heard.push(`${mark}-${pid}`) });
+    watchPrograms({
+      mark,
+      begun: (pid) => notified.push(`${mark}+${pid}`),
+      ended: (pid) => notified.push(`${mark}-${pid}`),
+    });
   const stops = [watch("a"), watch("b")];
   try {
     const ends = [
@@ -16,7 +20,7 @@ Deno.test("programs: a dead man's switch is notified of its group's programs, an
     // A switch that was killed is armed again.
     stops.push(watch("c"), watch("a"));
     ends[0]!.end();
-    const text = heard.join(" ");
+    const text = notified.join(" ");
     ends.forEach(({ end }) => end());
     assert.equal(text, "a+-1 a+-2 b+-2 a+-3 b+-3 c+-2 c+-3 a+-1 a+-2 a+-3 a--1 a--1");
   } finally {

@@ -204,11 +204,11 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     /^DIR\/a\.ts:1:8 could not be loaded: Module not found/,
   ],
 ];
-for (const [what, files, type, kind, words] of refusals) {
+for (const [what, files, type, kind, expected] of refusals) {
   Deno.test(`refused: ${what}`, async () => {
     await assert.rejects(load(files, type, kind), (error) => {
       assert.ok(error instanceof PluginError);
-      assert.match(error.message, words);
+      assert.match(error.message, expected);
       assert.equal(error.type, type);
       assert.ok(!error.message.includes("\n") && !error.message.includes("file://"), error.message);
       return true;

@@ -148,7 +148,11 @@ Deno.test("an activation that is aborted while it fetches its instance id ends w
 });
 
 /** The findings of a preflight about where the ENI is. */
-async function foreseen(bench: TestBench, context: PluginContext<{ eni: string; nic?: string }>, nic: boolean) {
+async function preflightFindings(
+  bench: TestBench,
+  context: PluginContext<{ eni: string; nic?: string }>,
+  nic: boolean,
+) {
   const { id, mac, instanceId } = bench.ec2.enis.get(context.options.eni)!;
   const eni = {
     id,
@@ -167,19 +171,23 @@ Deno.test("a preflight predicts the activation's verdict on the ENI, with or wit
   for (const [what, resource, , common] of cases) {
     for (const eni of [ENI, PEER_ENI]) {
       for (const hidden of [false, true]) {
-        for (const mute of [false, true]) {
+        for (const isImdsDown of [false, true]) {
           await using bench = await createBench();
           if (hidden) await hideMac(bench);
           const plain = bench.context({ ...common, eni });
-          const context = mute ? silent(plain) : plain;
-          const { status } = await foreseen(bench, context, what !== "aws-eip");
+          const context = isImdsDown ? silent(plain) : plain;
+          const { status } = await preflightFindings(bench, context, what !== "aws-eip");
           const activated = await Promise.resolve(resource.activate(activateContext(context, "failover", 7)))
             .then(
               () => bench.warnings.some((line) => /can't determine whether/.test(line)) ? "unknown" : "ok",
               () => "error",
             );
           seen.push(status);
-          assert.equal(status, activated, `${what}, ${eni}${hidden ? ", no such NIC" : ""}${mute ? ", silent" : ""}`);
+          assert.equal(
+            status,
+            activated,
+            `${what}, ${eni}${hidden ? ", no such NIC" : ""}${isImdsDown ? ", silent" : ""}`,
+          );
         }
       }
     }

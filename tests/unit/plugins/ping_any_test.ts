@@ -11,12 +11,12 @@ const ADDRESSES = ["10.0.0.1", "10.0.0.2"];
 monitorSuite("ip (all)", ip, async () => {
   const bench = await createBench();
   for (const one of ADDRESSES) await Deno.writeTextFile(join(bench.folder, "reach", one), "1");
-  const break_ = () => Deno.remove(join(bench.folder, "reach", ADDRESSES[1]!));
+  const makeUnreachable = () => Deno.remove(join(bench.folder, "reach", ADDRESSES[1]!));
   return {
     options: { addresses: ADDRESSES, pingTimeout: "130ms", need: "all" },
     context: (options, signal) => bench.context(options, signal === undefined ? {} : { signal }),
-    breakIt: break_,
-    hang: break_,
+    breakIt: makeUnreachable,
+    hang: makeUnreachable,
     errorCode: 6,
     [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
   };

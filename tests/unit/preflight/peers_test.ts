@@ -33,7 +33,7 @@ const answer = (more: Partial<PeerAnswer> = {}): PeerAnswer => ({
   report: null,
   ...more,
 });
-const news = (
+const peerData = (
   one: PeerAnswer | string,
   paths = [path("server1", 100)],
   unclear: readonly [string, string][] = [],
@@ -47,7 +47,7 @@ const news = (
   answers: new Map([["server1", one]]),
 });
 const bad = (one: PeerAnswer | string, paths?: InboundPath[]) =>
-  peerFindings(news(one, paths)).filter(({ status }) => status !== "ok");
+  peerFindings(peerData(one, paths)).filter(({ status }) => status !== "ok");
 
 Deno.test("peers that agree in everything cause no findings", () => assert.deepEqual(bad(answer()), []));
 
@@ -61,7 +61,7 @@ Deno.test("a clock offset is reported if network latency can't explain it", () =
 
 Deno.test("a server whose packets arrive but can't be used is an error, with its cause", () => {
   const message = "what comes from 10.0.0.1 is signed with another key";
-  const found = peerFindings(news("nobody answers", [path("server1", null)], [["server1", message]]))
+  const found = peerFindings(peerData("nobody answers", [path("server1", null)], [["server1", message]]))
     .filter(({ status }) => status === "error");
   assert.deepEqual(found.map(({ subject, code }) => [subject, code]), [["server1", 51]]);
   assert.match(found[0]!.message, /packets arrive from server1 but can't be used: .*another key/);
@@ -186,8 +186,10 @@ Deno.test("filters: the matching network ACL entry with the lowest number decide
         minLength: 1,
         selector: ([number]) => number,
       }),
-      (drawn) => {
-        const inbound = drawn.map(([number, allow]) => entry(number, false, allow)).sort((a, b) => a.number - b.number);
+      (generated) => {
+        const inbound = generated.map(([number, allow]) => entry(number, false, allow)).sort((a, b) =>
+          a.number - b.number
+        );
         const expected = inbound[0]!.allow ? "ok" : "error";
         const found = throughBoth([rule(true), rule(false), ...TCP], [...inbound, entry(1, true, true)]);
         assert.deepEqual(new Set(found), new Set([expected]));

@@ -8,7 +8,7 @@ import type { PreflightParts } from "../../../core/features/preflight/parts.ts";
 import { witnessPreflight } from "../../../plugins/lib/witness_preflight.ts";
 
 /** Returns an in-memory store. With `ignoresConditions`, it accepts conditional writes without checking them. */
-function store(deaf: boolean) {
+function store(ignoresConditions: boolean) {
   const records = new Map<string, { version: string; text: string }>();
   let versions = 0;
   let writes = 0;
@@ -20,7 +20,7 @@ function store(deaf: boolean) {
     read: (_context, key) => Promise.resolve(records.get(key) ?? null),
     write(_context, key, expected, text) {
       writes += 1;
-      if (!deaf && (records.get(key)?.version ?? null) !== expected) return Promise.resolve("conflict");
+      if (!ignoresConditions && (records.get(key)?.version ?? null) !== expected) return Promise.resolve("conflict");
       const version = String(++versions);
       records.set(key, { version, text });
       return Promise.resolve({ version });

@@ -2,14 +2,14 @@
 import type { Seen } from "../../../core/problems/seen.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { Stage } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/stage.ts";
 
 const FILE = { generation: 3, digest: "a", running: "a" };
 
 /** Returns what server1 sees after these commands of `tests/scenarios`. */
 export function viewAfter(...commands: string[]): Seen["view"] {
   let world: World | undefined;
-  const stage = new Stage((last) => world = last);
+  const stage = new ScenarioRunner((last) => world = last);
   for (const command of commands) stage.perform(command);
   return describeView(world!.machine("server1").engine!.view());
 }

@@ -288,8 +288,8 @@ Deno.test("problems: a group is not reported as down while its active server sti
 });
 
 function instance(facts: object) {
-  const well = { server: "server2", id: "i-2", state: "running", impaired: [], events: [] };
-  return { instances: { failure: null, servers: [{ ...well, ...facts }] } };
+  const running = { server: "server2", id: "i-2", state: "running", impaired: [], events: [] };
+  return { instances: { failure: null, servers: [{ ...running, ...facts }] } };
 }
 
 Deno.test("problems: a former active server is no standby while it still stops the group", () => {

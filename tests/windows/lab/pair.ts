@@ -42,7 +42,7 @@ export class Pair implements AsyncDisposable {
   /** The number of samples in which both servers had a part of the group. */
   overlaps = 0;
   /** The exit status and the output of the latest agent on Windows, once it has ended. */
-  #lastWords = "";
+  #lastOutput = "";
   readonly #timer = setInterval(() => {
     if (this.isActiveOnLinux && processes(GROUP).length > 0 && this.isActiveOnLinux) this.overlaps++;
   }, 50);
@@ -121,9 +121,9 @@ ${more}`.replaceAll("\n", "\r\n");
   /** Starts the agent on Windows under a wrapper, which gives it a console and a job. */
   startAgent(): ReturnType<typeof launch> {
     const agent = launch(["tool.exe", "wrap", `"${EXE}" run --server windows`]);
-    this.#lastWords = "";
+    this.#lastOutput = "";
     const ended = agent.ended.then((end) => {
-      this.#lastWords = `\nThe agent has ended with ${end.code}:\n${end.text.slice(-2_000)}`;
+      this.#lastOutput = `\nThe agent has ended with ${end.code}:\n${end.text.slice(-2_000)}`;
       return end;
     });
     return { ...agent, ended };
@@ -210,7 +210,7 @@ ${more}`.replaceAll("\n", "\r\n");
       `${pid} ${line}`
     );
     const [linux, tasks] = await Promise.all([this.onLinux("status"), launch(["tasklist.exe"]).ended]);
-    return [this.#lastWords, ...running, this.journal(), linux.text, tasks.text].join("\n");
+    return [this.#lastOutput, ...running, this.journal(), linux.text, tasks.text].join("\n");
   }
 
   /** Returns the last lines of the journal on Windows. */

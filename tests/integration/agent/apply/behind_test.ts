@@ -1,6 +1,6 @@
 /** A second apply must also meet the conditions of servers that have not yet loaded the first one. */
 import assert from "node:assert/strict";
-import { type FileServer, fileWith, withServers } from "./servers.ts";
+import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
 import { wordingOf } from "../../../wording.ts";
 
@@ -10,7 +10,7 @@ const soon = () => AbortSignal.timeout(20_000);
 const intent = { version: 1, run: true, by: "test" };
 
 /** Commits `text` on all servers, but loads it only on server1. Then server2 runs a group. */
-async function behind(servers: readonly FileServer[], text: string, mayMove = false): Promise<void> {
+async function behind(servers: readonly ApplyServer[], text: string, mayMove = false): Promise<void> {
   await servers[0]!.coordinator.apply(request(text, mayMove), soon());
   await servers[0]!.loadCommitted();
   for (const server of servers) server.groups = [{ name: "g", carrier: "server2", intent }];

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { warning } from "../../../../core/cluster/reasons.ts";
 import { eventually, sleep } from "../../../unit/agent/helpers.ts";
-import { type FileServer, fileWith, withServers } from "./servers.ts";
+import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 
 Deno.test("a server that learns of a newer configuration fetches it, and journals that", () =>
   withServers(async ([one, , three]) => {
@@ -24,7 +24,7 @@ Deno.test("a server that learns of a newer configuration fetches it, and journal
   }));
 
 /** Applies a configuration without server3, which then learns of it. Resolves when server3 journals something. */
-async function missed([one, , three]: FileServer[], meanwhile: () => unknown): Promise<void> {
+async function missed([one, , three]: ApplyServer[], meanwhile: () => unknown): Promise<void> {
   three!.away = true;
   const request = { text: fileWith(2), without: ["server3"], mayMove: false, by: "test" };
   await one!.coordinator.apply(request, AbortSignal.timeout(20_000));

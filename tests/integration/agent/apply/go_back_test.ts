@@ -20,7 +20,7 @@ type Asked = Parameters<Parameters<typeof Participant.open>[0]["apply"]>[0];
 /** A server that runs BEFORE because its agent could not start with NEW. `silent` names an unreachable peer. */
 async function rejecting(
   work: (
-    at: { applying: Participant; asked: Asked[]; notes: Reason[]; heard(): void },
+    at: { applying: Participant; asked: Asked[]; notes: Reason[]; makeReachable(): void },
   ) => Promise<void>,
   { silent, refusal }: { silent?: string; refusal?: string } = {},
 ): Promise<void> {
@@ -72,8 +72,8 @@ async function rejecting(
     });
     applying.poll();
     try {
-      const heard = () => silent !== undefined && void statuses.set(silent, "online");
-      await work({ applying, asked, notes, heard });
+      const makeReachable = () => silent !== undefined && void statuses.set(silent, "online");
+      await work({ applying, asked, notes, makeReachable });
     } finally {
       await applying.close();
     }
@@ -95,11 +95,11 @@ Deno.test("rollback: all servers get the previous configuration unchanged, with 
   }));
 
 Deno.test("rollback: waits for an unreachable server that has the new configuration, and reports that", (t) =>
-  rejecting(async ({ applying, asked, heard }) => {
+  rejecting(async ({ applying, asked, makeReachable }) => {
     await eventually("that it waits", () => applying.view.waits !== null);
     await wording(t, applying.view.waits!.text);
     assert.deepEqual(asked, []);
-    heard();
+    makeReachable();
     await eventually("all are asked", () => asked.length > 0);
   }, { silent: "server2" }));
 

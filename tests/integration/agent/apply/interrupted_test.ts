@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { NO_REVISION } from "../../../../core/cluster/files/edition.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
-import { type FileServer, fileWith, withServers } from "./servers.ts";
+import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
 import { wordingOf } from "../../../wording.ts";
 
@@ -19,7 +19,7 @@ const soon = () => AbortSignal.timeout(20_000);
 const servers = ["server1", "server2", "server3"];
 
 /** Prepares `fileWith(2)` on a server, with server1 as the coordinator. */
-async function prepare({ applying }: FileServer, more = {}) {
+async function prepare({ applying }: ApplyServer, more = {}) {
   const text = fileWith(2), digest = await digestOf(text);
   const revision = { ...NO_REVISION.edition, generation: 1, digest, servers };
   const plan = { asked: servers, strict: false, after: 0 };
@@ -107,7 +107,7 @@ Deno.test("a server prepares an undo only while it watches the group", (t) =>
   }));
 
 /** Makes the agent of `server` begin to stop while it writes the stamp (the new revision, in the witness record). */
-function stopsWhileStamping(server: FileServer, stamping: "done" | "waits"): void {
+function stopsWhileStamping(server: ApplyServer, stamping: "done" | "waits"): void {
   server.stamping = () => {
     server.leaving = true;
     return stamping;
@@ -115,7 +115,7 @@ function stopsWhileStamping(server: FileServer, stamping: "done" | "waits"): voi
 }
 
 /** Restarts `server`, which finds the stamp of its own apply. Resolves when it has committed the configuration. */
-async function readsItsStamp(server: FileServer): Promise<void> {
+async function readsItsStamp(server: ApplyServer): Promise<void> {
   server.leaving = false;
   await server.restart();
   server.revisions.observeStamp({ generation: 1, changed: 1, servers, asked: servers });

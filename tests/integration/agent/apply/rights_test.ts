@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileWith, withServers } from "./servers.ts";
 
 /** Mode and owner of a file. */
-async function rightsOf(path: string): Promise<{ mode: number; uid: number | null; gid: number | null }> {
+async function permissionsOf(path: string): Promise<{ mode: number; uid: number | null; gid: number | null }> {
   const { mode, uid, gid } = await Deno.stat(path);
   return { mode: mode! & 0o7777, uid, gid };
 }
@@ -19,13 +19,13 @@ Deno.test({
         // Only root can change a file's owner.
         if (root) await Deno.chown(path, 12_345, 23_456);
       }
-      const before = await Promise.all(servers.map(({ path }) => rightsOf(path)));
+      const before = await Promise.all(servers.map(({ path }) => permissionsOf(path)));
       const request = { text: fileWith(2), without: [], mayMove: false, by: "test" };
       await servers[1]!.coordinator.apply(request, AbortSignal.timeout(20_000));
       for (const [at, { path }] of servers.entries()) {
         assert.equal(await Deno.readTextFile(path), fileWith(2));
-        assert.deepEqual(await rightsOf(path), before[at], path);
-        assert.equal((await rightsOf(servers[at]!.applying.versions.store.committedPath)).mode, 0o600);
+        assert.deepEqual(await permissionsOf(path), before[at], path);
+        assert.equal((await permissionsOf(servers[at]!.applying.versions.store.committedPath)).mode, 0o600);
         assert.equal(before[at]!.mode, modes[at]);
         if (root) assert.deepEqual([before[at]!.uid, before[at]!.gid], [12_345, 23_456]);
       }

@@ -29,7 +29,7 @@ const decideOn = (me: string) => ({ generation, digest, absent }) => {
 };
 
 /** One server of the fixture. */
-export interface FileServer {
+export interface ApplyServer {
   name: string;
   path: string;
   coordinator: Coordinator;
@@ -64,9 +64,9 @@ export function fileWith(interval: number, top = ""): string {
 }
 
 /** Runs `work` with three servers on `fileWith(1)`. Each validation and each RPC takes up to `slowMs`. */
-export async function withServers(work: (servers: FileServer[]) => Promise<void>, slowMs = 0): Promise<void> {
+export async function withServers(work: (servers: ApplyServer[]) => Promise<void>, slowMs = 0): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "baton-test-" });
-  const servers = new Map<string, FileServer>();
+  const servers = new Map<string, ApplyServer>();
   const pause = () => new Promise((resolve) => setTimeout(resolve, Math.random() * slowMs));
   const load = async (path: string, text: string): Promise<ClusterConfig> => {
     await pause();
@@ -140,7 +140,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           }),
         );
       };
-      const server = { name, path, loadCommitted, restart, away: false, journal, groups: [] } as FileServer;
+      const server = { name, path, loadCommitted, restart, away: false, journal, groups: [] } as ApplyServer;
       servers.set(name, server);
       await restart();
     }

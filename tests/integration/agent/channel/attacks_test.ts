@@ -13,10 +13,10 @@ const wording = wordingOf(import.meta);
 const BODY = "\r\n\r\n";
 
 /** Closes the connection of the next RPC as soon as data flows in this direction. */
-function cutFirstRpc(relay: Relay, way: "out" | "back"): void {
+function cutFirstRpc(relay: Relay, direction: "out" | "back"): void {
   let cuts = 0;
   relay.alter = (part, going, connection) =>
-    going === way && relay.stepOf(connection) === "question" && cuts++ === 0 ? undefined : part;
+    going === direction && relay.stepOf(connection) === "question" && cuts++ === 0 ? undefined : part;
 }
 
 Deno.test("channel: tampered data is rejected, in every message and in both directions", () => {
@@ -34,12 +34,12 @@ Deno.test("channel: tampered data is rejected, in every message and in both dire
       { step: "question", way: "out", after: BODY, bytes: 20 },
       { step: "question", way: "back", after: BODY, bytes: 20 },
     ] as const;
-    for (const { step, way, after, bytes } of changes) {
+    for (const { step, way: direction, after, bytes } of changes) {
       let changed = false;
       // Tamper with every attempt, however it is split into chunks.
       relay.alter = (part, going, connection) => {
-        if (going !== way || relay.stepOf(connection) !== step) return part;
-        const all = Buffer.concat(relay.passed[connection]![way]);
+        if (going !== direction || relay.stepOf(connection) !== step) return part;
+        const all = Buffer.concat(relay.passed[connection]![direction]);
         const place = all.indexOf(after) + after.length + bytes - (all.length - part.length);
         if (!all.includes(after) || place < 0 || place >= part.length) return part;
         changed = true;
@@ -49,9 +49,9 @@ Deno.test("channel: tampered data is rejected, in every message and in both dire
       await assert.rejects(
         one.ask("server2", echo, "x", soon()),
         /key|may not/,
-        `${step} ${way}`,
+        `${step} ${direction}`,
       );
-      assert.ok(changed, `${step} ${way}`);
+      assert.ok(changed, `${step} ${direction}`);
     }
     assert.equal(handled, 1, "only the question whose answer was changed was handled");
   });
@@ -78,8 +78,10 @@ Deno.test("channel: a truncated response is a failure, and is not waited for", (
   overRelay([echoing], async (one, relay) => {
     let parts = 0;
     let first: number | undefined;
-    relay.alter = (part, way, connection) => {
-      if (way === "out" || relay.stepOf(connection) === "hello" || connection !== (first ??= connection)) return part;
+    relay.alter = (part, direction, connection) => {
+      if (direction === "out" || relay.stepOf(connection) === "hello" || connection !== (first ??= connection)) {
+        return part;
+      }
       return parts++ === 0 ? part : undefined;
     };
     const large = "x".repeat(1024 * 1024);
@@ -101,7 +103,8 @@ Deno.test("channel: a replayed response to another request is rejected", (t) =>
     assert.equal(await one.ask("server2", echo, "yes", soon()), "yes");
     const [hello, rpc] = relay.passed.slice(-2).map(({ back }) => Buffer.concat(back));
     for (const [step, recorded] of Object.entries({ hello, question: rpc })) {
-      relay.alter = (part, way, connection) => way === "back" && relay.stepOf(connection) === step ? recorded : part;
+      relay.alter = (part, direction, connection) =>
+        direction === "back" && relay.stepOf(connection) === step ? recorded : part;
       await wording(t, await rejectionOf(one.ask("server2", echo, "no?", soon())));
     }
   }));

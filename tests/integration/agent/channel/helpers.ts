@@ -44,7 +44,7 @@ export function open(
  */
 export async function pair(
   handlers: readonly Handler[],
-  work: (asking: Channel, asked: Channel, at: Endpoint, refused: TrafficError[]) => Promise<void>,
+  work: (caller: Channel, responder: Channel, at: Endpoint, refused: TrafficError[]) => Promise<void>,
   more: { one?: Partial<ChannelSettings>; two?: Partial<ChannelSettings>; way?: (to: Endpoint) => Endpoint } = {},
 ): Promise<void> {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
@@ -69,7 +69,7 @@ export class Relay {
   /** One entry for each connection: what the client has sent, and what came back. */
   readonly passed: { out: Uint8Array[]; back: Uint8Array[] }[] = [];
   /** Alters a chunk in either direction. Returning undefined closes the connection. */
-  alter: (part: Uint8Array, way: "out" | "back", connection: number) => Uint8Array | undefined = (part) => part;
+  alter: (part: Uint8Array, direction: "out" | "back", connection: number) => Uint8Array | undefined = (part) => part;
   readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   readonly #work: Promise<void>[] = [];
   readonly #open = new Set<Deno.Conn>();
@@ -120,12 +120,12 @@ export class Relay {
     try {
       const server = await Deno.connect({ hostname: host, port });
       this.#open.add(server);
-      const pipe = async (from: Deno.Conn, to: Deno.Conn, way: "out" | "back") => {
+      const pipe = async (from: Deno.Conn, to: Deno.Conn, direction: "out" | "back") => {
         const buffer = new Uint8Array(65_536);
         try {
           for (let read = await from.read(buffer); read !== null; read = await from.read(buffer)) {
-            seen[way].push(buffer.slice(0, read));
-            const part = this.alter(buffer.slice(0, read), way, connection);
+            seen[direction].push(buffer.slice(0, read));
+            const part = this.alter(buffer.slice(0, read), direction, connection);
             if (!part) break;
             for (let done = 0; done < part.length;) done += await to.write(part.subarray(done));
           }
@@ -153,7 +153,7 @@ function quietly(work: () => void): void {
 /** A pair whose server1 reaches server2 over a relay. */
 export async function overRelay(
   handlers: readonly Handler[],
-  work: (asking: Channel, relay: Relay, asked: Channel, at: Endpoint) => Promise<void>,
+  work: (caller: Channel, relay: Relay, responder: Channel, at: Endpoint) => Promise<void>,
 ): Promise<void> {
   let behind = at(0);
   await using relay = new Relay(() => behind);

@@ -1,7 +1,7 @@
 /** Tests `baton apply` while a server is down and the operator leaves it out (`--without`) or removes it (`--gone`). */
 import assert from "node:assert/strict";
 import type { Change } from "../../../../core/config/change.ts";
-import { coordinating } from "./coordinating.ts";
+import { fakeCoordinator } from "./coordinating.ts";
 import { wordingOf } from "../../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -20,7 +20,7 @@ interface Facts {
  */
 async function applied({ visible = ["server1", "server2"], tieBreaker = false, change }: Facts) {
   let committed = false;
-  const coordinator = coordinating({
+  const coordinator = fakeCoordinator({
     offline: ["server3"],
     view: {
       votes: { visible, total: tieBreaker ? 4 : 3, majority: 2, quorum: true },
@@ -43,14 +43,14 @@ async function applied({ visible = ["server1", "server2"], tieBreaker = false, c
   return refusal;
 }
 
-const LASTING: Partial<Change> = { timing: true };
+const TIMING_CHANGE: Partial<Change> = { timing: true };
 
 Deno.test("absent server: a change of the timing is refused, because the server would return with the old one", async (t) => {
-  await wording(t, await applied({ change: LASTING }) ?? "");
+  await wording(t, await applied({ change: TIMING_CHANGE }) ?? "");
 });
 
 Deno.test("absent server: a server that the same change removes, or a lesser change, causes no wait", async () => {
-  assert.equal(await applied({ change: { ...LASTING, gone: ["server3"] } }), null);
+  assert.equal(await applied({ change: { ...TIMING_CHANGE, gone: ["server3"] } }), null);
   assert.equal(await applied({ change: { down: [{ groups: ["g"], why: "removed", lasts: false }] } }), null);
   assert.equal(await applied({}), null);
 });
@@ -68,7 +68,7 @@ Deno.test("absent server: no server is added if the reachable ones would be no m
 Deno.test("--gone accepts a server that only a newer configuration has, as the status advises", async () => {
   const files = { later: { generation: 2, servers: ["server4"] } };
   const apply = (gone: string[]) =>
-    coordinating({ view: { files } })
+    fakeCoordinator({ view: { files } })
       .apply({ text: TEXT, without: [], gone, mayMove: true, by: "test" }, AbortSignal.timeout(5_000));
   assert.equal((await apply(["server4"])).generation, 2);
   await assert.rejects(apply(["server5"]), /server5/);
@@ -77,5 +77,5 @@ Deno.test("--gone accepts a server that only a newer configuration has, as the s
 Deno.test("absent server: its removal is aborted if a group was frozen on it meanwhile", async () => {
   const facts = { offline: ["server3"], change: { gone: ["server3"] }, frozenMeanwhile: "g", commit: assert.fail };
   const request = { text: TEXT, without: ["server3"], mayMove: true, by: "test" };
-  await assert.rejects(coordinating(facts).apply(request, AbortSignal.timeout(5_000)), /thaw g/);
+  await assert.rejects(fakeCoordinator(facts).apply(request, AbortSignal.timeout(5_000)), /thaw g/);
 });

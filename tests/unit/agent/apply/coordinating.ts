@@ -7,7 +7,7 @@ import type { View } from "../../../../core/cluster/view.ts";
 import type { Change } from "../../../../core/config/change.ts";
 
 /** Deviations from the default: three reachable servers, of which server1 applies a change that needs no action. */
-export interface Coordinating {
+export interface CoordinatorSetup {
   servers?: readonly string[];
   offline?: readonly string[];
   view?: Partial<Record<keyof View, unknown>>;
@@ -23,7 +23,7 @@ export interface Coordinating {
 }
 
 /** Returns the coordinator on server1. */
-export function coordinating(facts: Coordinating): Coordinator {
+export function fakeCoordinator(facts: CoordinatorSetup): Coordinator {
   const { servers = ["server1", "server2", "server3"], offline = [], generation = 1, others = generation } = facts;
   const view = {
     votes: { visible: servers, total: servers.length, majority: Math.floor(servers.length / 2) + 1, quorum: true },

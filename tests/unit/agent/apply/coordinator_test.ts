@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
-import { coordinating } from "./coordinating.ts";
+import { fakeCoordinator } from "./coordinating.ts";
 
 /** Returns what server1 asks every server to prepare, when `others` is the highest generation among its peers. */
 async function prepared(others: number, activeServers: readonly (string | null)[]): Promise<Applied> {
   const asked: Applied[] = [];
-  const coordinator = coordinating({
+  const coordinator = fakeCoordinator({
     servers: ["server1", "server2", "server3", "server4"],
     view: {
       groups: activeServers.map((activeServer, at) => ({
@@ -43,7 +43,7 @@ Deno.test("coordinator: no configuration is applied while a group is frozen, bec
   const frozen = { server: "server1", confirmed: true, ending: false, missing: [] };
   const groups = [{ name: "web", carrier: "server1", intent: { run: true }, frozen }];
   const request = { text: "the new file", without: [], mayMove: true, by: "test" };
-  const applied = coordinating({ view: { groups }, change: { reach: "live" } }).apply(
+  const applied = fakeCoordinator({ view: { groups }, change: { reach: "live" } }).apply(
     request,
     AbortSignal.timeout(5_000),
   );

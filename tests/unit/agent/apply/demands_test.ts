@@ -14,7 +14,7 @@ import { fromText } from "../../config/from_text.ts";
 const view = { servers: [], groups: [{ name: "g", carrier: "server1", intent: { run: true } }] } as unknown as View;
 
 /** Returns the unmet preconditions of a change that replaces `from` with `to` in the minimal configuration. */
-async function demanded(from: string, to: string, mayMove = false, of?: string): Promise<ApplyObstacle[]> {
+async function preconditionsOf(from: string, to: string, mayMove = false, of?: string): Promise<ApplyObstacle[]> {
   const before = yaml({ monitors: "monitors: { m: { type: aws-az, zone: a } }" });
   assert.ok(before.includes(from));
   return unmetPreconditions(view, changeOf(await read(before), await read(before.replace(from, to))), { mayMove }, of);
@@ -22,15 +22,15 @@ async function demanded(from: string, to: string, mayMove = false, of?: string):
 
 Deno.test("a change to how a running group starts needs permission to move the group", async () => {
   const started = ["start: [a]", "start: [c]"] as const;
-  assert.deepEqual(await demanded(...started), [
+  assert.deepEqual(await preconditionsOf(...started), [
     { kind: "has-to-move", groups: [{ group: "g", server: "server1" }], restart: false },
   ]);
-  assert.deepEqual(await demanded(...started, true), []);
-  assert.deepEqual(await demanded(...started, false, "server2"), []);
+  assert.deepEqual(await preconditionsOf(...started, true), []);
+  assert.deepEqual(await preconditionsOf(...started, false, "server2"), []);
 });
 
 Deno.test("a change that agents apply without a restart has no preconditions", async () => {
-  assert.deepEqual(await demanded("zone: a", "zone: b"), []);
+  assert.deepEqual(await preconditionsOf("zone: a", "zone: b"), []);
 });
 
 /**

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { coordinating } from "./coordinating.ts";
+import { fakeCoordinator } from "./coordinating.ts";
 
 Deno.test("late: a server that prepared a configuration but does not confirm the commit is named, with its error", async () => {
-  const coordinator = coordinating({
+  const coordinator = fakeCoordinator({
     change: { reach: "live" },
     committed: (server) =>
       server === "server3" ? Promise.reject(new Error("no space left on device")) : Promise.resolve(),

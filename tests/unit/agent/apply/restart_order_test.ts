@@ -19,7 +19,7 @@ interface Facts {
 }
 
 /** Returns what server1 waits for before it restarts. The restart order is server2, server3, server1. */
-function asked(facts: Facts): ReloadWait | null {
+function waitOf(facts: Facts): ReloadWait | null {
   const { running = ["new", "new"], activeServer = "server1", ready = true, mayMove = true, waitedMs = 0 } = facts;
   const peerConfigs = new PeerConfigs();
   for (const [index, server] of ["server2", "server3"].entries()) {
@@ -47,38 +47,38 @@ function asked(facts: Facts): ReloadWait | null {
 }
 
 Deno.test("restart order: a server waits until those before it run the new configuration and can vote", () => {
-  assert.equal(asked({}), null);
-  assert.deepEqual(asked({ running: ["old", "old"] }), { kind: "comes-before", server: "server2", is: "behind" });
-  assert.deepEqual(asked({ running: ["new", "old"] }), { kind: "comes-before", server: "server3", is: "behind" });
-  assert.deepEqual(asked({ offline: "server2" }), { kind: "comes-before", server: "server2", is: "unheard" });
-  assert.deepEqual(asked({ voteless: "server3" }), { kind: "comes-before", server: "server3", is: "without-vote" });
-  assert.deepEqual(asked({ quorum: false }), { kind: "no-majority" });
+  assert.equal(waitOf({}), null);
+  assert.deepEqual(waitOf({ running: ["old", "old"] }), { kind: "comes-before", server: "server2", is: "behind" });
+  assert.deepEqual(waitOf({ running: ["new", "old"] }), { kind: "comes-before", server: "server3", is: "behind" });
+  assert.deepEqual(waitOf({ offline: "server2" }), { kind: "comes-before", server: "server2", is: "unheard" });
+  assert.deepEqual(waitOf({ voteless: "server3" }), { kind: "comes-before", server: "server3", is: "without-vote" });
+  assert.deepEqual(waitOf({ quorum: false }), { kind: "no-majority" });
 });
 
 Deno.test("restart order: if no group may run until all servers have switched, a server waits for those before it, but not for their votes", () => {
-  assert.equal(asked({ still: true, voteless: "server2", quorum: false, activeServer: null }), null);
-  assert.deepEqual(asked({ still: true, running: ["new", "old"] }), {
+  assert.equal(waitOf({ still: true, voteless: "server2", quorum: false, activeServer: null }), null);
+  assert.deepEqual(waitOf({ still: true, running: ["new", "old"] }), {
     kind: "comes-before",
     server: "server3",
     is: "behind",
   });
-  assert.deepEqual(asked({ still: true, offline: "server2" }), {
+  assert.deepEqual(waitOf({ still: true, offline: "server2" }), {
     kind: "comes-before",
     server: "server2",
     is: "unheard",
   });
-  assert.deepEqual(asked({ still: true, mayMove: false }), { kind: "may-not-move", groups: ["g"] });
+  assert.deepEqual(waitOf({ still: true, mayMove: false }), { kind: "may-not-move", groups: ["g"] });
 });
 
 Deno.test("restart order: an active server restarts only if moves are allowed and a standby is ready, or none was for a while", () => {
-  assert.deepEqual(asked({ mayMove: false }), { kind: "may-not-move", groups: ["g"] });
-  assert.equal(asked({ mayMove: false, activeServer: "server2" }), null);
-  assert.deepEqual(asked({ ready: false }), { kind: "no-taker", group: "g" });
-  assert.equal(asked({ ready: false, waitedMs: STANDBY_READY_TIMEOUT_MS }), null);
+  assert.deepEqual(waitOf({ mayMove: false }), { kind: "may-not-move", groups: ["g"] });
+  assert.equal(waitOf({ mayMove: false, activeServer: "server2" }), null);
+  assert.deepEqual(waitOf({ ready: false }), { kind: "no-taker", group: "g" });
+  assert.equal(waitOf({ ready: false, waitedMs: STANDBY_READY_TIMEOUT_MS }), null);
 });
 
 /** Returns the server to which server1 moves g. `ready` is in the order of the group's servers. */
-function taker(ready: readonly string[], running: Readonly<Record<string, string>>): string | undefined {
+function moveTarget(ready: readonly string[], running: Readonly<Record<string, string>>): string | undefined {
   const peerConfigs = new PeerConfigs();
   for (const [server, digest] of Object.entries(running)) {
     peerConfigs.receive(server, { generation: 1, digest: "new", running: digest });
@@ -91,11 +91,11 @@ function taker(ready: readonly string[], running: Readonly<Record<string, string
 
 Deno.test("restart order: a group moves to a server with the new configuration, else to the first ready one, never to an unready one", () => {
   const both = ["server1", "server2", "server3"];
-  assert.equal(taker(both, { server2: "old", server3: "new" }), "server3");
-  assert.equal(taker(both, { server2: "new", server3: "old" }), "server2");
-  assert.equal(taker(both, { server2: "new", server3: "new" }), "server2");
-  assert.equal(taker(both, { server2: "old", server3: "old" }), "server2");
-  assert.equal(taker(both, {}), "server2");
-  assert.equal(taker(["server1", "server2"], { server2: "old", server3: "new" }), "server2");
-  assert.equal(taker(["server1"], { server2: "new" }), undefined);
+  assert.equal(moveTarget(both, { server2: "old", server3: "new" }), "server3");
+  assert.equal(moveTarget(both, { server2: "new", server3: "old" }), "server2");
+  assert.equal(moveTarget(both, { server2: "new", server3: "new" }), "server2");
+  assert.equal(moveTarget(both, { server2: "old", server3: "old" }), "server2");
+  assert.equal(moveTarget(both, {}), "server2");
+  assert.equal(moveTarget(["server1", "server2"], { server2: "old", server3: "new" }), "server2");
+  assert.equal(moveTarget(["server1"], { server2: "new" }), undefined);
 });

@@ -20,14 +20,14 @@ function withCheck(warnings: string[]): ClusterConfig {
   return { ...OLD, monitors, digest: "0123456789abcdef", warnings };
 }
 
-interface Taken {
+interface RolloutResult {
   waits: ReloadWait | null;
   noted: Reason[];
   did: string[];
 }
 
 /** Rolls out a configuration on an agent without peers. */
-async function taken(config: ClusterConfig, groups: View["groups"] = []): Promise<Taken> {
+async function taken(config: ClusterConfig, groups: View["groups"] = []): Promise<RolloutResult> {
   const noted: Reason[] = [];
   const did: string[] = [];
   const host: RolloutHost = {

@@ -7,52 +7,54 @@ import {
   resumeWrites,
   withoutReconnecting,
 } from "../../../../plugins/mirror-disk/bring_up.ts";
-import { DIRECTORY, Played } from "./played.ts";
+import { DIRECTORY, FakeMirrorServer } from "./played.ts";
 
 Deno.test("drbd: a request to resume writes is for one loss of the peer, so it is tried only once", async () => {
-  const server = new Played();
-  server.becomes({ role: "Primary", suspended: "fencing", connection: "Connecting", peerDisk: "DUnknown" });
-  server.does["drbdadm disconnect --force md"] = () => server.becomes({ connection: "StandAlone" });
+  const server = new FakeMirrorServer();
+  server.setState({ role: "Primary", suspended: "fencing", connection: "Connecting", peerDisk: "DUnknown" });
+  server.handlers["drbdadm disconnect --force md"] = () => server.setState({ connection: "StandAlone" });
   await assert.rejects(resumeWrites(server.context()), { symptom: "command-failed", message: /drbdadm resume-io md/ });
-  assert.deepEqual(server.did, ["drbdadm disconnect --force md", "drbdadm resume-io md", "drbdadm connect md"]);
+  assert.deepEqual(server.commands, ["drbdadm disconnect --force md", "drbdadm resume-io md", "drbdadm connect md"]);
 });
 
 Deno.test("drbd: suspended writes are never resumed during a handshake", async () => {
-  const server = new Played();
-  server.becomes({ role: "Primary", suspended: "fencing", peerDisk: "DUnknown" });
+  const server = new FakeMirrorServer();
+  server.setState({ role: "Primary", suspended: "fencing", peerDisk: "DUnknown" });
   await resumeWrites(server.context());
-  assert.deepEqual(server.did, []);
-  server.becomes({ connection: "Connecting" });
+  assert.deepEqual(server.commands, []);
+  server.setState({ connection: "Connecting" });
   await assert.rejects(resumeWrites(server.context()), {
     symptom: "command-failed",
     message: /drbdadm disconnect --force md/,
   });
-  assert.deepEqual(server.did, ["drbdadm disconnect --force md"]);
+  assert.deepEqual(server.commands, ["drbdadm disconnect --force md"]);
 });
 
 Deno.test("drbd: a changed option reaches the kernel while the mirror runs, and is tried until it does", async () => {
-  const server = new Played();
-  server.becomes({ role: "Primary", protocol: "A" });
-  server.does["drbdadm --dry-run adjust md"] = () => ({
+  const server = new FakeMirrorServer();
+  server.setState({ role: "Primary", protocol: "A" });
+  server.handlers["drbdadm --dry-run adjust md"] = () => ({
     stdout: server.state?.protocol === "C" ? "" : "drbdsetup net-options ipv4:10.0.0.1:7788 --protocol=C\n",
   });
   // It reports success, and the kernel keeps its protocol.
   await assert.rejects(bringUp(server.context()), { symptom: "command-failed", message: /drbdadm adjust md/ });
   assert.deepEqual((await readReplicaState(server.context())).together, []);
-  server.does["drbdadm adjust md"] = () => server.becomes({ protocol: "C" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ protocol: "C" });
   await bringUp(server.context());
   assert.deepEqual((await readReplicaState(server.context())).together, ["server2"]);
-  server.did.length = 0;
+  server.commands.length = 0;
   await bringUp(server.context());
-  assert.deepEqual(server.did, []);
+  assert.deepEqual(server.commands, []);
 });
 
 Deno.test("drbd: a partition in use is not exchanged", async () => {
-  const server = new Played();
-  server.becomes({ role: "Primary" });
-  server.does["drbdadm --dry-run adjust md"] = () => ({ stdout: "drbdsetup detach 0\ndrbdsetup attach 0 /dev/vdc\n" });
+  const server = new FakeMirrorServer();
+  server.setState({ role: "Primary" });
+  server.handlers["drbdadm --dry-run adjust md"] = () => ({
+    stdout: "drbdsetup detach 0\ndrbdsetup attach 0 /dev/vdc\n",
+  });
   await assert.rejects(bringUp(server.context()), { symptom: "command-failed", message: /"md" .*partition/ });
-  assert.deepEqual(server.did, []);
+  assert.deepEqual(server.commands, []);
 });
 
 Deno.test("drbd: only a complete replica that is neither in use nor connected is marked as outdated", async () => {
@@ -64,41 +66,41 @@ Deno.test("drbd: only a complete replica that is neither in use nor connected is
     [{ connection: "Connected" }, false],
   ] as const;
   for (const [state, marked] of cases) {
-    const server = new Played();
-    server.becomes({ connection: "Connecting", ...state });
-    server.does["drbdadm outdate md"] = () => server.becomes({ disk: "Outdated" });
+    const server = new FakeMirrorServer();
+    server.setState({ connection: "Connecting", ...state });
+    server.handlers["drbdadm outdate md"] = () => server.setState({ disk: "Outdated" });
     await outdate(server.context());
     assert.equal(server.state?.disk === "Outdated", marked, JSON.stringify(state));
   }
 });
 
 Deno.test("drbd: it is no failure if a resynchronization begins while the replica is being marked as outdated", async () => {
-  const server = new Played();
-  server.becomes({ connection: "Connecting", disk: "Consistent" });
-  server.does["drbdadm outdate md"] = () => server.becomes({ connection: "Connected", disk: "Inconsistent" });
+  const server = new FakeMirrorServer();
+  server.setState({ connection: "Connecting", disk: "Consistent" });
+  server.handlers["drbdadm outdate md"] = () => server.setState({ connection: "Connected", disk: "Inconsistent" });
   await outdate(server.context());
-  assert.deepEqual(server.did, ["drbdadm outdate md"]);
+  assert.deepEqual(server.commands, ["drbdadm outdate md"]);
 });
 
 Deno.test("drbd: a disk that self-fencing detached is reattached once its data is out of use", async () => {
-  const server = new Played();
+  const server = new FakeMirrorServer();
   server.files.set(`${DIRECTORY}/leaving`, "");
-  server.becomes({ role: "Primary", disk: "Diskless" });
-  server.does["drbdadm adjust md"] = () => server.becomes({ disk: "Consistent" });
+  server.setState({ role: "Primary", disk: "Diskless" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "Consistent" });
   await bringUp(server.context());
-  assert.deepEqual([server.did, server.files.has(`${DIRECTORY}/leaving`)], [[], true]);
-  server.becomes({ role: "Secondary" });
+  assert.deepEqual([server.commands, server.files.has(`${DIRECTORY}/leaving`)], [[], true]);
+  server.setState({ role: "Secondary" });
   await bringUp(server.context());
-  assert.deepEqual([server.did, server.files.has(`${DIRECTORY}/leaving`)], [["drbdadm adjust md"], false]);
+  assert.deepEqual([server.commands, server.files.has(`${DIRECTORY}/leaving`)], [["drbdadm adjust md"], false]);
 });
 
 Deno.test("drbd: a failed disk and diverged replicas wait for an operator, and a foreign resource file is kept", async () => {
   for (const mark of ["disk-failed", "two-histories"]) {
-    const server = new Played();
-    server.becomes({ connection: "StandAlone" });
+    const server = new FakeMirrorServer();
+    server.setState({ connection: "StandAlone" });
     server.files.set(`${DIRECTORY}/${mark}`, "");
     await bringUp(server.context());
-    assert.deepEqual(server.did, [], mark);
+    assert.deepEqual(server.commands, [], mark);
     assert.match(server.files.get("/etc/drbd.d/baton-md.res")!, /^ {2}disk \{[^}]*fencing/m);
     assert.ok(server.files.has(`${DIRECTORY}/handler`) && server.files.has(`${DIRECTORY}/remove`));
     server.files.set("/etc/drbd.d/baton-md.res", "resource md {}");
@@ -108,16 +110,16 @@ Deno.test("drbd: a failed disk and diverged replicas wait for an operator, and a
 
 Deno.test("drbd: in asynchronous mode the replicas count as identical only while neither is in use", async () => {
   for (const [state, together] of [[{}, 1], [{ role: "Primary" }, 0], [{ peerRole: "Primary" }, 0]] as const) {
-    const server = new Played({ mode: "async" });
-    server.becomes(state);
+    const server = new FakeMirrorServer({ mode: "async" });
+    server.setState(state);
     assert.equal((await readReplicaState(server.context())).together.length, together);
   }
 });
 
 Deno.test("drbd: a connection that was dropped on purpose is restored only afterwards", async () => {
-  const server = new Played();
-  server.becomes({ connection: "StandAlone" });
-  server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
+  const server = new FakeMirrorServer();
+  server.setState({ connection: "StandAlone" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ connection: "Connecting" });
   await withoutReconnecting(server.context(), () => bringUp(server.context()));
   assert.equal(server.state?.connection, "StandAlone");
   await bringUp(server.context());
@@ -125,10 +127,10 @@ Deno.test("drbd: a connection that was dropped on purpose is restored only after
 });
 
 Deno.test("drbd: a bring-up that collides with another one is repeated", async () => {
-  const server = new Played();
-  server.becomes({ connection: "StandAlone" });
-  server.does["drbdadm adjust md"] = () => {
-    server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
+  const server = new FakeMirrorServer();
+  server.setState({ connection: "StandAlone" });
+  server.handlers["drbdadm adjust md"] = () => {
+    server.handlers["drbdadm adjust md"] = () => server.setState({ connection: "Connecting" });
     return { status: 1, stderr: "0: Failure: (124) Device is attached to a disk (use detach first)" };
   };
   await bringUp(server.context());
@@ -136,14 +138,14 @@ Deno.test("drbd: a bring-up that collides with another one is repeated", async (
 });
 
 Deno.test("drbd: reconnecting a mirror in use never attaches a disk that was just detached", async () => {
-  const server = new Played();
-  server.becomes({ role: "Primary" });
+  const server = new FakeMirrorServer();
+  server.setState({ role: "Primary" });
   await bringUp(server.context());
-  server.did.length = 0;
-  server.becomes({ connection: "StandAlone" });
+  server.commands.length = 0;
+  server.setState({ connection: "StandAlone" });
   // Self-fencing detaches the disk after the state was read.
-  server.does["drbdadm adjust md"] = () => server.becomes({ disk: "UpToDate", connection: "Connecting" });
-  server.does["drbdadm connect md"] = () => server.becomes({ disk: "Diskless", connection: "Connecting" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "UpToDate", connection: "Connecting" });
+  server.handlers["drbdadm connect md"] = () => server.setState({ disk: "Diskless", connection: "Connecting" });
   await bringUp(server.context());
-  assert.deepEqual(server.did, ["drbdadm connect md"]);
+  assert.deepEqual(server.commands, ["drbdadm connect md"]);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
-import { DIRECTORY, Played } from "./played.ts";
+import { DIRECTORY, FakeMirrorServer } from "./played.ts";
 
 const USED = "8f3a11c2d4e5f600";
 const NEW = "0000000000000004";
@@ -14,7 +14,7 @@ function superblock(version, generation, id = "0123456789abcdef") {
 }
 
 function stopped(disk, options = {}) {
-  const server = new Played(options);
+  const server = new FakeMirrorServer(options);
   server.state = undefined;
   Object.assign(server.disk, disk);
   return server;
@@ -71,15 +71,15 @@ Deno.test("guard: --keep-data needs a file system whose end is known, and names 
 });
 
 Deno.test("guard: two incomplete replicas get no file system if the local one has had data", async () => {
-  const server = new Played();
-  server.becomes({ disk: "Inconsistent", peerDisk: "Inconsistent" });
+  const server = new FakeMirrorServer();
+  server.setState({ disk: "Inconsistent", peerDisk: "Inconsistent" });
   server.disk.superblock = superblock(9, USED);
   await assert.rejects(MIRROR_TASKS.create.run(server.context()), /possibly an incomplete replica/);
-  assert.deepEqual(server.did, []);
+  assert.deepEqual(server.commands, []);
 });
 
 Deno.test("identity: a replica of 0.1.0 keeps its id, and a running agent sees the new id after each create", async () => {
-  const server = new Played();
+  const server = new FakeMirrorServer();
   server.disk.superblock = superblock(8, USED);
   assert.equal((await readReplicaState(server.context())).volume, "server1");
   for (const [version, id] of [[8, "ba70ba0000000001"], [9, "ba70ba0000000002"]]) {

@@ -4,14 +4,14 @@ import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../../plugins/mirror-disk/commands.ts";
 import { stalledMs } from "../../../../plugins/mirror-disk/progress.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
-import { DIRECTORY, Played, type PlayedState } from "./played.ts";
+import { DIRECTORY, type FakeDrbdState, FakeMirrorServer } from "./played.ts";
 
 const COPYING = { replication: "SyncSource", peerDisk: "Inconsistent", differingKiB: 65_516 };
 
-const check = (server: Played) => monitor.check({ ...server.context(), options: { mirror: "md" } });
+const check = (server: FakeMirrorServer) => monitor.check({ ...server.context(), options: { mirror: "md" } });
 
 Deno.test("mirror monitor: only a server that uses the data without a disk has an error", async () => {
-  const cases: [Partial<PlayedState>, string][] = [
+  const cases: [Partial<FakeDrbdState>, string][] = [
     [{}, "normal undefined"],
     [{ role: "Primary", disk: "Diskless" }, "error disk-failed"],
     [{ disk: "Diskless" }, "warning one-copy"],
@@ -20,19 +20,19 @@ Deno.test("mirror monitor: only a server that uses the data without a disk has a
     [COPYING, "warning copying"],
   ];
   for (const [state, expected] of cases) {
-    const server = new Played();
-    server.becomes(state);
+    const server = new FakeMirrorServer();
+    server.setState(state);
     const { status, symptom } = await check(server);
     assert.equal(`${status} ${symptom}`, expected);
   }
 });
 
 Deno.test("mirror monitor: it reports what the agent has seen, and a connection ends the divergence of the replicas", async () => {
-  const server = new Played();
-  server.becomes({ connection: "StandAlone" });
+  const server = new FakeMirrorServer();
+  server.setState({ connection: "StandAlone" });
   server.files.set(`${DIRECTORY}/two-histories`, "");
   await readReplicaState(server.context());
-  server.becomes({ connection: "Connected", ...COPYING });
+  server.setState({ connection: "Connected", ...COPYING });
   const { symptom, measurements } = await check(server);
   assert.deepEqual([symptom, measurements?.connected], ["two-histories", 0]);
   await readReplicaState(server.context());
@@ -42,9 +42,9 @@ Deno.test("mirror monitor: it reports what the agent has seen, and a connection 
 
 Deno.test("mirror monitor: a resynchronization without progress has stalled, unless an operator has suspended it", async () => {
   for (const change of [{ differingKiB: 8 }, { replication: "PausedSyncS" }, { replication: "Established" }]) {
-    const server = new Played();
+    const server = new FakeMirrorServer();
     const context = server.context();
-    server.becomes(COPYING);
+    server.setState(COPYING);
     stalledMs(context.memory, "md", await readState(context), performance.now() - 31_000);
     const { message, measurements } = await check(server);
     assert.match(message, /no progress .* 30 s/);
@@ -57,7 +57,7 @@ Deno.test("mirror monitor: a resynchronization without progress has stalled, unl
       there: 2,
     });
     for (const state of [change, COPYING]) {
-      server.becomes(state);
+      server.setState(state);
       await readState(context);
       assert.equal((await check(server)).measurements?.stalled, 0);
     }

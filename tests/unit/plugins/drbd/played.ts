@@ -16,7 +16,7 @@ import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../../plugins
 export const DIRECTORY = "/var/lib/baton/mirrors/md";
 
 /** The state of the fake DRBD, in DRBD's own terms. */
-export interface PlayedState {
+export interface FakeDrbdState {
   role: string;
   suspended: string;
   disk: string;
@@ -31,15 +31,15 @@ export interface PlayedState {
 }
 
 /** The result of a fake program. By default it succeeds without output. */
-export interface PlayedAnswer {
+export interface FakeResult {
   status?: number;
   stdout?: string;
   stderr?: string;
 }
 
 /** A fake server. Initially both replicas are connected, in sync and unused. */
-export class Played {
-  state: PlayedState | undefined = {
+export class FakeMirrorServer {
+  state: FakeDrbdState | undefined = {
     role: "Secondary",
     suspended: "no",
     disk: "UpToDate",
@@ -57,9 +57,9 @@ export class Played {
   /** Path -> text. */
   readonly files = new Map<string, string>();
   /** The mutating commands that were run, in order. */
-  readonly did: string[] = [];
+  readonly commands: string[] = [];
   /** Command -> its effect. Other commands do nothing and succeed. */
-  readonly does: Record<string, () => PlayedAnswer | void> = {};
+  readonly handlers: Record<string, () => FakeResult | void> = {};
   /** The delay of each step. On a fake clock it must be a timer, because that clock waits for nothing else. */
   delay: () => Promise<unknown> = () => setImmediate();
   readonly #memory: PluginMemory = new Map();
@@ -67,7 +67,7 @@ export class Played {
   constructor(private readonly written: Record<string, unknown> = {}) {}
 
   /** Changes the state that DRBD reports. */
-  becomes(changed: Partial<PlayedState>): void {
+  setState(changed: Partial<FakeDrbdState>): void {
     assert.ok(this.state);
     this.state = { ...this.state, ...changed };
   }
@@ -120,13 +120,13 @@ export class Played {
     };
   }
 
-  #run([program, ...args]: readonly string[]): PlayedAnswer {
+  #run([program, ...args]: readonly string[]): FakeResult {
     if (program === "drbdsetup" && args[0] === "events2") return { stdout: this.#events() };
     if (args[2] === "baton-metadata") return { stdout: this.disk.superblock };
     if (program === "wipefs" && args[0] === "--no-act") return { stdout: this.disk.signatures };
     if (program === "lsblk" && args.includes("--raw")) return { stdout: this.disk.tree };
-    if (program === "blockdev" && !(`${program} ${args.join(" ")}` in this.does)) return {};
-    if (program === "drbdadm" && args[0] === "sh-nop") return this.does["drbdadm sh-nop"]?.() ?? {};
+    if (program === "blockdev" && !(`${program} ${args.join(" ")}` in this.handlers)) return {};
+    if (program === "drbdadm" && args[0] === "sh-nop") return this.handlers["drbdadm sh-nop"]?.() ?? {};
     if (program === "uname" || (program === "lsblk" && !args.includes("--paths"))) return { stdout: "server1\n" };
     if (program === "rm") {
       this.files.delete(args.at(-1)!);
@@ -135,8 +135,8 @@ export class Played {
     // This command only moves marker files.
     if (args[2] === "baton-marks") return {};
     const command = [program, ...args].join(" ");
-    if (!args.includes("--dry-run")) this.did.push(command);
-    return this.does[command]?.() ?? {};
+    if (!args.includes("--dry-run")) this.commands.push(command);
+    return this.handlers[command]?.() ?? {};
   }
 
   /** Formats the state as `drbdsetup events2` of DRBD 8.4 does. */

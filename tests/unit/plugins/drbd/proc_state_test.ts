@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseProcState, readState } from "../../../../plugins/mirror-disk/commands.ts";
-import { Played } from "./played.ts";
+import { FakeMirrorServer } from "./played.ts";
 
 const device = (line: string) => `${line}\n    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:12\n`;
 
@@ -24,12 +24,12 @@ Deno.test("drbd: only steady states are read from /proc", () => {
 });
 
 Deno.test("drbd: once its device is known, a mirror in a steady state is read without running a program", async () => {
-  const server = new Played();
+  const server = new FakeMirrorServer();
   server.files.set("/sys/block/drbd0/size", "262064\n");
   const asked = await readState(server.context());
   const without = { ...server.context(), exec: () => Promise.reject(new Error("a program")) };
-  server.becomes({ role: "Primary" });
+  server.setState({ role: "Primary" });
   assert.deepEqual(await readState(without), { ...asked, role: "Primary" });
-  server.becomes({ connection: "NetworkFailure" });
+  server.setState({ connection: "NetworkFailure" });
   await assert.rejects(readState(without), /a program/);
 });

@@ -3,32 +3,32 @@ import assert from "node:assert/strict";
 import { activateContext } from "../../../../core/plugin/context.ts";
 import { bringUp } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { promote } from "../../../../plugins/mirror-disk/promote.ts";
-import { Played, type PlayedState } from "./played.ts";
+import { type FakeDrbdState, FakeMirrorServer } from "./played.ts";
 
 const CUT = "drbdadm disconnect --force md";
 const FORCED = "drbdadm primary --force md";
 
 /** Returns a server that is trying to connect to its peer. */
-async function alone(changed: Partial<PlayedState> = {}): Promise<Played> {
-  const server = new Played();
+async function alone(changed: Partial<FakeDrbdState> = {}): Promise<FakeMirrorServer> {
+  const server = new FakeMirrorServer();
   await bringUp(server.context());
-  server.did.length = 0;
-  server.becomes({ connection: "Connecting", peerRole: "Unknown", peerDisk: "DUnknown", ...changed });
-  server.does[CUT] = () => server.becomes({ connection: "StandAlone" });
-  server.does["drbdadm primary md"] = () => server.becomes({ role: "Primary" });
-  server.does["drbdadm connect md"] = () => server.becomes({ connection: "Connecting" });
-  server.does["mount -t ext4 -o defaults /dev/drbd0 /data"] = () =>
+  server.commands.length = 0;
+  server.setState({ connection: "Connecting", peerRole: "Unknown", peerDisk: "DUnknown", ...changed });
+  server.handlers[CUT] = () => server.setState({ connection: "StandAlone" });
+  server.handlers["drbdadm primary md"] = () => server.setState({ role: "Primary" });
+  server.handlers["drbdadm connect md"] = () => server.setState({ connection: "Connecting" });
+  server.handlers["mount -t ext4 -o defaults /dev/drbd0 /data"] = () =>
     void server.files.set("/proc/self/mounts", "/dev/drbd0 /data ext4 rw 0 0\n");
   return server;
 }
 
-const activate = (server: Played, discards: string[] = []) =>
+const activate = (server: FakeMirrorServer, discards: string[] = []) =>
   promote(activateContext(server.context(), "failover", 1, "server2", discards));
 
 Deno.test("drbd: a pending discard of this replica's writes is cancelled before the replica is used", async () => {
   const server = await alone();
   await activate(server);
-  assert.deepEqual(server.did, [
+  assert.deepEqual(server.commands, [
     CUT,
     "drbdadm primary md",
     "mount -t ext4 -o defaults /dev/drbd0 /data",
@@ -38,7 +38,7 @@ Deno.test("drbd: a pending discard of this replica's writes is cancelled before 
 
 Deno.test("drbd: a mirror that can't try to connect to its peer is used anyway", async () => {
   const server = await alone();
-  server.does["drbdadm connect md"] = () => ({ status: 1, stderr: "no memory" });
+  server.handlers["drbdadm connect md"] = () => ({ status: 1, stderr: "no memory" });
   await activate(server);
   assert.equal(server.state?.role, "Primary");
 });
@@ -49,11 +49,11 @@ Deno.test("drbd: a forced promotion is tried once, for an outdated replica that 
     symptom: "command-failed",
     message: /drbdadm primary --force md/,
   });
-  assert.deepEqual(old.did, [CUT, FORCED]);
+  assert.deepEqual(old.commands, [CUT, FORCED]);
   const copied = await alone({ disk: "Outdated" });
-  copied.does[CUT] = () => copied.becomes({ connection: "StandAlone", disk: "Inconsistent" });
+  copied.handlers[CUT] = () => copied.setState({ connection: "StandAlone", disk: "Inconsistent" });
   await assert.rejects(activate(copied, ["server2"]), /can't be used/);
-  assert.deepEqual(copied.did, [CUT]);
+  assert.deepEqual(copied.commands, [CUT]);
 });
 
 Deno.test("drbd: a replica that is outdated, incomplete or diskless is refused before DRBD is called", async () => {
@@ -66,25 +66,25 @@ Deno.test("drbd: a replica that is outdated, incomplete or diskless is refused b
   for (const [state, why] of cases) {
     const server = await alone(state);
     await assert.rejects(activate(server), why);
-    assert.deepEqual(server.did, []);
+    assert.deepEqual(server.commands, []);
   }
 });
 
 Deno.test("drbd: a server that still uses the data is waited for in a move, and cut off if it was lost", async () => {
   const lost = await alone({ connection: "Connected", peerRole: "Primary" });
   await activate(lost);
-  assert.deepEqual(lost.did.slice(0, 2), [CUT, "drbdadm primary md"]);
+  assert.deepEqual(lost.commands.slice(0, 2), [CUT, "drbdadm primary md"]);
   const moved = await alone({ connection: "Connected", peerRole: "Primary" });
-  setTimeout(() => moved.becomes({ peerRole: "Secondary" }), 50);
+  setTimeout(() => moved.setState({ peerRole: "Secondary" }), 50);
   await promote(activateContext(moved.context(), "move", 1));
-  assert.deepEqual([moved.state?.peerRole, moved.did.length], ["Secondary", 2]);
+  assert.deepEqual([moved.state?.peerRole, moved.commands.length], ["Secondary", 2]);
 });
 
 Deno.test("drbd: a file system that fsck can't repair, or that does not appear, is a failure", async () => {
-  const server = new Played({ fsck: true });
-  server.becomes({ role: "Primary" });
+  const server = new FakeMirrorServer({ fsck: true });
+  server.setState({ role: "Primary" });
   for (const [status, why] of [[4, /fsck of .* status 4/], [1, /can't be mounted on \/data/]] as const) {
-    server.does["fsck -p -t ext4 /dev/drbd0"] = () => ({ status });
+    server.handlers["fsck -p -t ext4 /dev/drbd0"] = () => ({ status });
     await assert.rejects(activate(server), why);
   }
 });

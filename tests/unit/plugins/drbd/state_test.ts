@@ -17,7 +17,7 @@ exists -
 `;
 }
 
-function judged(...parts: Parameters<typeof eventsOutput>): string {
+function verdictText(...parts: Parameters<typeof eventsOutput>): string {
   const state = parseState(eventsOutput(...parts));
   const { status, own, other, remainingKiB } = assessMirror(state);
   return `${status}, ${own}/${other}, ${remainingKiB} KiB, ${isInSync(state!) ? "together" : "apart"}`;
@@ -25,31 +25,37 @@ function judged(...parts: Parameters<typeof eventsOutput>): string {
 
 Deno.test("drbd: a state is described in the terms and colours of the EXPRESSCLUSTER guide", () => {
   const alone = { peerRole: "Unknown", peerDisk: "DUnknown" };
-  assert.equal(judged({}), "normal, green/green, 0 KiB, together");
+  assert.equal(verdictText({}), "normal, green/green, 0 KiB, together");
   assert.equal(
-    judged({ replication: "SyncSource" }, { peerDisk: "Inconsistent", differing: 130_524 }),
+    verdictText({ replication: "SyncSource" }, { peerDisk: "Inconsistent", differing: 130_524 }),
     "recovering, green/yellow, 130524 KiB, apart",
   );
   assert.equal(
-    judged({ role: "Secondary", disk: "Inconsistent", replication: "PausedSyncT" }, { differing: 99, paused: "user" }),
+    verdictText({ role: "Secondary", disk: "Inconsistent", replication: "PausedSyncT" }, {
+      differing: 99,
+      paused: "user",
+    }),
     "suspended, yellow/green, 99 KiB, apart",
   );
-  assert.equal(judged({ connection: "Connecting", replication: "Off" }, alone), "abnormal, green/gray, 0 KiB, apart");
   assert.equal(
-    judged({ connection: "Connecting", replication: "Off", suspended: "fencing" }, alone),
+    verdictText({ connection: "Connecting", replication: "Off" }, alone),
     "abnormal, green/gray, 0 KiB, apart",
   );
   assert.equal(
-    judged({ role: "Secondary", disk: "Outdated", connection: "Connecting", replication: "Off" }, alone),
+    verdictText({ connection: "Connecting", replication: "Off", suspended: "fencing" }, alone),
+    "abnormal, green/gray, 0 KiB, apart",
+  );
+  assert.equal(
+    verdictText({ role: "Secondary", disk: "Outdated", connection: "Connecting", replication: "Off" }, alone),
     "abnormal, red/gray, 0 KiB, apart",
   );
   assert.equal(
-    judged({ role: "Secondary", disk: "Consistent", connection: "Connecting", replication: "Off" }, alone),
+    verdictText({ role: "Secondary", disk: "Consistent", connection: "Connecting", replication: "Off" }, alone),
     "unknown, gray/gray, 0 KiB, apart",
   );
-  assert.equal(judged({ disk: "Diskless" }), "abnormal, red/green, 0 KiB, apart");
+  assert.equal(verdictText({ disk: "Diskless" }), "abnormal, red/green, 0 KiB, apart");
   // A verification has found differences, so the other replica can't be trusted until it is resynchronized.
-  assert.equal(judged({}, { differing: 8 }), "abnormal, green/green, 8 KiB, apart");
+  assert.equal(verdictText({}, { differing: 8 }), "abnormal, green/green, 8 KiB, apart");
 });
 
 Deno.test("drbd: a mirror that is not running has no state, and a standalone one has no peer name", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stuckMs } from "../../../../plugins/mirror-disk/monitor.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
-import { Played } from "./played.ts";
+import { FakeMirrorServer } from "./played.ts";
 
 /**
  * The output of a real DRBD that had lost track of a flush. To reproduce it, call `fsync` on the device in a loop, and
@@ -31,11 +31,11 @@ Deno.test("drbd: a write is stuck if it is pending and no I/O is in progress for
 });
 
 Deno.test("mirror monitor: a write that is stuck for a minute is an error", async () => {
-  const server = new Played();
-  server.becomes({ role: "Primary" });
-  const played = server.context();
-  const read = (path: string) => path === "/proc/drbd" ? Promise.resolve(STUCK) : played.files.read(path);
-  const context = { ...played, files: { ...played.files, read }, options: { mirror: "md" } };
+  const server = new FakeMirrorServer();
+  server.setState({ role: "Primary" });
+  const fake = server.context();
+  const read = (path: string) => path === "/proc/drbd" ? Promise.resolve(STUCK) : fake.files.read(path);
+  const context = { ...fake, files: { ...fake.files, read }, options: { mirror: "md" } };
   for (const agoMs of [61_000, 41_000, 21_000]) stuckMs(context.memory, 0, STUCK, performance.now() - agoMs);
   const { status, symptom, message } = await monitor.check(context);
   assert.deepEqual([status, symptom], ["error", "write-stuck"]);

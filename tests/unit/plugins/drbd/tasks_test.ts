@@ -4,62 +4,62 @@ import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/br
 import { mount } from "../../../../plugins/mirror-disk/linux/disks.ts";
 import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { timerTest } from "../../fake_clock.ts";
-import { DIRECTORY, Played } from "./played.ts";
+import { DIRECTORY, FakeMirrorServer } from "./played.ts";
 
 /** A server with an empty partition. */
-function blank(): Played {
-  const server = new Played({ initialCopy: false });
-  server.becomes({ disk: "Diskless", connection: "StandAlone", peerRole: "Unknown", peerDisk: "DUnknown" });
+function blank(): FakeMirrorServer {
+  const server = new FakeMirrorServer({ initialCopy: false });
+  server.setState({ disk: "Diskless", connection: "StandAlone", peerRole: "Unknown", peerDisk: "DUnknown" });
   return server;
 }
 
 Deno.test("drbd: create finds out that a program is missing before any data is lost", async () => {
   const server = blank();
-  server.does["mkfs.ext4 -V"] = () => {
+  server.handlers["mkfs.ext4 -V"] = () => {
     throw new Error("there is no program mkfs.ext4");
   };
   await assert.rejects(MIRROR_TASKS.create.run(server.context()), /no program mkfs\.ext4/);
-  assert.deepEqual(server.did, ["mkfs.ext4 -V"]);
+  assert.deepEqual(server.commands, ["mkfs.ext4 -V"]);
 });
 
 Deno.test("drbd: create waits until DRBD knows the other replica, and then joins the two", async () => {
   const server = blank();
-  server.does["drbdadm adjust md"] = () => {
-    server.becomes({ disk: "Inconsistent", connection: "Connected" });
-    setTimeout(() => server.becomes({ peerRole: "Secondary", peerDisk: "Inconsistent" }), 50);
+  server.handlers["drbdadm adjust md"] = () => {
+    server.setState({ disk: "Inconsistent", connection: "Connected" });
+    setTimeout(() => server.setState({ peerRole: "Secondary", peerDisk: "Inconsistent" }), 50);
   };
-  server.does["drbdadm primary md"] = () => server.becomes({ role: "Primary" });
-  server.does["drbdadm secondary md"] = () => server.becomes({ role: "Secondary" });
+  server.handlers["drbdadm primary md"] = () => server.setState({ role: "Primary" });
+  server.handlers["drbdadm secondary md"] = () => server.setState({ role: "Secondary" });
   let seen: Promise<CopyLook> | undefined;
-  server.does["mkfs.ext4 -q /dev/drbd0"] = () => void (seen = readReplicaState(server.context()));
+  server.handlers["mkfs.ext4 -q /dev/drbd0"] = () => void (seen = readReplicaState(server.context()));
   assert.match(await MIRROR_TASKS.create.run(server.context()), /the mirror is created/);
   assert.equal((await seen)?.state, "diskless", "the agent must not mount it before it has a file system");
-  server.becomes({ disk: "UpToDate" });
+  server.setState({ disk: "UpToDate" });
   assert.equal((await readReplicaState(server.context())).state, "up-to-date");
 });
 
 Deno.test("drbd: recover reconnects the replicas after a verification, if one of them is in use", async () => {
-  const server = new Played();
-  server.becomes({ differingKiB: 8 });
-  server.does["drbdadm disconnect md"] = () => server.becomes({ connection: "StandAlone" });
-  server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
+  const server = new FakeMirrorServer();
+  server.setState({ differingKiB: 8 });
+  server.handlers["drbdadm disconnect md"] = () => server.setState({ connection: "StandAlone" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ connection: "Connecting" });
   await assert.rejects(MIRROR_TASKS.recover.run(server.context()), {
     symptom: "mirror-down",
     message: /8 KiB.*active/,
   });
-  assert.deepEqual(server.did, []);
-  server.becomes({ peerRole: "Primary" });
+  assert.deepEqual(server.commands, []);
+  server.setState({ peerRole: "Primary" });
   await MIRROR_TASKS.recover.run(server.context());
-  assert.deepEqual(server.did, ["drbdadm disconnect md", "drbdadm adjust md"]);
+  assert.deepEqual(server.commands, ["drbdadm disconnect md", "drbdadm adjust md"]);
 });
 
 Deno.test("drbd: recover retries a failed disk and diverged replicas", async () => {
   const server = blank();
   const marks = [`${DIRECTORY}/disk-failed`, `${DIRECTORY}/two-histories`];
   for (const mark of marks) server.files.set(mark, "");
-  server.does["drbdadm adjust md"] = () => server.becomes({ disk: "Inconsistent", connection: "Connecting" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "Inconsistent", connection: "Connecting" });
   await MIRROR_TASKS.recover.run(server.context());
-  assert.deepEqual([server.did, marks.filter((mark) => server.files.has(mark))], [["drbdadm adjust md"], []]);
+  assert.deepEqual([server.commands, marks.filter((mark) => server.files.has(mark))], [["drbdadm adjust md"], []]);
 });
 
 Deno.test("drbd: a task is done when the state shows it, whatever the command reports", async () => {
@@ -70,14 +70,14 @@ Deno.test("drbd: a task is done when the state shows it, whatever the command re
     ["resume", "resume-sync", { replication: "PausedSyncS" }, { replication: "SyncSource" }, /no longer paused/],
   ] as const;
   await Promise.all(tasks.map(async ([task, command, before, after, expected]) => {
-    const server = new Played();
-    server.becomes(before);
+    const server = new FakeMirrorServer();
+    server.setState(before);
     await assert.rejects(MIRROR_TASKS[task].run(server.context()), {
       symptom: "command-failed",
       message: new RegExp(`drbdadm ${command} md.*exit status 0.*DRBD state: Sec`),
     });
-    assert.equal(server.did.length, 3);
-    server.does[`drbdadm ${command} md`] = () => server.becomes(after);
+    assert.equal(server.commands.length, 3);
+    server.handlers[`drbdadm ${command} md`] = () => server.setState(after);
     assert.match(await MIRROR_TASKS[task].run(server.context()), expected);
   }));
 });
@@ -86,18 +86,18 @@ timerTest("drbd: only the named server discards its writes, and not while it use
   const byTimer = () => new Promise((resolve) => setTimeout(resolve));
   const [CUT, GIVE_UP] = ["drbdadm disconnect --force md", "drbdadm connect --discard-my-data md"];
   for (const [victim, expected] of [["server1", [CUT, GIVE_UP]], ["server2", ["drbdadm adjust md"]]] as const) {
-    const server = new Played();
+    const server = new FakeMirrorServer();
     server.delay = byTimer;
     server.files.set(`${DIRECTORY}/two-histories`, "");
-    server.becomes({ connection: "Connecting" });
-    server.does[CUT] = () => server.becomes({ connection: "StandAlone" });
-    server.does[GIVE_UP] = () => server.becomes({ connection: "Connecting" });
+    server.setState({ connection: "Connecting" });
+    server.handlers[CUT] = () => server.setState({ connection: "StandAlone" });
+    server.handlers[GIVE_UP] = () => server.setState({ connection: "Connecting" });
     await discard(server.context(), victim);
-    assert.deepEqual([server.did, server.files.has(`${DIRECTORY}/two-histories`)], [expected, false]);
+    assert.deepEqual([server.commands, server.files.has(`${DIRECTORY}/two-histories`)], [expected, false]);
   }
-  const server = new Played();
+  const server = new FakeMirrorServer();
   server.delay = byTimer;
-  server.becomes({ role: "Primary" });
+  server.setState({ role: "Primary" });
   await assert.rejects(discard(server.context(), "server1"), {
     symptom: "mirror-down",
     message: /server1 .*still using/,
@@ -110,13 +110,13 @@ timerTest("drbd: only the named server discards its writes, and not while it use
 });
 
 Deno.test("drbd: a discard fails with a remedy if DRBD then rejects the other replica", async () => {
-  const server = new Played();
+  const server = new FakeMirrorServer();
   const { exec: run, ...context } = server.context();
   let polls = 0;
-  server.becomes({ connection: "StandAlone" });
-  server.does["drbdadm adjust md"] = () => void (polls = 1, server.becomes({ connection: "Connecting" }));
+  server.setState({ connection: "StandAlone" });
+  server.handlers["drbdadm adjust md"] = () => void (polls = 1, server.setState({ connection: "Connecting" }));
   const refusing = (command) => {
-    if (polls > 0 && command[1] === "events2" && polls++ > 1) server.becomes({ connection: "StandAlone" });
+    if (polls > 0 && command[1] === "events2" && polls++ > 1) server.setState({ connection: "StandAlone" });
     return run(command);
   };
   await assert.rejects(discard({ ...context, exec: refusing }, "server2"), {
@@ -132,16 +132,16 @@ Deno.test("drbd: version 9 is told to copy the blocks that differ from the repli
       "invalidate",
     ]]
   ) {
-    const server = new Played();
+    const server = new FakeMirrorServer();
     server.version = "9.2.4";
-    server.becomes({ role, peerRole, differingKiB: 8 });
+    server.setState({ role, peerRole, differingKiB: 8 });
     await MIRROR_TASKS.recover.run(server.context());
-    assert.equal(server.did[0], `drbdadm ${command} --reset-bitmap=no md`);
+    assert.equal(server.commands[0], `drbdadm ${command} --reset-bitmap=no md`);
   }
 });
 
 Deno.test("drbd: a replica of version 9 keeps its node id when the servers are reordered, even without its resource file", async () => {
-  const server = new Played();
+  const server = new FakeMirrorServer();
   server.version = "9.2.4";
   server.disk.superblock = `${"00".repeat(60)}8374026d${"00".repeat(28)}00000001`;
   const numbers = async () => [...(await writeFiles(server.context())).matchAll(/node-id (\d)/g)].map(([, id]) => id);
@@ -151,7 +151,7 @@ Deno.test("drbd: a replica of version 9 keeps its node id when the servers are r
 });
 
 Deno.test("drbd: no remedy of a failed mount makes a file system", async () => {
-  const server = new Played();
+  const server = new FakeMirrorServer();
   await assert.rejects(
     mount(server.context()),
     ({ message, remedy }) => /can't be mounted/.test(message) && !/mkfs/.test(remedy),

@@ -5,10 +5,10 @@ import { isNew } from "../../../../plugins/mirror-disk/create.ts";
 import { guardOverwrite } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
 import { isInSync, isResyncing, parseState } from "../../../../plugins/mirror-disk/state.ts";
-import { Played } from "./played.ts";
+import { FakeMirrorServer } from "./played.ts";
 
 const TWO = { dataPartition: ["/dev/vdb", "/dev/vdc"], mountPoint: ["/data", "/data/log"] };
-const WELL = ["UpToDate", "Established", "UpToDate", 0];
+const HEALTHY = ["UpToDate", "Established", "UpToDate", 0];
 
 function stateOf(...volumes) {
   const lines = volumes.flatMap(([disk, replication, peer, differing], at) => [
@@ -20,7 +20,7 @@ function stateOf(...volumes) {
 }
 
 Deno.test("volumes: a replica is as good as its worst volume, in any position", () => {
-  assert.ok(isInSync(stateOf(WELL, WELL)));
+  assert.ok(isInSync(stateOf(HEALTHY, HEALTHY)));
   const bad = [
     [["Diskless", "Established", "UpToDate", 0], "Diskless"],
     [["Inconsistent", "SyncTarget", "UpToDate", 8], "Inconsistent"],
@@ -30,7 +30,7 @@ Deno.test("volumes: a replica is as good as its worst volume, in any position", 
     [["Outdated", "WFBitMapT", "UpToDate", 0], "Inconsistent"],
   ];
   for (const [volume, disk] of bad) {
-    for (const state of [stateOf(WELL, volume), stateOf(volume, WELL)]) {
+    for (const state of [stateOf(HEALTHY, volume), stateOf(volume, HEALTHY)]) {
       assert.deepEqual([state.disk, isInSync(state), state.sizeKiB], [disk, false, 200]);
       assert.equal(isResyncing(state), /Sync|WF/.test(volume[1]));
     }
@@ -39,13 +39,13 @@ Deno.test("volumes: a replica is as good as its worst volume, in any position", 
 
 Deno.test("volumes: a replica with one complete volume is not new, and one of which DRBD has only some volumes is unknown", async () => {
   const blank = ["Inconsistent", "Established", "Inconsistent", 0];
-  assert.deepEqual([isNew(stateOf(blank, blank)), isNew(stateOf(blank, WELL))], [true, false]);
-  assert.equal((await readReplicaState(new Played(TWO).context())).state, "unknown");
+  assert.deepEqual([isNew(stateOf(blank, blank)), isNew(stateOf(blank, HEALTHY))], [true, false]);
+  assert.equal((await readReplicaState(new FakeMirrorServer(TWO).context())).state, "unknown");
 });
 
 /** A server whose programs give `answer` for its last partition. */
 function withLast(written, program, answer) {
-  const { exec: run, ...context } = new Played(written).context();
+  const { exec: run, ...context } = new FakeMirrorServer(written).context();
   const isAsked = (command) => command[0] === program && command.at(-1) === written.dataPartition.at(-1);
   const others = (command) => command.includes("SERIAL,PARTUUID") ? { stdout: command.at(-1).repeat(9) } : {};
   return {
@@ -69,7 +69,7 @@ Deno.test("volumes: the guard checks all of them, and each is part of the replic
 });
 
 Deno.test("volumes: lists that don't fit each other are named", () => {
-  const problems = (more) => optionProblems(new Played({ ...TWO, ...more }).context().options).join("; ");
+  const problems = (more) => optionProblems(new FakeMirrorServer({ ...TWO, ...more }).context().options).join("; ");
   assert.equal(problems({}), "");
   assert.match(problems({ mountPoint: "/data" }), /^mountPoint .*dataPartition.* 2/);
   assert.match(problems({ clusterPartition: "/dev/vdd" }), /^clusterPartition needs one value/);

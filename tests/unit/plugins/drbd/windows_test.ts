@@ -11,7 +11,7 @@ import { promote } from "../../../../plugins/mirror-disk/promote.ts";
 import type { MirrorContext } from "../../../../plugins/mirror-disk/system.ts";
 import { handlerIn } from "../../../../plugins/mirror-disk/windows/batch.ts";
 import { WINDOWS } from "../../../../plugins/mirror-disk/windows/mod.ts";
-import { Played } from "./played.ts";
+import { FakeMirrorServer } from "./played.ts";
 import { wordingOf } from "../../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -22,11 +22,11 @@ const DIRECTORY = "C:\\ProgramData\\baton\\mirrors\\md";
 
 /** Returns a fake Windows server. Its disk appears at the second poll, with a drive letter that Windows has chosen. */
 function windows(more = {}, helper = "running", fsType = "") {
-  const server = new Played({ ...WRITTEN, ...more });
-  server.does["drbdadm --version"] = () => ({ stdout: "DRBDADM_VERSION=9.27.0\nWINDRBD_VERSION=windrbd-1.1.10\n" });
-  server.does["drbdadm primary md"] = () => server.becomes({ role: "Primary" });
+  const server = new FakeMirrorServer({ ...WRITTEN, ...more });
+  server.handlers["drbdadm --version"] = () => ({ stdout: "DRBDADM_VERSION=9.27.0\nWINDRBD_VERSION=windrbd-1.1.10\n" });
+  server.handlers["drbdadm primary md"] = () => server.setState({ role: "Primary" });
   let [polls, paths] = [0, ["E:\\"]];
-  const did = (text: string, now = paths) => Promise.resolve(void (server.did.push(text), paths = now));
+  const did = (text: string, now = paths) => Promise.resolve(void (server.commands.push(text), paths = now));
   const volumes: Partial<Volumes> = {
     find(name) {
       if (name === GUID) {
@@ -41,16 +41,16 @@ function windows(more = {}, helper = "running", fsType = "") {
     format: (disk, type) => did(`format ${disk} ${type}`),
   };
   const os = { name: "windows", volumes, hostname: () => "WIN-1", serviceState: () => Promise.resolve(helper) };
-  const played = server.context();
+  const fake = server.context();
   return {
     server,
-    context: { ...played, os, mirror: { ...played.mirror, folder: DIRECTORY } } as unknown as MirrorContext,
+    context: { ...fake, os, mirror: { ...fake.mirror, folder: DIRECTORY } } as unknown as MirrorContext,
   };
 }
 
 Deno.test("windrbd: its resource file is in the installation directory, and calls a batch file", async () => {
   const { server, context } = windows();
-  server.does["reg.exe query HKLM\\System\\CurrentControlSet\\Services\\WinDRBD /v WinDRBDRoot"] = () => ({
+  server.handlers["reg.exe query HKLM\\System\\CurrentControlSet\\Services\\WinDRBD /v WinDRBDRoot"] = () => ({
     stdout: "    WinDRBDRoot    REG_SZ    /cygdrive/e/win drbd\n",
   });
   const text = await writeFiles(context);
@@ -59,19 +59,19 @@ Deno.test("windrbd: its resource file is in the installation directory, and call
   assert.match(text, new RegExp(`on WIN-1 {\\s+node-id 0;\\s+device minor 3;\\s+disk "${GUID}";`));
   assert.match(server.files.get(`${DIRECTORY}/handler.cmd`)!, /"__windrbd" "C:.*md" %1 %2\r\n.*==204 exit 4\r\n/);
   assert.match(server.files.get(`${DIRECTORY}/remove.cmd`)!, /"remove" "e:.*\.res"/);
-  assert.match(server.did.splice(0).at(-1)!, /adopt-marks$/);
+  assert.match(server.commands.splice(0).at(-1)!, /adopt-marks$/);
   await writeFiles(context);
-  assert.deepEqual(server.did, []);
+  assert.deepEqual(server.commands, []);
   assert.equal((await readReplicaState(context)).volume, "vol0a below");
   assert.throws(() => handlerIn("C:\\a & b"), /state directory .*`state`/);
-  await assert.rejects(WINDOWS.install(new Played().context()), /WinDRBD is not installed/);
+  await assert.rejects(WINDOWS.install(new FakeMirrorServer().context()), /WinDRBD is not installed/);
 });
 
 Deno.test("windrbd: the volume gets its own drive letter once its disk has appeared", async () => {
   const { server, context } = windows({ fsck: true });
   for (const epoch of [1, 2]) await promote(activateContext(context, "start", epoch));
   await WINDOWS.format(context);
-  assert.deepEqual(server.did, [
+  assert.deepEqual(server.commands, [
     "drbdadm primary md",
     "repair data",
     "mount data D:",
@@ -113,7 +113,7 @@ Deno.test("windrbd: its file asks for no algorithm that the driver lacks", async
 
 Deno.test("windrbd: create refuses a partition with a file system, and can't keep it", async () => {
   const { server, context } = windows({}, "running", "NTFS");
-  server.does["drbdadm dump-md md/0"] = () => ({ status: 255, stderr: "No valid meta data found" });
+  server.handlers["drbdadm dump-md md/0"] = () => ({ status: 255, stderr: "No valid meta data found" });
   for (const consent of [{}, { overwrite: true }]) {
     await assert.rejects(guardOverwrite(context, consent), {
       message: /ntfs\) contains a file system/,
@@ -128,7 +128,7 @@ Deno.test("windrbd: as in the EXPRESSCLUSTER guide, the data partition gives its
   const { volumes } = context.os;
   const [find, mountsOf] = [volumes.find, volumes.mountsOf];
   let hasLetter = true;
-  server.does["mountvol.exe D: /D"] = () => (hasLetter = false, {});
+  server.handlers["mountvol.exe D: /D"] = () => (hasLetter = false, {});
   volumes.find = (name, signal) =>
     name === GUID || (name === "D:" && hasLetter)
       ? Promise.resolve({ name: `\\\\?\\Volume{${GUID}}\\`, number: "1:1" })
@@ -140,6 +140,6 @@ Deno.test("windrbd: as in the EXPRESSCLUSTER guide, the data partition gives its
   const before = await writeFiles(context);
   assert.match(before, new RegExp(`on WIN-1 \\{[^}]*disk "${GUID}"`));
   await promote(activateContext(context, "start", 1));
-  assert.deepEqual(server.did.filter((line) => line.startsWith("mount")), ["mountvol.exe D: /D", "mount data D:"]);
+  assert.deepEqual(server.commands.filter((line) => line.startsWith("mount")), ["mountvol.exe D: /D", "mount data D:"]);
   assert.equal(await writeFiles(context), before);
 });
