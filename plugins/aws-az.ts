@@ -8,7 +8,7 @@ import type { MonitorPlugin } from "../core/plugin/contract.ts";
 import { FAULT_CODES } from "../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../core/plugin/verdict.ts";
 import { findingOfVerdict } from "../core/plugin/finding.ts";
-import { everywhere } from "../core/plugin/permission.ts";
+import { onAllResources } from "../core/plugin/permission.ts";
 import { runCheck } from "./lib/aws_findings.ts";
 
 /** Options of `aws-az`. */
@@ -36,7 +36,7 @@ const awsAz: MonitorPlugin<AwsAzOptions> = {
       return [findingOfVerdict(name, zoneVerdict(await (await context.ec2()).availabilityZone(zone, { signal })))];
     }),
 
-  permissions: () => [everywhere("ec2:DescribeAvailabilityZones", "reading the state of the availability zone")],
+  permissions: () => [onAllResources("ec2:DescribeAvailabilityZones", "reading the state of the availability zone")],
 
   async check({ options, signal, imds, ...context }) {
     try {

@@ -13,7 +13,7 @@ import type { JournalEvent, Unprepared } from "../cluster/reasons/happening.ts";
 import { soon } from "../base/callbacks.ts";
 import { plainValue } from "../base/plain_text.ts";
 import { messageOf } from "../sentences/reason.ts";
-import { rename, whenFree } from "../base/held_files.ts";
+import { rename, retryWhileInUse } from "../base/held_files.ts";
 
 /**
  * A journal entry: an event or decision, with its details.
@@ -176,7 +176,7 @@ export class Journal {
     const bytes = new TextEncoder().encode(lines.join("\n") + "\n");
     if (this.#bytes < 0) this.#bytes = await sizeOf(path);
     if (this.#bytes > 0 && this.#bytes + bytes.length > this.maxBytes) await this.#rotate();
-    await whenFree(() => Deno.writeFile(path, bytes, { append: true, create: true, mode: 0o600 }));
+    await retryWhileInUse(() => Deno.writeFile(path, bytes, { append: true, create: true, mode: 0o600 }));
     this.#bytes += bytes.length;
   }
 

@@ -11,7 +11,7 @@ import type { Engine } from "../cluster/engine.ts";
 import { monitorsMatching } from "../cluster/protocol/standing.ts";
 import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import type { Field, PassedRequest, Values } from "../operations/operation.ts";
+import type { Field, ForwardableRequest, Values } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { type AnyRpc, type Ask, type Handler, handler } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
@@ -61,7 +61,7 @@ const asked = z.discriminatedUnion(
       return z.object({ op: z.literal(op), ...LEGACY_FORMS[op] ?? own, by: operatorText });
     },
   ) as never,
-) as z.ZodMiniType<PassedRequest>;
+) as z.ZodMiniType<ForwardableRequest>;
 
 /** Forwards an operator's request. The response is the reason for a refusal, or null. */
 export const operateRpc = {
@@ -109,7 +109,7 @@ export class Operations {
   constructor(
     private readonly server: string,
     private readonly engine: Pick<Engine, "view" | "fork">,
-    private readonly handleLocally: (request: PassedRequest) => Why | undefined,
+    private readonly handleLocally: (request: ForwardableRequest) => Why | undefined,
     private readonly ask: Ask,
     status: () => AgentStatus,
     private readonly clock: Pick<Clock, "nowMs">,
@@ -128,7 +128,7 @@ export class Operations {
    * Executes a request on the server `on`, by default on the one that must handle it. Rejects if that server does not
    * respond.
    */
-  async execute(request: PassedRequest, on?: string): Promise<OperationResult> {
+  async execute(request: ForwardableRequest, on?: string): Promise<OperationResult> {
     const { servers } = this.engine.view();
     const { server: me } = this;
     if (on !== undefined && !servers.some(({ name }) => name === on)) {
@@ -160,7 +160,7 @@ export class Operations {
   }
 
   /** Performs a dry run: returns what a request would do, and changes nothing. */
-  async dryRun(asked: PassedRequest): Promise<DryRunResult> {
+  async dryRun(asked: ForwardableRequest): Promise<DryRunResult> {
     const request = await this.#rechecked(asked);
     const { refused } = this.engine.fork().step({ type: "operator", request }, this.clock.nowMs());
     if (!("group" in request)) return refused === undefined ? {} : { refused };
@@ -176,7 +176,7 @@ export class Operations {
    * Lets the target of a move repeat a preflight that has failed, because the operator may just have fixed the cause.
    * If it passes now, the move is forced: the heartbeat with that result may still be on its way.
    */
-  async #rechecked(request: PassedRequest): Promise<PassedRequest> {
+  async #rechecked(request: ForwardableRequest): Promise<ForwardableRequest> {
     if (request.op !== "move" || request.force) return request;
     const { group, to } = request;
     if (this.#obstacle(to, group)?.kind !== "preflight") return request;
@@ -201,9 +201,9 @@ export class Operations {
   }
 
   /** Waits a moment until this server knows of a request too, so that its status does not contradict the response. */
-  async #awaitPropagation(request: PassedRequest): Promise<void> {
+  async #awaitPropagation(request: ForwardableRequest): Promise<void> {
     const signal = AbortSignal.timeout(RPC_TIMEOUT_MS);
-    const isHeard = () => OPERATIONS[request.op]?.isHeard?.(request as Values, this.engine.view()) ?? true;
+    const isHeard = () => OPERATIONS[request.op]?.isReceived?.(request as Values, this.engine.view()) ?? true;
     while (!signal.aborted && !isHeard()) await elapsed(POLL_INTERVAL_MS, signal);
   }
 
@@ -211,13 +211,13 @@ export class Operations {
    * Splits a request to suspend or resume into one for each monitor, because earlier releases accept no resource or
    * group there.
    */
-  #split(request: PassedRequest): PassedRequest[] {
+  #split(request: ForwardableRequest): ForwardableRequest[] {
     if (request.op !== "suspend" && request.op !== "resume") return [request];
     const meant = monitorsMatching(this.engine.view().monitors, request.monitor);
     return meant.length > 0 ? meant.map(({ name }) => ({ ...request, monitor: name })) : [request];
   }
 
-  async #forward(on: string, request: PassedRequest): Promise<OperationResult> {
+  async #forward(on: string, request: ForwardableRequest): Promise<OperationResult> {
     try {
       const refused = await this.ask(on, operateRpc, request, AbortSignal.timeout(RPC_TIMEOUT_MS));
       return refused === null ? { on } : { on, refused };

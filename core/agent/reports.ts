@@ -8,7 +8,7 @@ import type { HeartbeatConfig } from "../cluster/protocol/message.ts";
 import type { FailedChange, ReloadWait } from "../cluster/reasons/file.ts";
 import type { Finding } from "../plugin/finding.ts";
 import type { OutageEvidence } from "../sentences/outage.ts";
-import type { Worded } from "../sentences/view.ts";
+import type { WithText } from "../sentences/view.ts";
 
 /**
  * The latest preflight results, and which servers could run each group.
@@ -77,7 +77,7 @@ export interface FileView extends HeartbeatConfig {
   /** Present if the configuration is the automatic undo of a change with which a group did not start. */
   undoes?: FailedChange;
   /** The condition that the agent waits for before it runs the new configuration; null if there is none. */
-  waits: Worded<ReloadWait> | null;
+  waits: WithText<ReloadWait> | null;
   /** The configuration state that each other server last reported. */
   others: PeerFile[];
 }

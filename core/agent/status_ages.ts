@@ -6,9 +6,9 @@
  * @module
  */
 import { later } from "../base/callbacks.ts";
-import { type Place, placeOf } from "../problems/place.ts";
+import { type GroupLocation, groupLocationOf } from "../problems/place.ts";
 import { keyOf, problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
-import type { Seen } from "../problems/seen.ts";
+import type { ObservedState } from "../problems/seen.ts";
 
 /** A time that has passed since a change, in milliseconds. */
 export interface Age {
@@ -50,10 +50,10 @@ interface Since {
 }
 
 /** Polls a running agent, and slows down while nothing changes. */
-export class StatusAges<View extends Seen> {
+export class StatusAges<View extends ObservedState> {
   #verdict: (Since & { is: Verdict }) | null = null;
   #problems = new Map<string, number>();
-  readonly #groups = new Map<string, Since & { place: Place }>();
+  readonly #groups = new Map<string, Since & { place: GroupLocation }>();
   /** The estimated duration of a poll. It grows slowly, because a single poll may have waited for a CPU. */
   #costMs = 1;
   #changedMs = performance.now();
@@ -110,15 +110,15 @@ export class StatusAges<View extends Seen> {
     };
   }
 
-  #update(view: Seen, nowMs: number): void {
+  #update(view: ObservedState, nowMs: number): void {
     const problems = problemsOf(view);
     const is = verdictOf(problems);
     if (this.#verdict?.is !== is) this.#verdict = { is, ms: nowMs, seen: this.#verdict !== null };
     this.#problems = new Map(problems.map(keyOf).map((key) => [key, this.#problems.get(key) ?? nowMs]));
-    for (const group of view.view.groups) this.#updateGroup(group.name, placeOf(group), nowMs);
+    for (const group of view.view.groups) this.#updateGroup(group.name, groupLocationOf(group), nowMs);
   }
 
-  #updateGroup(group: string, place: Place, nowMs: number): void {
+  #updateGroup(group: string, place: GroupLocation, nowMs: number): void {
     const before = this.#groups.get(group);
     if (before?.place.state === place.state && before.place.servers.join() === place.servers.join()) return;
     this.#groups.set(group, { place, ms: nowMs, seen: before !== undefined });

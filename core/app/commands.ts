@@ -11,7 +11,7 @@ import type { ListedCommand, Task, TaskName } from "../cli/command.ts";
 import { runFlag } from "./flags.ts";
 
 /** The commands that belong to no feature. */
-const OWN: Readonly<Record<TaskName, Task>> = {
+const CORE_TASKS: Readonly<Record<TaskName, Task>> = {
   "see": {
     title: "Inspect the cluster",
     commands: [
@@ -100,14 +100,16 @@ const OWN: Readonly<Record<TaskName, Task>> = {
 };
 
 /** All commands, including those of features, in the order of `baton help`. */
-export const TASKS: readonly Task[] = Object.entries(OWN).map(([name, { title, commands }]) => {
-  const brought = FEATURES.flatMap(({ commands = [] }) => commands).filter(({ task }) => task === name);
-  const placed = (one: ListedCommand): ListedCommand[] => [
-    ...brought.filter(({ before }) => before === one.name).flatMap(placed),
+export const TASKS: readonly Task[] = Object.entries(CORE_TASKS).map(([name, { title, commands }]) => {
+  const featureCommands = FEATURES.flatMap(({ commands = [] }) => commands).filter(({ task }) => task === name);
+  const withPredecessors = (one: ListedCommand): ListedCommand[] => [
+    ...featureCommands.filter(({ before }) => before === one.name).flatMap(withPredecessors),
     one,
   ];
-  const last = brought.filter(({ before }) => ![...commands, ...brought].some(({ name }) => name === before));
-  return { title, commands: [...commands, ...last].flatMap(placed) };
+  const last = featureCommands.filter(({ before }) =>
+    ![...commands, ...featureCommands].some(({ name }) => name === before)
+  );
+  return { title, commands: [...commands, ...last].flatMap(withPredecessors) };
 });
 
 /** All commands as a flat list. */

@@ -21,7 +21,7 @@ export async function main(argv: string[]): Promise<number> {
       (first === undefined ? printToStderr : print)(overview(TASKS));
       return first === undefined ? 2 : 0;
     }
-    if (first === COMPLETE) return await (await import("../cli/completion/answer.ts")).answer(COMMANDS, rest);
+    if (first === COMPLETE) return await (await import("../cli/completion/answer.ts")).printCompletions(COMMANDS, rest);
     const command = await find(first === "--version" ? "version" : first).load();
     if (rest.includes("--help") || rest.includes("-h")) {
       print(command.help);
@@ -38,8 +38,8 @@ export async function main(argv: string[]): Promise<number> {
 function find(name: string): ListedCommand {
   const command = COMMANDS.find((candidate) => candidate.name === name);
   if (command) return command;
-  const meant = nearest(name, COMMANDS.map((candidate) => candidate.name));
-  throw new UsageError(`unknown command ${name}${meant ? `; did you mean ${meant}?` : ""} (see baton help)`);
+  const suggestion = nearest(name, COMMANDS.map((candidate) => candidate.name));
+  throw new UsageError(`unknown command ${name}${suggestion ? `; did you mean ${suggestion}?` : ""} (see baton help)`);
 }
 
 async function reportError(error: unknown, json: boolean): Promise<number> {

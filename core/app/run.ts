@@ -44,13 +44,13 @@ import { returnFreeMemory } from "../os/linux/free_memory.ts";
 import { keepCodeResident } from "../os/linux/resident.ts";
 
 /** The timeout for listing the network interfaces, which identify this server. */
-const IDENTIFY_MS = 10_000;
+const IDENTIFY_TIMEOUT_MS = 10_000;
 
 /**
  * Free memory is returned to the system after this delay. By then the agent has loaded the history, the preflight and
  * its plugins.
  */
-const LOADED_MS = 20_000;
+const MEMORY_TRIM_DELAY_MS = 20_000;
 
 /** The command. */
 export const run: Command = {
@@ -89,16 +89,16 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
     const options = readOptions("run", argv, run.options);
     // Validate the option before starting anything that would have to be stopped again.
     statusOption(options);
-    const stop = new Stop();
-    const enter = options.boolean("service") ? asWindowsService : inForeground;
-    const manager = stop.manager = await enter((by, count) => stop.ask(by, count));
+    const stop = new StopController();
+    const attachToManager = options.boolean("service") ? asWindowsService : inForeground;
+    const manager = stop.manager = await attachToManager((by, count) => stop.requestStop(by, count));
     // If raising the priority is not permitted, an overloaded machine can cost the agent its leases.
     raisePriority();
     protectFromOomKiller();
     keepCodeResident();
     await startLogging({ verbose: options.boolean("verbose"), json: options.boolean("json") });
-    const unwatch = onUncaught((thrown) => stop.broken(thrown));
-    const trimming = later("the return of free memory", LOADED_MS, () => void returnFreeMemory());
+    const unwatch = onUncaught((thrown) => stop.reportUncaught(thrown));
+    const trimming = later("the return of free memory", MEMORY_TRIM_DELAY_MS, () => void returnFreeMemory());
     let status = 1;
     try {
       let path = options.string("config");
@@ -107,7 +107,7 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
         const file = await configPath(path);
         const run = (attempt: Attempt) => runOnce(file, options, stop, attempt);
         const ended = await (launch?.(file, run, stop.signal, options.string("server")) ?? run({}));
-        if (!ended.again || stop.asked) return status = ended.status;
+        if (!ended.again || stop.requested) return status = ended.status;
         path = ended.path;
       }
     } finally {
@@ -120,8 +120,8 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
 };
 
 /** Forwards stop signals to the running agent, and remembers those that arrive while no agent is running. */
-class Stop {
-  asked = false;
+class StopController {
+  requested = false;
   readonly #aborted = new AbortController();
   /** Aborted by the first stop signal. */
   readonly signal = this.#aborted.signal;
@@ -129,13 +129,13 @@ class Stop {
   manager: ServiceManager | null = null;
 
   /** Reports an uncaught error to the agent. Returns false if there is no running agent to shut down gracefully. */
-  broken(thrown: unknown): boolean {
+  reportUncaught(thrown: unknown): boolean {
     this.agent?.reportUncaught(thrown);
     return this.agent !== null;
   }
 
-  ask(signal: string, count: number): void {
-    this.asked = true;
+  requestStop(signal: string, count: number): void {
+    this.requested = true;
     this.#aborted.abort();
     if (count > 1) this.agent?.abandon(`a second stop signal (${signal}) was received`);
     else this.leave(signal);
@@ -155,7 +155,7 @@ class Stop {
 async function runOnce(
   path: string,
   options: Options,
-  stop: Stop,
+  stop: StopController,
   attempt: Attempt,
 ): Promise<AgentExit & { path: string }> {
   const dropIns = new DropInsOnDemand({ log: pluginLog, trust: trustDropIn });
@@ -172,7 +172,7 @@ async function runAgent(
   path: string,
   dropIns: DropInHosts,
   options: Options,
-  stop: Stop,
+  stop: StopController,
   { source = {}, adjust, parts: more, fetchConfig, started }: Attempt,
 ): Promise<AgentExit & { path: string }> {
   if (source.text === undefined) await trustFile(path);
@@ -183,7 +183,7 @@ async function runAgent(
     for (const line of warningLines(read.path, text, config.warnings)) printMessage(`warning: ${line}`);
   }
   const os = await createOs();
-  const nics = await os.nics(AbortSignal.timeout(IDENTIFY_MS));
+  const nics = await os.nics(AbortSignal.timeout(IDENTIFY_TIMEOUT_MS));
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const servers = withAddressesOf(config.servers, more?.proposedServers ?? []);
   const server = identify(servers, { hostname: os.hostname(), addresses }, options.string("server"));
@@ -224,8 +224,8 @@ async function runAgent(
     throw thrown;
   });
   const { status, ages } = endpoint!;
-  const unkept = await keepOwnProgram(config.stateDir);
-  if (unkept !== undefined) printMessage(`warning: ${unkeptText(unkept)}`);
+  const copyFailure = await keepOwnProgram(config.stateDir);
+  if (copyFailure !== undefined) printMessage(`warning: ${copyFailureMessage(copyFailure)}`);
   if (await stop.manager?.isUnitUnknown?.()) agent.journal.record([warning({ kind: "own-unit-unknown" })]);
   joined.resolve();
   ages.start();
@@ -233,7 +233,7 @@ async function runAgent(
   printLog("info", `The agent on ${server} (cluster ${config.cluster}) runs, status at ${status.url}/api/v1/status`);
   stop.agent = agent;
   stop.manager?.ready();
-  if (stop.asked) stop.leave("a signal");
+  if (stop.requested) stop.leave("a signal");
   const settled = started?.(agent.ended);
   const ended = await agent.ended;
   ages.close();
@@ -245,20 +245,20 @@ async function runAgent(
   return { ...ended, path: config.path };
 }
 
-function unkeptText(why: string): string {
+function copyFailureMessage(why: string): string {
   return `cannot keep a private copy of the Baton executable (${why}): if the executable is replaced while the agent ` +
     "is running, drop-in plugins cannot restart; stop the agent before you replace the executable";
 }
 
 /** Parses the address of `--status`. Returns undefined without that option; the configuration then decides. */
 function statusOption(options: Options): Endpoint | undefined {
-  const asked = options.string("status");
-  if (asked === undefined) return undefined;
-  const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(asked);
+  const address = options.string("status");
+  if (address === undefined) return undefined;
+  const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(address);
   const port = Number(match?.[3]);
-  if (!match || port > 65_535) throw new UsageError(`--status ${asked}: expected HOST:PORT, such as 127.0.0.1:7711`);
+  if (!match || port > 65_535) throw new UsageError(`--status ${address}: expected HOST:PORT, such as 127.0.0.1:7711`);
   const at = { host: match[1] ?? match[2]!, port };
-  if (!isLoopback(at.host)) printMessage(`warning: --${openStatusWarning(asked)}`);
+  if (!isLoopback(at.host)) printMessage(`warning: --${openStatusWarning(address)}`);
   return at;
 }
 
@@ -316,12 +316,12 @@ function pluginLog(name: string): PluginLog {
  * Passes uncaught errors to `handle`. The process continues if that returns true, and exits otherwise. Returns a
  * function that removes the listeners.
  */
-export function onUncaught(take: (thrown: unknown) => boolean): () => void {
+export function onUncaught(handle: (thrown: unknown) => boolean): () => void {
   const onError = (event: ErrorEvent) => {
-    if (take(event.error)) event.preventDefault();
+    if (handle(event.error)) event.preventDefault();
   };
   const onRejection = (event: PromiseRejectionEvent) => {
-    if (take(event.reason)) event.preventDefault();
+    if (handle(event.reason)) event.preventDefault();
   };
   globalThis.addEventListener("error", onError);
   globalThis.addEventListener("unhandledrejection", onRejection);

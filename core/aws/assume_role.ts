@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { withAnswerLimit } from "./answer_limit.ts";
+import { withResponseLimit } from "./answer_limit.ts";
 import { type AwsCall, awsFault } from "./aws_fault.ts";
 import { fetchCredentials } from "./credentials.ts";
-import { answeredWithin } from "./aws_call.ts";
+import { withCallDeadline } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 import { withRetries } from "./retry.ts";
 import { connections } from "./tunnel.ts";
@@ -29,8 +29,8 @@ export interface RoleSource {
 }
 
 /** The time limit for getting one set of credentials. */
-const ASSUME_MS = 10_000;
-const CONNECT_MS = 2_000;
+const ASSUME_TIMEOUT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 2_000;
 
 /** The name that CloudTrail shows beside the role. */
 const SESSION_NAME = "baton";
@@ -47,12 +47,12 @@ export function roleCredentials(
 ): () => Promise<RoleCredentials> {
   return async () => {
     try {
-      return await answeredWithin(
+      return await withCallDeadline(
         closed,
-        ASSUME_MS,
+        ASSUME_TIMEOUT_MS,
         (within) =>
           withRetries(
-            { budgetMs: ASSUME_MS, mutating: false },
+            { budgetMs: ASSUME_TIMEOUT_MS, mutating: false },
             within,
             (signal) => assume(roleArn, source, signal),
           ),
@@ -80,18 +80,18 @@ async function assume(
   abortSignal: AbortSignal,
 ): Promise<RoleCredentials> {
   const sdk = await import("./sdk_sts.ts");
-  const client = withAnswerLimit(
+  const client = withResponseLimit(
     new sdk.STSClient({
       region,
       ...(way?.instead ? { endpoint: way.instead.endpoints.sts, credentials: way.instead.credentials } : {}),
       ...UNCACHED_FILES,
       maxAttempts: 1,
       // STS is called once an hour; by then a pooled connection would have died unnoticed.
-      requestHandler: connections(way, { connectMs: CONNECT_MS, keepAlive: false, maxSockets: 1 }),
+      requestHandler: connections(way, { connectMs: CONNECT_TIMEOUT_MS, keepAlive: false, maxSockets: 1 }),
     }),
   );
   try {
-    await fetchCredentials(client, imds, ASSUME_MS, abortSignal);
+    await fetchCredentials(client, imds, ASSUME_TIMEOUT_MS, abortSignal);
     const command = new sdk.AssumeRoleCommand({ RoleArn: roleArn, RoleSessionName: SESSION_NAME });
     const { Credentials: found } = await client.send(command, { abortSignal });
     if (!found?.AccessKeyId || !found.SecretAccessKey || !found.SessionToken || !found.Expiration) {

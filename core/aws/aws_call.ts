@@ -55,7 +55,7 @@ export class DeadlineExceeded extends Error {
  * two cases it rejects without waiting for `work`, because some parts of the SDK (such as fetching credentials from the
  * metadata service) can't be aborted.
  */
-export function answeredWithin<T>(
+export function withCallDeadline<T>(
   signal: AbortSignal,
   ms: number,
   work: (signal: AbortSignal) => Promise<T>,

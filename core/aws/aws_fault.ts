@@ -10,7 +10,7 @@ import type { Symptom } from "../base/symptom.ts";
 import { type AwsCall, endpointOf } from "./aws_call.ts";
 import { type AwsFailure, classify } from "./failure.ts";
 import { CERTAIN, type FailureKind } from "./failure_kinds.ts";
-import { notFoundRemedy, reachability, remedyOf } from "./remedies.ts";
+import { notFoundRemedy, remedyOf, unreachableRemedy } from "./remedies.ts";
 
 export type { AwsCall, AwsService } from "./aws_call.ts";
 
@@ -28,7 +28,7 @@ export function awsFault(error: unknown, call: AwsCall): Fault {
 }
 
 /** Returns the fault of a call that its caller aborted for `reason`. */
-export function abandonedFault(reason: unknown, call: AwsCall): Fault {
+export function abortedFault(reason: unknown, call: AwsCall): Fault {
   if (reason instanceof Fault) return reason;
   const timedOut = (reason as { name?: string } | undefined)?.name === "TimeoutError";
   const why = reason instanceof Error && reason.message ? reason.message : String(reason);
@@ -37,7 +37,12 @@ export function abandonedFault(reason: unknown, call: AwsCall): Fault {
     timedOut
       ? `${call.action} of ${call.subject} timed out: no response arrived before the operation's deadline`
       : `${call.action} of ${call.subject} was aborted before a response arrived: ${why}`,
-    { symptom: "endpoint-silent", uncertain: true, cause: reason, ...(timedOut ? { remedy: reachability(call) } : {}) },
+    {
+      symptom: "endpoint-silent",
+      uncertain: true,
+      cause: reason,
+      ...(timedOut ? { remedy: unreachableRemedy(call) } : {}),
+    },
   );
 }
 

@@ -5,16 +5,16 @@
  * @module
  */
 import { atMost } from "../base/deadline.ts";
-import type { Limitable } from "./answer_limit.ts";
+import type { MiddlewareClient } from "./answer_limit.ts";
 import { classify } from "./failure.ts";
 
 /** A client setting. Without it, the SDK reads the shared AWS files only once per process. */
 export const UNCACHED_FILES = { ignoreCache: true } as const;
 
 /** The minimum interval between two reloads (a reload may run a program), and also the longest wait for one. */
-const RELOAD_MS = 1_000;
+const RELOAD_INTERVAL_MS = 1_000;
 
-interface Reloadable extends Limitable {
+interface Reloadable extends MiddlewareClient {
   config: { credentials(options?: { forceRefresh: boolean }): Promise<unknown> };
 }
 
@@ -35,11 +35,11 @@ export function withCredentialReload<Client extends Reloadable>(client: Client):
       return await next(request);
     } catch (error) {
       if (classify(error).kind !== "credentials") throw error;
-      if (performance.now() - reloadedMs >= RELOAD_MS) {
+      if (performance.now() - reloadedMs >= RELOAD_INTERVAL_MS) {
         reloadedMs = performance.now();
         reloading = client.config.credentials({ forceRefresh: true });
       }
-      if (!await atMost(RELOAD_MS, reloading) || await current().catch(() => used) === used) throw error;
+      if (!await atMost(RELOAD_INTERVAL_MS, reloading) || await current().catch(() => used) === used) throw error;
       return await next(request);
     }
   };

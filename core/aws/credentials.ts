@@ -6,7 +6,7 @@
  */
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { defined } from "../base/defined.ts";
-import { answeredWithin } from "./aws_call.ts";
+import { withCallDeadline } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 
 /** The part of an SDK client that this module uses. */
@@ -15,12 +15,12 @@ export interface CredentialedClient {
 }
 
 /** The time limit for querying the metadata service about the instance's role, to diagnose missing credentials. */
-const DIAGNOSIS_MS = 1_000;
+const DIAGNOSIS_TIMEOUT_MS = 1_000;
 /** The maximum number of attempts to get the credentials of an attached role. */
 const MAX_TRIES = 3;
 
 /** Quotes the SDK's own message. Also used when the SDK timed out. */
-const NONE =
+const NO_CREDENTIALS_MESSAGE =
   "this server has no AWS credentials (CredentialsProviderError: Could not load credentials from any providers)";
 
 /**
@@ -37,11 +37,11 @@ export async function fetchCredentials(
   for (let tries = 1;; tries++) {
     const leftMs = endsAt - performance.now();
     try {
-      return void await answeredWithin(signal, leftMs, () => client.config.credentials());
+      return void await withCallDeadline(signal, leftMs, () => client.config.credentials());
     } catch (error) {
       if (signal.aborted) throw signal.reason;
       if (error instanceof Fault) throw error;
-      const { fault, role } = await diagnosed(error, imds, signal);
+      const { fault, role } = await diagnose(error, imds, signal);
       // The SDK gives the metadata service one second, but on an overloaded machine the response may take longer.
       if (role === undefined || tries === MAX_TRIES || performance.now() >= endsAt) throw fault;
     }
@@ -54,7 +54,7 @@ interface Diagnosis {
   role?: string;
 }
 
-async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promise<Diagnosis> {
+async function diagnose(error: unknown, imds: Imds, signal: AbortSignal): Promise<Diagnosis> {
   const sdkMessage = error instanceof Error ? error.message : String(error);
   const name = (error as { name?: string } | null)?.name;
   // For a wrong profile, a missing token file or an expired SSO login, the SDK's message names the cause.
@@ -74,14 +74,18 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
   }
   let role: string | null | undefined;
   try {
-    role = await answeredWithin(signal, DIAGNOSIS_MS, async (within) => await imds.role?.({ signal: within }));
-  } catch (silence) {
+    role = await withCallDeadline(
+      signal,
+      DIAGNOSIS_TIMEOUT_MS,
+      async (within) => await imds.role?.({ signal: within }),
+    );
+  } catch (imdsError) {
     if (signal.aborted) throw signal.reason;
-    return { fault: silentFault(silence, error) };
+    return { fault: imdsUnresponsiveFault(imdsError, error) };
   }
   if (role !== null) {
     const attached = role === undefined ? "" : `: the role ${role} is attached, but provides no credentials`;
-    const fault = new Fault(FAULT_CODES.requestFailed, `${NONE}${attached}`, {
+    const fault = new Fault(FAULT_CODES.requestFailed, `${NO_CREDENTIALS_MESSAGE}${attached}`, {
       symptom: "no-credentials",
       uncertain: true,
       cause: error,
@@ -92,7 +96,7 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
   }
   const fault = new Fault(
     FAULT_CODES.requestFailed,
-    `${NONE}: no IAM role is attached to this instance, and neither the environment nor the shared AWS files have keys`,
+    `${NO_CREDENTIALS_MESSAGE}: no IAM role is attached to this instance, and neither the environment nor the shared AWS files have keys`,
     {
       symptom: "no-credentials",
       uncertain: true,
@@ -106,16 +110,16 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
 }
 
 /** Returns the fault for an unresponsive metadata service. It may still have credentials, so a retry makes sense. */
-function silentFault(silence: unknown, error: unknown): Fault {
-  const why = silence instanceof Error ? silence.message : String(silence);
-  const remedy = silence instanceof Fault && silence.remedy !== ""
-    ? silence.remedy
+function imdsUnresponsiveFault(imdsError: unknown, error: unknown): Fault {
+  const why = imdsError instanceof Error ? imdsError.message : String(imdsError);
+  const remedy = imdsError instanceof Fault && imdsError.remedy !== ""
+    ? imdsError.remedy
     : "check that the instance metadata service is enabled and not blocked by a local firewall. If Baton runs " +
       "in a container, set the metadata hop limit to 2 (aws ec2 modify-instance-metadata-options --instance-id " +
       "ID --http-put-response-hop-limit 2)";
   return new Fault(
     FAULT_CODES.requestFailed,
-    `${NONE}. Neither the environment nor the shared AWS files have keys, and the metadata service did not ` +
+    `${NO_CREDENTIALS_MESSAGE}. Neither the environment nor the shared AWS files have keys, and the metadata service did not ` +
       `return credentials for the instance's IAM role: ${why}`,
     {
       symptom: "metadata-silent",

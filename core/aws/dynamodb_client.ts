@@ -6,7 +6,7 @@
 import type { DynamoDBClient, PutItemCommandInput } from "@aws-sdk/client-dynamodb";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
-import { type StoreParts, StoreSdk, type StoreSettings } from "./store_sdk.ts";
+import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
 
 /** A record. */
 export interface StoredItem {
@@ -30,7 +30,7 @@ type Condition = Pick<
 const VERSION = "version";
 const RECORD = "record";
 
-const PARTS: StoreParts<Sdk, DynamoDBClient> = {
+const PARTS: ServiceParts<Sdk, DynamoDBClient> = {
   service: { name: "DynamoDB", iam: "dynamodb" },
   load: () => import("./sdk_dynamodb.ts"),
   // Use the same host name for all accounts: the one that VPC endpoints and firewalls know.
@@ -39,10 +39,10 @@ const PARTS: StoreParts<Sdk, DynamoDBClient> = {
 
 /** The records of one table. */
 export class DynamoItems {
-  readonly #sdk: StoreSdk<Sdk, DynamoDBClient>;
+  readonly #sdk: ServiceSdk<Sdk, DynamoDBClient>;
 
-  constructor(private readonly names: TableNames, settings: StoreSettings) {
-    this.#sdk = new StoreSdk(PARTS, settings);
+  constructor(private readonly names: TableNames, settings: ServiceSettings) {
+    this.#sdk = new ServiceSdk(PARTS, settings);
   }
 
   prepare(signal: AbortSignal): Promise<void> {
@@ -51,7 +51,7 @@ export class DynamoItems {
 
   /** Reads the latest version of a record (a consistent read); null when it does not exist. */
   get(key: string, signal: AbortSignal): Promise<StoredItem | null> {
-    const call = this.#named("GetItem", key);
+    const call = this.#describeCall("GetItem", key);
     return this.#sdk.call(call, signal, async ({ sdk, client }, abortSignal) => {
       const { table, keyAttribute } = this.names;
       const answer = await client.send(
@@ -80,7 +80,7 @@ export class DynamoItems {
    * random one: DynamoDB has no version numbers of its own.
    */
   put(key: string, expected: string | null, text: string, signal: AbortSignal): Promise<string | "conflict"> {
-    const call = this.#named("PutItem", key);
+    const call = this.#describeCall("PutItem", key);
     return this.#sdk.call(call, signal, async ({ sdk, client }, abortSignal) => {
       const { table, keyAttribute } = this.names;
       const version = crypto.randomUUID();
@@ -102,7 +102,7 @@ export class DynamoItems {
     });
   }
 
-  #named(action: string, key: string): AwsCall {
+  #describeCall(action: string, key: string): AwsCall {
     const { table } = this.names;
     return { action, subject: `${key} in the table "${table}"`, configured: `the table ${table}` };
   }

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { abandonedFault, type AwsCall, awsFault } from "./aws_fault.ts";
-import { answeredWithin } from "./aws_call.ts";
+import { abortedFault, type AwsCall, awsFault } from "./aws_fault.ts";
+import { withCallDeadline } from "./aws_call.ts";
 import type { Ec2Sdk, LoadedSdk } from "./ec2_sdk.ts";
 import { type LeaseCheck, requireLease } from "./lease.ts";
 import { type RetryPlan, withRetries } from "./retry.ts";
@@ -47,7 +47,7 @@ export class Ec2Calls {
       return answer;
     } finally {
       // Retract the attempts that got no response: on an isolated server, they have not affected clients.
-      for (const takeBack of unanswered) takeBack();
+      for (const retract of unanswered) retract();
     }
   }
 
@@ -76,17 +76,17 @@ export class Ec2Calls {
   }
 
   async #run<T>(call: AwsCall, signal: AbortSignal, plan: RetryPlan, send: Send<T>): Promise<T> {
-    let located: AwsCall = call;
+    let callWithEndpoint: AwsCall = call;
     try {
       const startedAt = performance.now();
-      const loaded = await answeredWithin(signal, plan.budgetMs, () => this.sdk.load());
-      located = { ...call, endpoint: `the EC2 endpoint of ${loaded.region}` };
+      const loaded = await withCallDeadline(signal, plan.budgetMs, () => this.sdk.load());
+      callWithEndpoint = { ...call, endpoint: `the EC2 endpoint of ${loaded.region}` };
       const leftMs = () => plan.budgetMs - (performance.now() - startedAt);
       await this.sdk.credentials(loaded.client, leftMs(), signal);
       const budgetMs = leftMs();
       return await withRetries({ ...plan, budgetMs }, signal, (within) => send(loaded, within));
     } catch (error) {
-      throw signal.aborted ? abandonedFault(signal.reason, located) : awsFault(error, located);
+      throw signal.aborted ? abortedFault(signal.reason, callWithEndpoint) : awsFault(error, callWithEndpoint);
     }
   }
 }

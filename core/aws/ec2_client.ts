@@ -94,10 +94,10 @@ class BoundEc2 implements Ec2 {
     if (!vpc) throw missingFault("vpc ID", call);
     const blocks = [
       vpc.CidrBlock,
-      ...(vpc.CidrBlockAssociationSet ?? []).filter((one) => isLive(one.CidrBlockState?.State)).map((one) =>
+      ...(vpc.CidrBlockAssociationSet ?? []).filter((one) => isAssociated(one.CidrBlockState?.State)).map((one) =>
         one.CidrBlock
       ),
-      ...(vpc.Ipv6CidrBlockAssociationSet ?? []).filter((one) => isLive(one.Ipv6CidrBlockState?.State))
+      ...(vpc.Ipv6CidrBlockAssociationSet ?? []).filter((one) => isAssociated(one.Ipv6CidrBlockState?.State))
         .map((one) => one.Ipv6CidrBlock),
     ];
     return [...new Set(blocks.filter((block) => block !== undefined))];
@@ -284,11 +284,11 @@ class BoundEc2 implements Ec2 {
     return volumes.attachVolume(this.calls, target, signal);
   }
 
-  detachVolume(target: volumes.Taking, { signal }: CallOptions): Promise<void> {
+  detachVolume(target: volumes.Detachment, { signal }: CallOptions): Promise<void> {
     return volumes.detachVolume(this.calls, target, signal);
   }
 
-  releaseVolume(target: volumes.Holding, { signal }: CallOptions): Promise<void> {
+  releaseVolume(target: volumes.AttachedVolume, { signal }: CallOptions): Promise<void> {
     return volumes.releaseVolume(this.calls, target, signal);
   }
 
@@ -381,7 +381,7 @@ function routeInput(route: { tableId: string; destination: string; eniId: string
   return { RouteTableId: route.tableId, NetworkInterfaceId: route.eniId, ...destinationOf(route.destination) };
 }
 
-function isLive(state: string | undefined): boolean {
+function isAssociated(state: string | undefined): boolean {
   return state === undefined || state === "associated" || state === "associating";
 }
 
@@ -486,15 +486,15 @@ export async function assignAddress(
  */
 export async function unassignAddress(calls: Ec2Calls, target: AddressTarget, signal: AbortSignal): Promise<void> {
   const { eniId, ip } = target;
-  const six = ip.includes(":");
+  const isIpv6 = ip.includes(":");
   const call = {
-    action: six ? "UnassignIpv6Addresses" : "UnassignPrivateIpAddresses",
+    action: isIpv6 ? "UnassignIpv6Addresses" : "UnassignPrivateIpAddresses",
     subject: `${ip} from ${eniId}`,
   };
   try {
     await calls.read(call, signal, async ({ client, commands }, abortSignal) => {
       const NetworkInterfaceId = eniId;
-      if (six) {
+      if (isIpv6) {
         await client.send(
           new commands.UnassignIpv6AddressesCommand({ NetworkInterfaceId, Ipv6Addresses: [ip] }),
           { abortSignal },

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import { withAnswerLimit } from "./answer_limit.ts";
+import { withResponseLimit } from "./answer_limit.ts";
 import type { EC2Client } from "@aws-sdk/client-ec2";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { assumeCall, roleCredentials } from "./assume_role.ts";
-import { abandonedFault, awsFault } from "./aws_fault.ts";
+import { abortedFault, awsFault } from "./aws_fault.ts";
 import { fetchCredentials } from "./credentials.ts";
-import { answeredWithin } from "./aws_call.ts";
+import { withCallDeadline } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 import { createImds } from "./imds_client.ts";
 import { findRegion } from "./region.ts";
@@ -41,9 +41,9 @@ export interface LoadedSdk {
 
 /** The maximum number of concurrent connections: enough for the 50 changes that EC2 accepts at once, plus reads. */
 const MAX_SOCKETS = 64;
-const CONNECT_MS = 2_000;
+const CONNECT_TIMEOUT_MS = 2_000;
 /** The time limit for preloading the SDK and the credentials. */
-const PREPARE_MS = 15_000;
+const PREPARE_TIMEOUT_MS = 15_000;
 
 /** Holds the shared client. */
 export class Ec2Sdk {
@@ -87,7 +87,7 @@ export class Ec2Sdk {
     const { roleArn } = this.settings;
     if (roleArn === undefined) return await fetchCredentials(client, this.imds, ms, signal);
     try {
-      await answeredWithin(signal, ms, () => client.config.credentials());
+      await withCallDeadline(signal, ms, () => client.config.credentials());
     } catch (error) {
       throw signal.aborted ? signal.reason : awsFault(error, assumeCall(roleArn, await client.config.region()));
     }
@@ -99,13 +99,13 @@ export class Ec2Sdk {
    */
   async prepare(signal: AbortSignal): Promise<void> {
     try {
-      await answeredWithin(signal, PREPARE_MS, async () => {
+      await withCallDeadline(signal, PREPARE_TIMEOUT_MS, async () => {
         const { client } = await this.load();
-        await this.credentials(client, PREPARE_MS, signal);
+        await this.credentials(client, PREPARE_TIMEOUT_MS, signal);
       });
     } catch (error) {
       const call = { action: "GetCredentials", subject: "this server" };
-      throw signal.aborted ? abandonedFault(signal.reason, call) : awsFault(error, call);
+      throw signal.aborted ? abortedFault(signal.reason, call) : awsFault(error, call);
     }
   }
 
@@ -130,7 +130,7 @@ export class Ec2Sdk {
 
   #client(commands: LoadedSdk["commands"], region: string | undefined): EC2Client {
     const { roleArn, way } = this.settings;
-    return withAnswerLimit(
+    return withResponseLimit(
       new commands.EC2Client({
         ...(region ? { region } : {}),
         ...(way?.instead ? { endpoint: way.instead.endpoints.ec2, credentials: way.instead.credentials } : {}),
@@ -147,7 +147,7 @@ export class Ec2Sdk {
         // Retries are done in retry.ts, because the SDK's delay between attempts can't be aborted.
         maxAttempts: 1,
         requestHandler: connections(way, {
-          connectMs: CONNECT_MS,
+          connectMs: CONNECT_TIMEOUT_MS,
           keepAlive: true,
           maxSockets: MAX_SOCKETS,
         }),

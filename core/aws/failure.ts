@@ -21,7 +21,7 @@ export interface AwsFailure {
 }
 
 /** Network error codes, each mapped to true if the request can't have been sent. */
-const NETWORK = new Map([
+const NETWORK_ERRORS = new Map([
   ["ECONNREFUSED", true],
   ["ENOTFOUND", true],
   ["EAI_AGAIN", true],
@@ -38,7 +38,7 @@ const NETWORK = new Map([
 ]);
 
 /** Certificate errors: the other end is not trusted, and nothing was sent. */
-const UNTRUSTED = new Set([
+const CERTIFICATE_ERRORS = new Set([
   "CERT_HAS_EXPIRED",
   "CERT_NOT_YET_VALID",
   "CERT_UNTRUSTED",
@@ -82,8 +82,8 @@ export function classify(error: unknown): AwsFailure {
     return { kind: "timeout", code: "timeout", message: error.message, unsent: false };
   }
   const sdk = (typeof error === "object" && error !== null ? error : { message: String(error) }) as SdkError;
-  const answered = sdk.$metadata?.httpStatusCode;
-  const status = typeof answered === "number" ? answered : undefined;
+  const httpStatusCode = sdk.$metadata?.httpStatusCode;
+  const status = typeof httpStatusCode === "number" ? httpStatusCode : undefined;
   const code = nonEmptyString(sdk.Code) ?? networkCode(sdk) ?? nonEmptyString(sdk.name) ?? "Error";
   const requestId = nonEmptyString(sdk.$metadata?.requestId) ?? nonEmptyString(sdk.RequestID);
   const failure = {
@@ -93,9 +93,9 @@ export function classify(error: unknown): AwsFailure {
     ...(requestId ? { requestId } : {}),
   };
 
-  const unsent = NETWORK.get(code);
+  const unsent = NETWORK_ERRORS.get(code);
   if (unsent !== undefined) return { ...failure, kind: "unreachable", unsent };
-  if (UNTRUSTED.has(code)) return { ...failure, kind: "tls", unsent: true };
+  if (CERTIFICATE_ERRORS.has(code)) return { ...failure, kind: "tls", unsent: true };
   if (code === "EPROXY") return { ...failure, kind: "proxy", unsent: true };
   if (code === "TimeoutError" || code === "ETIMEDOUT" || code === "ESOCKETTIMEDOUT") {
     // The SDK's message for a connection that was never established, in which case nothing was sent.
@@ -116,14 +116,14 @@ export function isForbidden(fault: Fault): boolean {
  * Returns true if permissions or credentials are missing. A monitor reports that as unknown; a preflight is meant to
  * detect it.
  */
-export function lacksRights(thrown: unknown): boolean {
+export function lacksPermissions(thrown: unknown): boolean {
   if (!(thrown instanceof Fault)) return false;
   const { kind } = classify(thrown.cause);
   return kind === "denied" || kind === "credentials";
 }
 
 /** Returns true when a retry is useless: the failure is certain, a permission is missing, or AWS is not the cause. */
-export function isHopeless(thrown: unknown): boolean {
+export function isPermanent(thrown: unknown): boolean {
   return !(thrown instanceof Fault) || !thrown.uncertain || isForbidden(thrown);
 }
 
@@ -133,7 +133,9 @@ export function isHopeless(thrown: unknown): boolean {
  */
 function networkCode(error: SdkError, depth = 0): string | undefined {
   const { code } = error;
-  if (typeof code === "string" && (NETWORK.has(code) || UNTRUSTED.has(code) || /^E[A-Z]+$/.test(code))) return code;
+  if (
+    typeof code === "string" && (NETWORK_ERRORS.has(code) || CERTIFICATE_ERRORS.has(code) || /^E[A-Z]+$/.test(code))
+  ) return code;
   // Some runtimes report "socket hang up" without a code: the peer closed the connection before it answered.
   if (error.message === "socket hang up") return "ECONNRESET";
   if (depth >= 3) return undefined;

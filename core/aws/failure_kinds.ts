@@ -52,7 +52,7 @@ export const CERTAIN: ReadonlySet<FailureKind> = new Set<FailureKind>([
 ]);
 
 /** Error codes whose kind does not follow from their HTTP status or their suffix. */
-const NAMED: Readonly<Record<string, FailureKind>> = {
+const KIND_BY_CODE: Readonly<Record<string, FailureKind>> = {
   UnauthorizedOperation: "denied",
   AccessDenied: "denied",
   AccessDeniedException: "denied",
@@ -139,14 +139,21 @@ const NAMED: Readonly<Record<string, FailureKind>> = {
 /**
  * Error names that the SDK uses when AWS gave no code. The response may then come from something else, such as a proxy.
  */
-const NAMELESS = new Set(["Error", "SyntaxError", "TypeError", "Unknown", "UnknownError", "EC2ServiceException"]);
+const GENERIC_ERROR_NAMES = new Set([
+  "Error",
+  "SyntaxError",
+  "TypeError",
+  "Unknown",
+  "UnknownError",
+  "EC2ServiceException",
+]);
 
 /** Returns the kind of an error code. `status` is the HTTP status, or undefined if there was no response. */
 export function kindOf(code: string, status: number | undefined, message: string): FailureKind {
   // EC2's message for an address or interface that belongs to a NAT gateway, a load balancer or another account.
   if (code === "AuthFailure" && /permission to access the specified resource/i.test(message)) return "foreign";
   if (code === "OperationNotPermitted" && /not allowed to manage|managed by|owned by/i.test(message)) return "foreign";
-  const named = Object.hasOwn(NAMED, code) ? NAMED[code] : undefined;
+  const named = Object.hasOwn(KIND_BY_CODE, code) ? KIND_BY_CODE[code] : undefined;
   if (named !== undefined) return named;
   if (status === 429) return "throttled";
   if (status !== undefined && status >= 500) return "server";
@@ -157,7 +164,7 @@ export function kindOf(code: string, status: number | undefined, message: string
   if (/NotAttached$|\.Detached$/.test(code)) return "detached";
   if (status === 407) return "proxy";
   if (status === undefined || status < 400) return "other";
-  if (NAMELESS.has(code)) return status === 403 ? "denied" : "other";
+  if (GENERIC_ERROR_NAMES.has(code)) return status === 403 ? "denied" : "other";
   if (/^(Invalid|Missing|Unknown|Validation|Malformed)/.test(code)) return "invalid";
   if (status === 401) return "credentials";
   return status === 403 ? "denied" : "refused";

@@ -7,7 +7,7 @@
 import { directRequest } from "../base/direct_request.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { delay } from "../base/deadline.ts";
-import { answeredWithin, DeadlineExceeded } from "./aws_call.ts";
+import { DeadlineExceeded, withCallDeadline } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 
 /** The settings of the client. By default, it uses the metadata service of this machine. */
@@ -29,11 +29,11 @@ const ENDPOINT_IPV4 = "http://169.254.169.254";
 const ENDPOINT_IPV6 = "http://[fd00:ec2::254]";
 const DEFAULT_TIMEOUT_MS = 2_000;
 /** The time limit of one request, in milliseconds. The service is on the hypervisor of this machine. */
-const ATTEMPT_MS = 700;
+const ATTEMPT_TIMEOUT_MS = 700;
 const MAX_ATTEMPTS = 3;
 const BACKOFF_MS = 50;
 /** A token is renewed when less than this fraction of its lifetime is left. */
-const RENEW_PART = 0.1;
+const RENEW_FRACTION = 0.1;
 
 /** Creates a client. Nothing is sent before the first call. */
 export function createImds(settings: ImdsSettings = {}): Imds {
@@ -51,7 +51,7 @@ export function createImds(settings: ImdsSettings = {}): Imds {
 class ImdsClient {
   readonly #values = new Map<string, string>();
   /** True if the endpoint has accepted a connection since the call began. */
-  #met = false;
+  #hasConnected = false;
   #token?: { value: string; renewAt: number };
 
   constructor(private readonly settings: ImdsSettings) {}
@@ -59,28 +59,28 @@ class ImdsClient {
   async value(path: string, signal: AbortSignal): Promise<string> {
     const cached = this.#values.get(path);
     if (cached !== undefined) return cached;
-    const value = await this.#fresh(path, signal);
+    const value = await this.#fetchUncached(path, signal);
     this.#values.set(path, value);
     return value;
   }
 
   async optional(path: string, signal: AbortSignal): Promise<string | null> {
     try {
-      return await this.#fresh(`meta-data/${path}`, signal);
+      return await this.#fetchUncached(`meta-data/${path}`, signal);
     } catch (error) {
-      if (error instanceof Fault && error.cause instanceof ImdsStatus && error.cause.status === 404) return null;
+      if (error instanceof Fault && error.cause instanceof ImdsStatusError && error.cause.status === 404) return null;
       throw error;
     }
   }
 
-  async #fresh(path: string, signal: AbortSignal): Promise<string> {
+  async #fetchUncached(path: string, signal: AbortSignal): Promise<string> {
     const timeoutMs = this.settings.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     const endpoint = this.#endpoint();
-    this.#met = false;
+    this.#hasConnected = false;
     try {
-      return await answeredWithin(signal, timeoutMs, (within) => this.#ask(endpoint, path, within));
+      return await withCallDeadline(signal, timeoutMs, (within) => this.#getWithRetries(endpoint, path, within));
     } catch (error) {
-      throw imdsFault(error, endpoint, path, this.#met);
+      throw imdsFault(error, endpoint, path, this.#hasConnected);
     }
   }
 
@@ -97,13 +97,13 @@ class ImdsClient {
     return endpoint.replace(/\/+$/, "");
   }
 
-  async #ask(endpoint: string, path: string, signal: AbortSignal): Promise<string> {
+  async #getWithRetries(endpoint: string, path: string, signal: AbortSignal): Promise<string> {
     for (let attempts = 1;; attempts++) {
       try {
-        return await answeredWithin(signal, ATTEMPT_MS, (within) => this.#get(endpoint, path, within));
+        return await withCallDeadline(signal, ATTEMPT_TIMEOUT_MS, (within) => this.#get(endpoint, path, within));
       } catch (error) {
         signal.throwIfAborted();
-        if (error instanceof ImdsStatus) {
+        if (error instanceof ImdsStatusError) {
           // The service does not know the token any more: it has expired, or the instance was moved.
           if (error.status === 401) this.#token = undefined;
           else if (error.status < 500 && error.status !== 429) throw error;
@@ -117,8 +117,9 @@ class ImdsClient {
   async #get(endpoint: string, path: string, signal: AbortSignal): Promise<string> {
     const token = await this.#currentToken(endpoint, signal);
     const headers = { "X-aws-ec2-metadata-token": token };
-    const met = () => void (this.#met = true);
-    const value = (await askImds(endpoint, `/latest/${path}`, { method: "GET", headers, signal, met })).trim();
+    const onConnect = () => void (this.#hasConnected = true);
+    const value = (await requestImds(endpoint, `/latest/${path}`, { method: "GET", headers, signal, onConnect }))
+      .trim();
     if (value === "") throw new Error(`/latest/${path} is empty`);
     return value;
   }
@@ -128,14 +129,14 @@ class ImdsClient {
     if (this.#token && now() < this.#token.renewAt) return this.#token.value;
     const ttlSeconds = this.settings.tokenTtlSeconds ?? 21_600;
     // Counted from before the request, so that the token's lifetime is never overestimated.
-    const askedAt = now();
-    const value = await askImds(endpoint, "/latest/api/token", {
+    const requestedAt = now();
+    const value = await requestImds(endpoint, "/latest/api/token", {
       method: "PUT",
       headers: { "X-aws-ec2-metadata-token-ttl-seconds": String(ttlSeconds) },
       signal,
-      met: () => void (this.#met = true),
+      onConnect: () => void (this.#hasConnected = true),
     });
-    this.#token = { value, renewAt: askedAt + ttlSeconds * 1_000 * (1 - RENEW_PART) };
+    this.#token = { value, renewAt: requestedAt + ttlSeconds * 1_000 * (1 - RENEW_FRACTION) };
     return value;
   }
 }
@@ -156,10 +157,10 @@ function defaultEndpoint(): string {
   );
 }
 
-function imdsFault(error: unknown, endpoint: string, path: string, met: boolean): Fault {
+function imdsFault(error: unknown, endpoint: string, path: string, hasConnected: boolean): Fault {
   if (error instanceof Fault) return error;
   const timedOut = error instanceof DeadlineExceeded || (error as { name?: string })?.name === "TimeoutError";
-  const answered = error instanceof ImdsStatus;
+  const answered = error instanceof ImdsStatusError;
   return new Fault(
     answered ? FAULT_CODES.requestFailed : FAULT_CODES.timeout,
     `the instance metadata service (${endpoint}) ${timedOut ? "did not respond" : "failed"} for ${path}: ` +
@@ -170,7 +171,7 @@ function imdsFault(error: unknown, endpoint: string, path: string, met: boolean)
       cause: error,
       remedy: answered
         ? "check that this is an EC2 instance whose metadata service is enabled (IMDSv2)"
-        : timedOut && met
+        : timedOut && hasConnected
         ? "the service accepts connections, but its responses do not arrive: a container needs a hop limit of 2 " +
           "(aws ec2 modify-instance-metadata-options --instance-id ID --http-put-response-hop-limit 2)"
         : "check that the instance metadata service is enabled and that no firewall on this server blocks its address",
@@ -182,7 +183,7 @@ function imdsFault(error: unknown, endpoint: string, path: string, met: boolean)
 // server would mistake itself for that machine.
 
 /** A response with a status other than 200. The status decides whether a retry helps. */
-class ImdsStatus extends Error {
+class ImdsStatusError extends Error {
   constructor(readonly status: number, path: string) {
     super(`HTTP ${status} for ${path}`);
   }
@@ -195,15 +196,15 @@ const MAX_VALUE_LENGTH = 1_024;
  * Sends one request and returns the body of the response. Rejects with {@linkcode ImdsStatusError} if the status is not
  * 200.
  */
-export function askImds(
+export function requestImds(
   endpoint: string,
   path: string,
-  { met, ...options }: {
+  { onConnect, ...options }: {
     method: "GET" | "PUT";
     headers: Record<string, string>;
     signal: AbortSignal;
     /** Called when the connection is established. */
-    met?: () => void;
+    onConnect?: () => void;
   },
 ): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -213,7 +214,7 @@ export function askImds(
       if (response.statusCode !== 200) {
         response.resume();
         request.destroy();
-        return reject(new ImdsStatus(response.statusCode ?? 0, path));
+        return reject(new ImdsStatusError(response.statusCode ?? 0, path));
       }
       let text = "";
       response.setEncoding("utf8");
@@ -226,7 +227,7 @@ export function askImds(
       response.on("end", () => resolve(text));
     });
     request.on("error", reject);
-    if (met !== undefined) request.on("socket", (socket) => socket.once("connect", met));
+    if (onConnect !== undefined) request.on("socket", (socket) => socket.once("connect", onConnect));
     request.end();
   });
 }

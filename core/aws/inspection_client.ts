@@ -46,7 +46,7 @@ export function createInspection(sdk: Ec2Sdk): Ec2Inspection {
  * The error codes that prove that a dry run was permitted. EC2 reports that an address or a volume is in use, or that a
  * volume is not attached, only to callers who may change that.
  */
-const ALLOWED: ReadonlySet<string> = new Set([
+const PERMITTED_CODES: ReadonlySet<string> = new Set([
   "DryRunOperation",
   "Resource.AlreadyAssociated",
   "VolumeInUse",
@@ -64,7 +64,7 @@ class Inspection implements Ec2Inspection {
 
   endpoint({ signal }: CallOptions): Promise<{ host: string; port: number; region: string }> {
     return this.#read("GetEndpoint", "this server", signal, async (loaded) => {
-      const { protocol, hostname, port } = await destinationOfCalls(loaded);
+      const { protocol, hostname, port } = await resolveEndpoint(loaded);
       return { host: hostname, port: port ?? (protocol === "http:" ? 80 : 443), region: loaded.region };
     });
   }
@@ -145,10 +145,10 @@ class Inspection implements Ec2Inspection {
     const role = "roleArn" in trial ? trial.roleArn : undefined;
     const calls = role === undefined ? this.#calls : new Ec2Calls(this.sdk.assuming(role), () => 0);
     try {
-      await calls.read(call, signal, (loaded, abortSignal) => sendDry(loaded, trial, abortSignal));
+      await calls.read(call, signal, (loaded, abortSignal) => sendDryRun(loaded, trial, abortSignal));
     } catch (error) {
       const code = error instanceof Fault ? classify(error.cause).code : "";
-      if (ALLOWED.has(code)) return;
+      if (PERMITTED_CODES.has(code)) return;
       throw error;
     }
     throw new Fault(
@@ -178,27 +178,27 @@ interface Destination {
  * Returns the EC2 endpoint. It depends on the environment, the shared AWS files and the region, so this builds a real
  * request, and aborts it before it is signed and sent.
  */
-async function destinationOfCalls({ client, commands }: LoadedSdk): Promise<Destination> {
+async function resolveEndpoint({ client, commands }: LoadedSdk): Promise<Destination> {
   const command = new commands.DescribeAvailabilityZonesCommand({});
   let found: Destination | undefined;
-  const seen = new Error("the destination is known");
+  const sentinel = new Error("the destination is known");
   command.middlewareStack.add(
     () => (args) => {
       found = args.request as Destination;
-      throw seen;
+      throw sentinel;
     },
     { step: "build", priority: "low", name: "batonDestination" },
   );
   try {
     await client.send(command);
   } catch (error) {
-    if (error !== seen || found === undefined) throw error;
+    if (error !== sentinel || found === undefined) throw error;
     return found;
   }
   throw new Error("internal error: the request for the endpoint lookup was sent instead of aborted");
 }
 
-function sendDry({ client, commands }: LoadedSdk, trial: TrialCall, abortSignal: AbortSignal): Promise<unknown> {
+function sendDryRun({ client, commands }: LoadedSdk, trial: TrialCall, abortSignal: AbortSignal): Promise<unknown> {
   const DryRun = true;
   switch (trial.action) {
     case "ReplaceRoute":
@@ -274,14 +274,14 @@ function kindOf(source: readonly string[], temporary: boolean): Credentials["kin
 /** Converts a network interface. */
 export function inspectedInterface(eni: SdkEni): InspectedInterface {
   const addresses = [...(eni.PrivateIpAddresses ?? [])].sort((a, b) => Number(b.Primary ?? 0) - Number(a.Primary ?? 0));
-  const six = (eni.Ipv6Addresses ?? []).flatMap(({ Ipv6Address }) => Ipv6Address ?? []);
+  const ipv6Addresses = (eni.Ipv6Addresses ?? []).flatMap(({ Ipv6Address }) => Ipv6Address ?? []);
   const instanceId = eni.Attachment?.Status === "detached" ? undefined : eni.Attachment?.InstanceId;
   return {
     id: eni.NetworkInterfaceId ?? "",
     vpcId: eni.VpcId ?? "",
     subnetId: eni.SubnetId ?? "",
     mac: (eni.MacAddress ?? "").toLowerCase(),
-    privateIps: [...addresses.flatMap(({ PrivateIpAddress }) => PrivateIpAddress ?? []), ...six],
+    privateIps: [...addresses.flatMap(({ PrivateIpAddress }) => PrivateIpAddress ?? []), ...ipv6Addresses],
     associations: addresses.flatMap(({ PrivateIpAddress, Association }) =>
       PrivateIpAddress === undefined || !Association?.PublicIp ? [] : [{
         privateIp: PrivateIpAddress,

@@ -64,7 +64,7 @@ export function stopRefusal(error: unknown, how: StopOptions): StopAnswer | unde
   const failure = error instanceof Fault ? classify(error.cause) : undefined;
   if (failure === undefined) return undefined;
   if (how.dryRun && failure.code === "DryRunOperation") return { kind: "would-stop" };
-  if (how.skipOsShutdown && isAboutSkipping(failure)) return { kind: "skip-refused", message: failure.message };
+  if (how.skipOsShutdown && isSkipUnsupported(failure)) return { kind: "skip-refused", message: failure.message };
   return undefined;
 }
 
@@ -73,7 +73,7 @@ export function stopRefusal(error: unknown, how: StopOptions): StopAnswer | unde
  * so the message decides. "Not supported" can't refer to a plain stop, which every instance with an EBS volume
  * supports.
  */
-function isAboutSkipping({ kind, code, message }: AwsFailure): boolean {
+function isSkipUnsupported({ kind, code, message }: AwsFailure): boolean {
   if (kind !== "refused" && kind !== "invalid") return false;
   return /skip.?os.?shutdown/i.test(message) || code === "UnsupportedOperation";
 }

@@ -6,11 +6,11 @@
  */
 import type { KMSClient } from "@aws-sdk/client-kms";
 import { classify } from "./failure.ts";
-import { type StoreParts, StoreSdk, type StoreSettings } from "./store_sdk.ts";
+import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
 
 type Sdk = typeof import("./sdk_kms.ts");
 
-const PARTS: StoreParts<Sdk, KMSClient> = {
+const PARTS: ServiceParts<Sdk, KMSClient> = {
   service: { name: "KMS", iam: "kms" },
   load: () => import("./sdk_kms.ts"),
   create: (sdk, settings) => new sdk.KMSClient(settings),
@@ -18,22 +18,22 @@ const PARTS: StoreParts<Sdk, KMSClient> = {
 
 /** One key, in the region that its ARN names. Its methods reject with a `Fault`. */
 export class KmsKey {
-  readonly #sdk: StoreSdk<Sdk, KMSClient>;
+  readonly #sdk: ServiceSdk<Sdk, KMSClient>;
 
-  constructor(private readonly arn: string, settings: StoreSettings) {
+  constructor(private readonly arn: string, settings: ServiceSettings) {
     const endpoints = settings.way?.instead?.endpoints;
     const endpoint = endpoints && (endpoints.kms ?? endpoints.sts);
-    this.#sdk = new StoreSdk(PARTS, { ...settings, region: arn.split(":")[3]!, endpoint });
+    this.#sdk = new ServiceSdk(PARTS, { ...settings, region: arn.split(":")[3]!, endpoint });
   }
 
   /** Returns its state, such as `Enabled`, and whether AWS manages it, in which case the whole account may use it. */
-  async describe(signal: AbortSignal): Promise<{ state: string; isOfAws: boolean }> {
+  async describe(signal: AbortSignal): Promise<{ state: string; isAwsManaged: boolean }> {
     const { KeyMetadata: key } = await this.#sdk.call(
       { action: "DescribeKey", subject: this.arn },
       signal,
       ({ sdk, client }, abortSignal) => client.send(new sdk.DescribeKeyCommand({ KeyId: this.arn }), { abortSignal }),
     );
-    return { state: key?.KeyState ?? "Enabled", isOfAws: key?.KeyManager === "AWS" };
+    return { state: key?.KeyState ?? "Enabled", isAwsManaged: key?.KeyManager === "AWS" };
   }
 
   /** Resolves if a dry run shows that this server may use the key. */

@@ -95,7 +95,7 @@ type PreWriteCheck = () => void;
 
 const preWriteChecks = new AsyncLocalStorage<PreWriteCheck>();
 /** Sockets that are known to have finished connecting. */
-const up = new WeakSet<Socket>();
+const connectedSockets = new WeakSet<Socket>();
 
 /** Runs `call`, and runs `check` right before each of its requests is written. */
 export function withPreWriteCheck<Result>(check: PreWriteCheck, call: () => Result): Result {
@@ -103,7 +103,7 @@ export function withPreWriteCheck<Result>(check: PreWriteCheck, call: () => Resu
 }
 
 /** The methods by which a `ClientRequest` receives its socket or an error. Node's types declare them only in part. */
-interface Waiting {
+interface PendingRequest {
   destroyed: boolean;
   onSocket(socket: Socket | null | undefined, error?: Error | null): void;
   destroy(error?: Error): unknown;
@@ -113,68 +113,68 @@ interface Waiting {
  * Requests that their callers have aborted. If the socket was reused, the runtime mistakes its closing for that of an
  * idle connection, and would resend the request on another.
  */
-const abandoned = new WeakSet<object>();
+const abortedRequests = new WeakSet<object>();
 
 /**
  * Withholds the socket from `request` until it is connected, whether the socket is new, reused or waited for in a
  * queue. Then runs the pre-write check: either the request gets the socket, or it gets the check's error and the socket
  * is closed. An HTTP agent calls this before it does anything else with a request.
  */
-export function holdBack(request: object): void {
-  const waiting = request as Waiting;
-  if (abandoned.has(request)) {
-    waiting.onSocket = (socket) => void socket?.destroy();
+export function deferSocket(request: object): void {
+  const pending = request as PendingRequest;
+  if (abortedRequests.has(request)) {
+    pending.onSocket = (socket) => void socket?.destroy();
     return;
   }
   const check = preWriteChecks.getStore();
   if (check === undefined) return;
-  const take = waiting.onSocket.bind(waiting);
-  const destroy = waiting.destroy.bind(waiting);
-  let coming: Socket | undefined;
-  waiting.onSocket = (socket, error) => {
-    if (error || !socket) return take(socket, error);
-    coming = socket;
-    whenUp(socket, (failed) => {
-      coming = undefined;
-      if (failed !== undefined) return take(null, failed);
+  const assignSocket = pending.onSocket.bind(pending);
+  const destroy = pending.destroy.bind(pending);
+  let connecting: Socket | undefined;
+  pending.onSocket = (socket, error) => {
+    if (error || !socket) return assignSocket(socket, error);
+    connecting = socket;
+    whenConnected(socket, (failed) => {
+      connecting = undefined;
+      if (failed !== undefined) return assignSocket(null, failed);
       // A request that was aborted in the meantime writes nothing, and releases the socket.
-      if (waiting.destroyed) return take(socket);
+      if (pending.destroyed) return assignSocket(socket);
       try {
         check();
       } catch (fault) {
         socket.destroy();
-        return take(null, fault as Error);
+        return assignSocket(null, fault as Error);
       }
-      take(socket);
+      assignSocket(socket);
     });
   };
-  waiting.destroy = (error) => {
-    abandoned.add(request);
+  pending.destroy = (error) => {
+    abortedRequests.add(request);
     const result = destroy(error);
     // Keeps the normal behaviour: aborting a request closes the connection that is being opened for it.
-    coming?.destroy();
+    connecting?.destroy();
     return result;
   };
 }
 
 /** Returns the event that signals that a socket is connected, including the TLS handshake if the socket started one. */
-export function eventOfUp(socket: Socket): "connect" | "secureConnect" {
+export function connectEventOf(socket: Socket): "connect" | "secureConnect" {
   return (socket as { secureConnecting?: boolean }).secureConnecting === true ? "secureConnect" : "connect";
 }
 
 /** Calls `callback` once: when the socket is connected, or with the error if it fails. */
-function whenUp(socket: Socket, callback: (failed?: Error) => void): void {
-  const event = eventOfUp(socket);
-  if (socket.destroyed) return callback(gone(socket));
-  if (up.has(socket) || (event === "connect" && !socket.connecting)) return callback();
+function whenConnected(socket: Socket, callback: (failed?: Error) => void): void {
+  const event = connectEventOf(socket);
+  if (socket.destroyed) return callback(closedError(socket));
+  if (connectedSockets.has(socket) || (event === "connect" && !socket.connecting)) return callback();
   const off = () => {
-    socket.removeListener(event, onUp);
+    socket.removeListener(event, onConnect);
     socket.removeListener("error", onError);
     socket.removeListener("close", onClose);
   };
-  const onUp = () => {
+  const onConnect = () => {
     off();
-    up.add(socket);
+    connectedSockets.add(socket);
     callback();
   };
   const onError = (error: Error) => {
@@ -183,13 +183,13 @@ function whenUp(socket: Socket, callback: (failed?: Error) => void): void {
     socket.on("error", () => {});
     callback(error);
   };
-  const onClose = () => onError(gone(socket));
-  socket.once(event, onUp);
+  const onClose = () => onError(closedError(socket));
+  socket.once(event, onConnect);
   socket.once("error", onError);
   socket.once("close", onClose);
 }
 
-function gone(socket: Socket): Error {
+function closedError(socket: Socket): Error {
   if (socket.errored) return socket.errored;
   return Object.assign(new Error("the connection was closed before the request was sent"), { code: "ECONNRESET" });
 }

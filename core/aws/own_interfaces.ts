@@ -52,7 +52,7 @@ export function withIds(options: Options, all: readonly OwnInterface[], addresse
   const matching = all.filter(({ privateIps }) => privateIps.some((ip) => addresses.includes(ip)));
   const primary = matching.filter(({ isPrimary }) => isPrimary);
   const choices = [named, primary, matching, all].find((list) => list.length > 0) ?? [];
-  const theOnly = (option: string, key: "id" | "vpcId") => {
+  const uniqueValue = (option: string, key: "id" | "vpcId") => {
     const [first, ...others] = new Set(choices.map((one) => one[key]));
     if (first !== undefined && others.length === 0) return first;
     const listed = choices.map((one) => `${one[key]} (${one.privateIps[0]})`).join(" or ");
@@ -68,7 +68,7 @@ export function withIds(options: Options, all: readonly OwnInterface[], addresse
   };
   return {
     ...options,
-    ...options.eni === AUTO_ENI && { eni: theOnly("eni", "id") },
-    ...options.vpc === AUTO_VPC && { vpc: theOnly("vpc", "vpcId") },
+    ...options.eni === AUTO_ENI && { eni: uniqueValue("eni", "id") },
+    ...options.vpc === AUTO_VPC && { vpc: uniqueValue("vpc", "vpcId") },
   };
 }

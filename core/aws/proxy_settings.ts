@@ -82,7 +82,7 @@ export function proxySettings(
 }
 
 /** Formats the proxy for messages, without its password. */
-export function shownProxy({ url, source }: NamedProxy): string {
+export function formatProxy({ url, source }: NamedProxy): string {
   return `${url.protocol}//${url.host} (${source})`;
 }
 
@@ -106,7 +106,7 @@ export function proxyProblem(text: string): string | undefined {
  * Returns all trusted certificates, or undefined for the well-known ones only. Throws a `Fault` that names the
  * unreadable file.
  */
-export function trusted({ bundles }: ProxySettings): string[] | undefined {
+export function trustedCertificates({ bundles }: ProxySettings): string[] | undefined {
   if (bundles.length === 0) return undefined;
   const own = bundles.flatMap(({ file, source }) => certificatesIn(file, source));
   return [...rootCertificates, ...own];
@@ -117,10 +117,10 @@ export function isDirect({ exceptions }: ProxySettings, host: string, port: numb
   const name = host.toLowerCase().replace(/^\[|\]$/g, "").replace(/\.$/, "");
   if (isLoopback(name) || /^(?:169\.254(?:\.\d+){2}|fd00:ec2::.*)$/.test(name)) return true;
   return exceptions.some((exception) => {
-    const [, wanted = "", only] = /^(.*?)(?::(\d+))?$/.exec(exception.toLowerCase()) ?? [];
-    if (only !== undefined && Number(only) !== port) return false;
-    const suffix = wanted.replace(/^\*?\./, "");
-    return wanted === "*" || name === suffix || name.endsWith(`.${suffix}`);
+    const [, exceptionHost = "", exceptionPort] = /^(.*?)(?::(\d+))?$/.exec(exception.toLowerCase()) ?? [];
+    if (exceptionPort !== undefined && Number(exceptionPort) !== port) return false;
+    const suffix = exceptionHost.replace(/^\*?\./, "");
+    return exceptionHost === "*" || name === suffix || name.endsWith(`.${suffix}`);
   });
 }
 

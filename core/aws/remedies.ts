@@ -43,7 +43,7 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
       return "Baton retries until the timeout; if the failure persists, check the state of the resources in this " +
         `request (${call.subject})`;
     case "denied":
-      return `allow the action ${allowed(call)} in the IAM policy of this server's role or user`;
+      return `allow the action ${requiredActions(call)} in the IAM policy of this server's role or user`;
     case "credentials":
       return credentialsRemedy(failure, call);
     case "throttled":
@@ -51,7 +51,7 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
         `intervals, or ask AWS for a higher rate limit for ${call.action}`;
     case "timeout":
     case "unreachable":
-      return reachability(call);
+      return unreachableRemedy(call);
     case "tls":
       return tlsRemedy(failure, call);
     case "proxy":
@@ -75,7 +75,7 @@ export function notFoundRemedy(call: AwsCall): string {
 }
 
 /** Returns the remedy for an endpoint that does not respond. */
-export function reachability(call: AwsCall): string {
+export function unreachableRemedy(call: AwsCall): string {
   return `check that this server can reach ${endpointOf(call)} over HTTPS: it needs a route to a NAT device or ` +
     "VPC endpoint (or a public address), and outbound port 443 must be open in security groups and network ACLs";
 }
@@ -126,7 +126,7 @@ function credentialsRemedy({ code }: AwsFailure, call: AwsCall): string {
       return "synchronize this server's clock (NTP), and check that the credentials are being renewed";
     default:
       return "check that the access key exists in AWS, that the secret key matches it, that this server's clock is " +
-        `correct, and that the IAM policy allows the action ${allowed(call)}`;
+        `correct, and that the IAM policy allows the action ${requiredActions(call)}`;
   }
 }
 
@@ -142,6 +142,6 @@ function tlsRemedy({ code }: AwsFailure, call: AwsCall): string {
     "aws.caBundle in cluster.yaml (or with AWS_CA_BUNDLE or NODE_EXTRA_CA_CERTS)";
 }
 
-function allowed(call: AwsCall): string {
+function requiredActions(call: AwsCall): string {
   return call.allow ?? `${serviceOf(call).iam}:${call.action}`;
 }

@@ -6,7 +6,7 @@
  * @module
  */
 import { delay } from "../base/deadline.ts";
-import { answeredWithin, DeadlineExceeded } from "./aws_call.ts";
+import { DeadlineExceeded, withCallDeadline } from "./aws_call.ts";
 import { type AwsFailure, classify } from "./failure.ts";
 
 /** The retry limits of a call. */
@@ -24,7 +24,7 @@ const BACKOFF_MS = 100;
 /** The same after AWS has throttled the call. */
 const THROTTLED_BACKOFF_MS = 400;
 /** If less time than this remains, the next attempt gets all of it. */
-const UNDIVIDED_MS = 1_500;
+const MIN_SPLIT_BUDGET_MS = 1_500;
 
 /**
  * Runs `attempt` until it succeeds, can't be retried, or the time is used up. A read attempt gets only two thirds of
@@ -42,16 +42,16 @@ export async function withRetries<T>(
   const run = async (within: AbortSignal) => {
     for (let attempts = 1;; attempts++) {
       const leftMs = endsAt - performance.now();
-      const divided = !plan.mutating && leftMs >= UNDIVIDED_MS && attempts < MAX_ATTEMPTS;
+      const splitsBudget = !plan.mutating && leftMs >= MIN_SPLIT_BUDGET_MS && attempts < MAX_ATTEMPTS;
       try {
-        return await answeredWithin(within, divided ? (leftMs * 2) / 3 : leftMs, attempt);
+        return await withCallDeadline(within, splitsBudget ? (leftMs * 2) / 3 : leftMs, attempt);
       } catch (error) {
         // If the whole call times out, report its time limit rather than that of the attempt.
         if (within.aborted) throw within.reason;
-        if (!divided && error instanceof DeadlineExceeded) throw new DeadlineExceeded(Math.round(plan.budgetMs));
+        if (!splitsBudget && error instanceof DeadlineExceeded) throw new DeadlineExceeded(Math.round(plan.budgetMs));
         if (!(error instanceof DeadlineExceeded)) lastFailure = { error };
         const failure = classify(error);
-        if (attempts >= MAX_ATTEMPTS || !repeatable(failure, error, plan.mutating)) throw error;
+        if (attempts >= MAX_ATTEMPTS || !isRetryable(failure, error, plan.mutating)) throw error;
         const waitMs = backoffMs(failure, attempts);
         // AWS's message tells the operator more than a timeout a moment later.
         if (waitMs >= endsAt - performance.now()) throw error;
@@ -60,7 +60,7 @@ export async function withRetries<T>(
     }
   };
   try {
-    return await answeredWithin(signal, plan.budgetMs, run);
+    return await withCallDeadline(signal, plan.budgetMs, run);
   } catch (error) {
     // Report the earlier error only for reads: a later attempt may have executed a change.
     if (error instanceof DeadlineExceeded && lastFailure !== undefined && !plan.mutating) throw lastFailure.error;
@@ -68,7 +68,7 @@ export async function withRetries<T>(
   }
 }
 
-function repeatable(failure: AwsFailure, error: unknown, mutating: boolean): boolean {
+function isRetryable(failure: AwsFailure, error: unknown, mutating: boolean): boolean {
   // AWS refused the call, so it has changed nothing.
   if (failure.kind === "throttled" || failure.kind === "passing" || failure.unsent) return true;
   // The request was refused for its date, and the SDK has learned the offset of our clock from the answer.

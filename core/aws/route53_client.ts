@@ -12,7 +12,7 @@ import type { AwsCall } from "./aws_fault.ts";
 import { classify } from "./failure.ts";
 import { requireLease, withFinalLeaseCheck } from "./lease.ts";
 import { withRetries } from "./retry.ts";
-import { type LoadedStore, type StoreParts, StoreSdk, type StoreSettings } from "./store_sdk.ts";
+import { type LoadedService, type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
 
 /** The record types that can point to a server. */
 export type DnsType = "A" | "AAAA" | "CNAME";
@@ -30,12 +30,12 @@ export interface DnsRecord {
 export type FoundRecord = DnsRecord & { policy?: string };
 
 type Sdk = typeof import("./sdk_route53.ts");
-type Loaded = LoadedStore<Sdk, Route53Client>;
+type Loaded = LoadedService<Sdk, Route53Client>;
 
 /** The deadline of one call with all its attempts, in milliseconds. */
-const CALL_MS = 10_000;
+const CALL_TIMEOUT_MS = 10_000;
 
-const PARTS: StoreParts<Sdk, Route53Client> = {
+const PARTS: ServiceParts<Sdk, Route53Client> = {
   service: { name: "Route 53", iam: "route53" },
   global: true,
   instead: "route53",
@@ -45,10 +45,10 @@ const PARTS: StoreParts<Sdk, Route53Client> = {
 
 /** The records of one zone. */
 export class Route53Records {
-  readonly #sdk: StoreSdk<Sdk, Route53Client>;
+  readonly #sdk: ServiceSdk<Sdk, Route53Client>;
 
-  constructor(private readonly zone: string, settings: StoreSettings) {
-    this.#sdk = new StoreSdk(PARTS, settings);
+  constructor(private readonly zone: string, settings: ServiceSettings) {
+    this.#sdk = new ServiceSdk(PARTS, settings);
   }
 
   prepare(signal: AbortSignal): Promise<void> {
@@ -57,12 +57,12 @@ export class Route53Records {
 
   /** Returns the record of that name and type, or null when the zone has none. `name` ends with a dot. */
   async find(name: string, type: DnsType, signal: AbortSignal): Promise<FoundRecord | null> {
-    const call = this.#named("ListResourceRecordSets", name, type);
+    const call = this.#describeCall("ListResourceRecordSets", name, type);
     const input = { HostedZoneId: this.zone, StartRecordName: name, StartRecordType: type, MaxItems: 1 };
     const answer = await this.#run(
       call,
       signal,
-      { budgetMs: CALL_MS, mutating: false },
+      { budgetMs: CALL_TIMEOUT_MS, mutating: false },
       ({ sdk, client }, abortSignal) => client.send(new sdk.ListResourceRecordSetsCommand(input), { abortSignal }),
     );
     const found = answer.ResourceRecordSets?.[0];
@@ -79,9 +79,9 @@ export class Route53Records {
     record: DnsRecord,
     { signal, leaseRemainingMs }: { signal: AbortSignal; leaseRemainingMs?: () => number },
   ): Promise<string> {
-    const call = this.#named("ChangeResourceRecordSets", record.name, record.type);
+    const call = this.#describeCall("ChangeResourceRecordSets", record.name, record.type);
     const leaseCheck = { check: () => void requireLease(call, leaseRemainingMs) };
-    const budgetMs = Math.min(CALL_MS, requireLease(call, leaseRemainingMs));
+    const budgetMs = Math.min(CALL_TIMEOUT_MS, requireLease(call, leaseRemainingMs));
     const answer = await this.#run(call, signal, { budgetMs, mutating: true }, ({ sdk, client }, abortSignal) => {
       leaseCheck.check();
       const command = new sdk.ChangeResourceRecordSetsCommand(change(this.zone, "UPSERT", record));
@@ -100,9 +100,9 @@ export class Route53Records {
    * record, so the record of the next active server is safe.
    */
   async remove(record: DnsRecord, signal: AbortSignal): Promise<boolean> {
-    const call = this.#named("ChangeResourceRecordSets", record.name, record.type);
+    const call = this.#describeCall("ChangeResourceRecordSets", record.name, record.type);
     try {
-      await this.#run(call, signal, { budgetMs: CALL_MS, mutating: false }, ({ sdk, client }, abortSignal) => {
+      await this.#run(call, signal, { budgetMs: CALL_TIMEOUT_MS, mutating: false }, ({ sdk, client }, abortSignal) => {
         const command = new sdk.ChangeResourceRecordSetsCommand(change(this.zone, "DELETE", record));
         return client.send(command, { abortSignal });
       });
@@ -119,7 +119,7 @@ export class Route53Records {
     const answer = await this.#run(
       call,
       signal,
-      { budgetMs: CALL_MS, mutating: false },
+      { budgetMs: CALL_TIMEOUT_MS, mutating: false },
       ({ sdk, client }, abortSignal) => client.send(new sdk.GetChangeCommand({ Id: changeId }), { abortSignal }),
     );
     return answer.ChangeInfo?.Status === "INSYNC";
@@ -138,7 +138,7 @@ export class Route53Records {
     );
   }
 
-  #named(action: string, name: string, type: DnsType): AwsCall {
+  #describeCall(action: string, name: string, type: DnsType): AwsCall {
     return { action, subject: `${type} ${name} in ${this.zone}`, configured: `the zone ${this.zone}` };
   }
 }

@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { onAbort } from "../base/callbacks.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
-import { type StoreParts, StoreSdk, type StoreSettings, strangeAnswer } from "./store_sdk.ts";
+import { incompleteResponseFault, type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
 
 /** An object. */
 export interface StoredObject {
@@ -26,9 +26,9 @@ const MAX_BYTES = 65_536;
  * False for versions of Deno that crash with an unhandled rejection when a response body is cancelled (seen with
  * 2.4.2). On those, it is left to the server to close the connection.
  */
-const CAN_LEAVE_BODY = !/^2\.[0-8]\./.test(Deno.version.deno);
+const CAN_CANCEL_BODY = !/^2\.[0-8]\./.test(Deno.version.deno);
 
-const PARTS: StoreParts<Sdk, S3Client> = {
+const PARTS: ServiceParts<Sdk, S3Client> = {
   service: { name: "S3", iam: "s3" },
   instead: "s3",
   load: () => import("./sdk_s3.ts"),
@@ -48,10 +48,10 @@ const PARTS: StoreParts<Sdk, S3Client> = {
 
 /** The objects of one bucket. */
 export class S3Objects {
-  readonly #sdk: StoreSdk<Sdk, S3Client>;
+  readonly #sdk: ServiceSdk<Sdk, S3Client>;
 
-  constructor(private readonly bucket: string, settings: StoreSettings) {
-    this.#sdk = new StoreSdk(PARTS, settings);
+  constructor(private readonly bucket: string, settings: ServiceSettings) {
+    this.#sdk = new ServiceSdk(PARTS, settings);
   }
 
   prepare(signal: AbortSignal): Promise<void> {
@@ -62,22 +62,22 @@ export class S3Objects {
   get(key: string, signal: AbortSignal): Promise<StoredObject | null> {
     // Without the permission to list, S3 answers "denied" for an object that does not exist.
     const allow = `s3:GetObject on ${this.bucket}/* and s3:ListBucket on ${this.bucket}`;
-    const call = this.#named("GetObject", key, allow);
+    const call = this.#describeCall("GetObject", key, allow);
     return this.#sdk.call(call, signal, async ({ sdk, client }, abortSignal) => {
       try {
         const answer = await client.send(new sdk.GetObjectCommand({ Bucket: this.bucket, Key: key }), { abortSignal });
         const body = answer.Body;
         // The SDK honours the signal only until the headers arrive, so the body is aborted here.
-        const leave = () => {
-          if (CAN_LEAVE_BODY) (body as { destroy?: () => void } | undefined)?.destroy?.();
+        const cancelBody = () => {
+          if (CAN_CANCEL_BODY) (body as { destroy?: () => void } | undefined)?.destroy?.();
         };
-        const off = onAbort("the end of a body", abortSignal, leave);
+        const off = onAbort("the end of a body", abortSignal, cancelBody);
         try {
-          if (body === undefined || !answer.ETag) throw strangeAnswer(call, "body with an ETag");
+          if (body === undefined || !answer.ETag) throw incompleteResponseFault(call, "body with an ETag");
           if ((answer.ContentLength ?? 0) > MAX_BYTES) throw tooLong(call);
           return { etag: answer.ETag, text: await body.transformToString() };
         } catch (error) {
-          leave();
+          cancelBody();
           throw error;
         } finally {
           off();
@@ -92,7 +92,7 @@ export class S3Objects {
   /** Writes an object if it still has the ETag `expected` (null: if it does not exist). Returns the new ETag. */
   put(key: string, expected: string | null, text: string, signal: AbortSignal): Promise<string | "conflict"> {
     const allow = `s3:PutObject and s3:GetObject on ${this.bucket}/*`;
-    const call = this.#named("PutObject", key, allow);
+    const call = this.#describeCall("PutObject", key, allow);
     return this.#sdk.call(call, signal, async ({ sdk, client }, abortSignal) => {
       const condition = expected === null ? { IfNoneMatch: "*" } : { IfMatch: expected };
       try {
@@ -106,7 +106,7 @@ export class S3Objects {
           ...condition,
         });
         const answer = await client.send(command, { abortSignal });
-        if (!answer.ETag) throw strangeAnswer(call, "ETag");
+        if (!answer.ETag) throw incompleteResponseFault(call, "ETag");
         return answer.ETag;
       } catch (error) {
         if (isConflict(error, expected)) return "conflict";
@@ -115,7 +115,7 @@ export class S3Objects {
     });
   }
 
-  #named(action: string, key: string, allow: string): AwsCall {
+  #describeCall(action: string, key: string, allow: string): AwsCall {
     return { action, subject: `s3://${this.bucket}/${key}`, configured: `the bucket ${this.bucket}`, allow };
   }
 }

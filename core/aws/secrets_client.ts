@@ -5,11 +5,11 @@
  */
 import type { SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import { defined } from "../base/defined.ts";
-import { type StoreParts, StoreSdk, type StoreSettings, strangeAnswer } from "./store_sdk.ts";
+import { incompleteResponseFault, type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
 
 type Sdk = typeof import("./sdk_secrets.ts");
 
-const PARTS: StoreParts<Sdk, SecretsManagerClient> = {
+const PARTS: ServiceParts<Sdk, SecretsManagerClient> = {
   service: { name: "Secrets Manager", iam: "secretsmanager" },
   load: () => import("./sdk_secrets.ts"),
   create: (sdk, settings) => new sdk.SecretsManagerClient(settings),
@@ -17,11 +17,11 @@ const PARTS: StoreParts<Sdk, SecretsManagerClient> = {
 
 /** One secret, by its name or its ARN. An ARN also names the region. */
 export class AwsSecret {
-  readonly #sdk: StoreSdk<Sdk, SecretsManagerClient>;
+  readonly #sdk: ServiceSdk<Sdk, SecretsManagerClient>;
 
-  constructor(private readonly id: string, settings: StoreSettings) {
+  constructor(private readonly id: string, settings: ServiceSettings) {
     const region = id.startsWith("arn:") ? id.split(":")[3] : undefined;
-    this.#sdk = new StoreSdk(PARTS, { ...settings, ...defined({ region }) });
+    this.#sdk = new ServiceSdk(PARTS, { ...settings, ...defined({ region }) });
   }
 
   /** Loads the SDK ahead of time. */
@@ -34,7 +34,7 @@ export class AwsSecret {
     const call = { action: "GetSecretValue", subject: `the secret ${this.id}` };
     return this.#sdk.call(call, signal, async ({ sdk, client }, abortSignal) => {
       const answer = await client.send(new sdk.GetSecretValueCommand({ SecretId: this.id }), { abortSignal });
-      if (answer.SecretString === undefined) throw strangeAnswer(call, "text");
+      if (answer.SecretString === undefined) throw incompleteResponseFault(call, "text");
       return answer.SecretString;
     });
   }

@@ -69,10 +69,10 @@ export function elasticIpOf(address: Address): ElasticIp {
 
 /** Returns the CIDR blocks of a subnet. */
 export function subnetCidrsOf(subnet: SdkSubnet): string[] {
-  const six = (subnet.Ipv6CidrBlockAssociationSet ?? [])
+  const ipv6Blocks = (subnet.Ipv6CidrBlockAssociationSet ?? [])
     .filter(({ Ipv6CidrBlockState: state }) => state?.State !== "disassociated" && state?.State !== "disassociating")
     .map((one) => one.Ipv6CidrBlock);
-  return [subnet.CidrBlock, ...six].filter((block): block is string => block !== undefined && block !== "");
+  return [subnet.CidrBlock, ...ipv6Blocks].filter((block): block is string => block !== undefined && block !== "");
 }
 
 /** Converts an availability zone. */

@@ -4,11 +4,11 @@
  * @module
  */
 import type { SNSClient } from "@aws-sdk/client-sns";
-import { type StoreParts, StoreSdk, type StoreSettings } from "./store_sdk.ts";
+import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
 
 type Sdk = typeof import("./sdk_sns.ts");
 
-const PARTS: StoreParts<Sdk, SNSClient> = {
+const PARTS: ServiceParts<Sdk, SNSClient> = {
   service: { name: "SNS", iam: "sns" },
   load: () => import("./sdk_sns.ts"),
   create: (sdk, settings) => new sdk.SNSClient(settings),
@@ -28,10 +28,10 @@ export interface SnsMessage {
 
 /** One topic, in the region that its ARN names. */
 export class SnsTopic {
-  readonly #sdk: StoreSdk<Sdk, SNSClient>;
+  readonly #sdk: ServiceSdk<Sdk, SNSClient>;
 
-  constructor(private readonly arn: string, settings: StoreSettings) {
-    this.#sdk = new StoreSdk(PARTS, { ...settings, region: arn.split(":")[3]! });
+  constructor(private readonly arn: string, settings: ServiceSettings) {
+    this.#sdk = new ServiceSdk(PARTS, { ...settings, region: arn.split(":")[3]! });
   }
 
   /** Loads the SDK ahead of time. */

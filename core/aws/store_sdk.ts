@@ -5,11 +5,11 @@
  *
  * @module
  */
-import { type Limitable, withAnswerLimit } from "./answer_limit.ts";
+import { type MiddlewareClient, withResponseLimit } from "./answer_limit.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
-import { abandonedFault, type AwsCall, awsFault, type AwsService } from "./aws_fault.ts";
+import { abortedFault, type AwsCall, awsFault, type AwsService } from "./aws_fault.ts";
 import { fetchCredentials } from "./credentials.ts";
-import { answeredWithin } from "./aws_call.ts";
+import { withCallDeadline } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 import { findRegion, type RegionProbe } from "./region.ts";
 import { type Connections, connections } from "./tunnel.ts";
@@ -17,7 +17,7 @@ import type { AwsInstead, AwsWay } from "./proxy_settings.ts";
 import { UNCACHED_FILES, withCredentialReload } from "./credential_reload.ts";
 
 /** The settings for reaching a service. */
-export interface StoreSettings {
+export interface ServiceSettings {
   /** Default: `AWS_REGION`, the shared AWS files, `AWS_DEFAULT_REGION`, the metadata service, in this order. */
   region?: string;
   /** Default: AWS's own endpoint, or the one in the SDK's environment variables. */
@@ -28,12 +28,12 @@ export interface StoreSettings {
 }
 
 /** The part of an SDK client that this module uses. */
-export interface StoreClient extends RegionProbe, Limitable {
+export interface ServiceClient extends RegionProbe, MiddlewareClient {
   config: { region(): Promise<string>; credentials(): Promise<unknown> };
 }
 
 /** Describes how to load and create the client of one service. */
-export interface StoreParts<Sdk, Client extends StoreClient> {
+export interface ServiceParts<Sdk, Client extends ServiceClient> {
   service: AwsService;
   /** True when one endpoint serves all regions. */
   global?: boolean;
@@ -54,7 +54,7 @@ export interface ClientSettings {
 }
 
 /** A client that is ready. */
-export interface LoadedStore<Sdk, Client> {
+export interface LoadedService<Sdk, Client> {
   sdk: Sdk;
   client: Client;
   /** For messages: `the S3 endpoint of ap-northeast-1`. */
@@ -62,14 +62,14 @@ export interface LoadedStore<Sdk, Client> {
 }
 
 /** The time limit of a call, even if its signal allows more. */
-const CALL_MS = 30_000;
-const CONNECT_MS = 2_000;
+const CALL_TIMEOUT_MS = 30_000;
+const CONNECT_TIMEOUT_MS = 2_000;
 
 /** Creates the client of one service on first use, and sends its calls. */
-export class StoreSdk<Sdk, Client extends StoreClient> {
-  #loading?: Promise<LoadedStore<Sdk, Client>>;
+export class ServiceSdk<Sdk, Client extends ServiceClient> {
+  #loading?: Promise<LoadedService<Sdk, Client>>;
 
-  constructor(private readonly parts: StoreParts<Sdk, Client>, private readonly settings: StoreSettings) {}
+  constructor(private readonly parts: ServiceParts<Sdk, Client>, private readonly settings: ServiceSettings) {}
 
   /** Loads the SDK and fetches the credentials ahead of time. */
   async prepare(signal: AbortSignal): Promise<void> {
@@ -81,29 +81,29 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
   async call<T>(
     call: AwsCall,
     signal: AbortSignal,
-    send: (loaded: LoadedStore<Sdk, Client>, signal: AbortSignal) => Promise<T>,
+    send: (loaded: LoadedService<Sdk, Client>, signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
-    let located: AwsCall = { service: this.parts.service, ...call };
+    let callWithEndpoint: AwsCall = { service: this.parts.service, ...call };
     try {
-      return await answeredWithin(signal, CALL_MS, async (within) => {
+      return await withCallDeadline(signal, CALL_TIMEOUT_MS, async (within) => {
         const loaded = await this.#load();
-        located = { ...located, endpoint: loaded.endpoint };
+        callWithEndpoint = { ...callWithEndpoint, endpoint: loaded.endpoint };
         within.throwIfAborted();
-        await fetchCredentials(loaded.client, this.settings.imds, CALL_MS, within);
+        await fetchCredentials(loaded.client, this.settings.imds, CALL_TIMEOUT_MS, within);
         try {
           return await send(loaded, within);
         } catch (error) {
-          if (within.aborted || !refusedForItsDate(error)) throw error;
+          if (within.aborted || !isClockSkewError(error)) throw error;
           return await send(loaded, within);
         }
       });
     } catch (error) {
-      throw signal.aborted ? abandonedFault(signal.reason, located) : awsFault(error, located);
+      throw signal.aborted ? abortedFault(signal.reason, callWithEndpoint) : awsFault(error, callWithEndpoint);
     }
   }
 
   /** Returns the client, and creates it on first use. After a failure the next call tries again. */
-  #load(): Promise<LoadedStore<Sdk, Client>> {
+  #load(): Promise<LoadedService<Sdk, Client>> {
     if (!this.#loading) {
       const loading = this.#make();
       this.#loading = loading;
@@ -114,13 +114,13 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
     return this.#loading;
   }
 
-  async #make(): Promise<LoadedStore<Sdk, Client>> {
+  async #make(): Promise<LoadedService<Sdk, Client>> {
     const sdk = await this.parts.load();
     const { way, imds } = this.settings;
     const instead = way?.instead;
     const url = this.settings.endpoint ?? (this.parts.instead && instead?.endpoints[this.parts.instead]);
     const create = (region: string | undefined) =>
-      withAnswerLimit(this.parts.create(sdk, {
+      withResponseLimit(this.parts.create(sdk, {
         ...(region ? { region } : {}),
         ...(url ? { endpoint: url } : {}),
         ...(instead ? { credentials: instead.credentials } : {}),
@@ -128,11 +128,11 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
         maxAttempts: 1,
         // A new connection for each call. Calls are rare, and on a pooled connection that has died unnoticed, the
         // outcome of a write that a failover is waiting for would be unknown.
-        requestHandler: connections(way, { connectMs: CONNECT_MS, keepAlive: false, maxSockets: 50 }),
+        requestHandler: connections(way, { connectMs: CONNECT_TIMEOUT_MS, keepAlive: false, maxSockets: 50 }),
       }));
     // A separate signal, because this lookup is shared by calls that may be aborted independently.
     const region = this.settings.region ?? instead?.region ??
-      await findRegion(create(undefined), imds, AbortSignal.timeout(CALL_MS), "`region` next to `type`");
+      await findRegion(create(undefined), imds, AbortSignal.timeout(CALL_TIMEOUT_MS), "`region` next to `type`");
     const own = `the ${this.parts.service.name} endpoint${this.parts.global ? "" : ` of ${region}`}`;
     const endpoint = this.settings.endpoint ?? own;
     return { sdk, client: withCredentialReload(create(region)), endpoint };
@@ -143,12 +143,12 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
  * Returns true if the request was rejected for clock skew before anything was done, and the SDK has corrected its clock
  * offset from the response. This is the only case in which a retried write can't conflict with its own record.
  */
-function refusedForItsDate(error: unknown): boolean {
+function isClockSkewError(error: unknown): boolean {
   return (error as { $metadata?: { clockSkewCorrected?: boolean } } | null)?.$metadata?.clockSkewCorrected === true;
 }
 
 /** Returns the fault for a response that lacks a required field. The call may have been executed. */
-export function strangeAnswer(call: AwsCall, missing: string): Fault {
+export function incompleteResponseFault(call: AwsCall, missing: string): Fault {
   return new Fault(FAULT_CODES.requestFailed, `the response to ${call.action} of ${call.subject} has no ${missing}`, {
     symptom: "answer-strange",
     uncertain: true,

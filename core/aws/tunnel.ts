@@ -12,15 +12,15 @@ import { Agent as HttpAgent, type ClientRequest } from "node:http";
 import { Agent as HttpsAgent } from "node:https";
 import { connect as tcpConnect, type Socket } from "node:net";
 import { connect as tlsConnect, type TLSSocket } from "node:tls";
-import { eventOfUp, holdBack } from "./lease.ts";
+import { connectEventOf, deferSocket } from "./lease.ts";
 import {
   type AwsWay,
+  formatProxy,
   isDirect,
   type NamedProxy,
   type ProxySettings,
   proxySettings,
-  shownProxy,
-  trusted,
+  trustedCertificates,
 } from "./proxy_settings.ts";
 import { hostOf, lastGoodLookup as lookup } from "../base/resolver.ts";
 
@@ -34,9 +34,9 @@ export interface Connections {
 }
 
 /** The time limit for a proxy's response. The proxy may have to resolve the host name first. */
-const PROXY_MS = 3_000;
+const PROXY_TIMEOUT_MS = 3_000;
 /** The maximum length of the headers in a proxy's response. */
-const MAX_HEAD = 16_384;
+const MAX_HEADER_LENGTH = 16_384;
 
 /** Returns the HTTP agents for one client. Throws a `Fault` when a configured file or URL can't be used. */
 export function connections(
@@ -44,7 +44,7 @@ export function connections(
   { connectMs, keepAlive, maxSockets }: { connectMs: number; keepAlive: boolean; maxSockets: number },
 ): Connections {
   const found = proxySettings(way);
-  const ca = trusted(found);
+  const ca = trustedCertificates(found);
   const options = { keepAlive, maxSockets, ...defined({ ca }) };
   const { proxy } = found;
   const httpsAgent = proxy === undefined
@@ -64,7 +64,7 @@ export async function tryTunnel(
 ): Promise<number> {
   const startedMs = performance.now();
   await new Promise<void>((resolve, reject) => {
-    openTunnel(way.proxy, trusted(way), host, port, (error, socket) => {
+    openTunnel(way.proxy, trustedCertificates(way), host, port, (error, socket) => {
       if (socket === undefined) return reject(error);
       socket.destroy();
       resolve();
@@ -74,7 +74,7 @@ export async function tryTunnel(
 }
 
 /** The parameters of a connection. */
-interface Wanted {
+interface ConnectOptions {
   host?: string;
   hostname?: string;
   port?: number | string;
@@ -82,7 +82,7 @@ interface Wanted {
   ca?: string[];
 }
 
-type Connected = (error: Error | null, socket?: Socket) => void;
+type ConnectCallback = (error: Error | null, socket?: Socket) => void;
 
 interface AgentOptions {
   keepAlive: boolean;
@@ -100,14 +100,14 @@ class PlainAgent extends HttpAgent {
   }
 
   addRequest(request: ClientRequest, ...rest: unknown[]): void {
-    holdBack(request);
+    deferSocket(request);
     addRequest.call(this, request, ...rest);
   }
 
   // deno-lint-ignore no-explicit-any -- Node's own types leave out that it may answer later, by the callback.
   override createConnection(options: any, connected: any): any {
     const socket = super.createConnection({ ...options, lookup }, connected) as Socket;
-    return limited(socket, this.connectMs);
+    return withConnectTimeout(socket, this.connectMs);
   }
 }
 
@@ -117,14 +117,14 @@ class SecureAgent extends HttpsAgent {
   }
 
   addRequest(request: ClientRequest, ...rest: unknown[]): void {
-    holdBack(request);
+    deferSocket(request);
     addRequest.call(this, request, ...rest);
   }
 
   // deno-lint-ignore no-explicit-any -- as above.
   override createConnection(options: any, connected: any): any {
     const socket = super.createConnection({ ...options, lookup }, connected) as Socket;
-    return limited(socket, this.connectMs);
+    return withConnectTimeout(socket, this.connectMs);
   }
 }
 
@@ -138,23 +138,23 @@ class TunnelAgent extends SecureAgent {
 
   // deno-lint-ignore no-explicit-any -- as above.
   override createConnection(options: any, connected: any): any {
-    const wanted = options as Wanted;
-    const host = wanted.host ?? wanted.hostname ?? "";
-    const port = Number(wanted.port ?? 443);
+    const target = options as ConnectOptions;
+    const host = target.host ?? target.hostname ?? "";
+    const port = Number(target.port ?? 443);
     if (isDirect(this.way, host, port)) return super.createConnection(options, connected);
     openTunnel(this.way.proxy, this.#ca, host, port, (error, socket) => {
-      if (socket === undefined) return (connected as Connected)(error);
-      secured(socket, options, host, this.connectMs, connected as Connected);
+      if (socket === undefined) return (connected as ConnectCallback)(error);
+      startTls(socket, options, host, this.connectMs, connected as ConnectCallback);
     });
     return undefined;
   }
 }
 
 /** Starts TLS with the endpoint itself: the proxy only forwards it. */
-function secured(socket: Socket, options: object, host: string, connectMs: number, connected: Connected): void {
-  const name = (options as Wanted).servername || host;
+function startTls(socket: Socket, options: object, host: string, connectMs: number, connected: ConnectCallback): void {
+  const name = (options as ConnectOptions).servername || host;
   const secure: TLSSocket = tlsConnect({ ...options, socket, servername: name });
-  limited(secure, connectMs);
+  withConnectTimeout(secure, connectMs);
   const failed = (error: Error) => connected(error);
   secure.once("error", failed);
   secure.once("secureConnect", () => {
@@ -167,17 +167,17 @@ function secured(socket: Socket, options: object, host: string, connectMs: numbe
  * Destroys the socket if it is not connected within `ms`, with the same error as the SDK's own connect timeout. Returns
  * the socket.
  */
-function limited<Kind extends Socket>(socket: Kind, ms: number): Kind {
-  const late = () =>
+function withConnectTimeout<Kind extends Socket>(socket: Kind, ms: number): Kind {
+  const onTimeout = () =>
     runNamed("the deadline of a connection to AWS", () => {
       const error = new Error(`did not establish a connection within ${ms} ms`);
       socket.destroy(Object.assign(error, { code: "ETIMEDOUT" }));
     });
-  socket.setTimeout(ms, late);
-  socket.once(eventOfUp(socket), () => {
+  socket.setTimeout(ms, onTimeout);
+  socket.once(connectEventOf(socket), () => {
     socket.setTimeout(0);
     // Remove only this listener: the HTTP agent has its own for idle connections.
-    socket.removeListener("timeout", late);
+    socket.removeListener("timeout", onTimeout);
   });
   return socket;
 }
@@ -191,11 +191,11 @@ function openTunnel(
   ca: string[] | undefined,
   host: string,
   port: number,
-  callback: Connected,
+  callback: ConnectCallback,
 ): void {
-  const shown = shownProxy(proxy);
+  const shown = formatProxy(proxy);
   const socket = connectTo(proxy.url, ca);
-  const end = (problem: string, cause?: Error) => {
+  const fail = (problem: string, cause?: Error) => {
     socket.removeAllListeners();
     // Errors after the connection was abandoned don't matter.
     socket.on("error", () => {});
@@ -207,20 +207,22 @@ function openTunnel(
   const onData = (part: Uint8Array) => {
     head += new TextDecoder("latin1").decode(part);
     const length = head.indexOf("\r\n\r\n");
-    if (length < 0) return head.length > MAX_HEAD ? end("sent response headers that are too long") : undefined;
+    if (length < 0) {
+      return head.length > MAX_HEADER_LENGTH ? fail("sent response headers that are too long") : undefined;
+    }
     const line = head.slice(0, head.indexOf("\r\n"));
     if (!/^HTTP\/1\.\d 2\d\d\b/.test(line)) {
-      return end(`did not open a tunnel to ${host}:${port}: ${line.replace(/[^ -~]/g, "?").slice(0, 200)}`);
+      return fail(`did not open a tunnel to ${host}:${port}: ${line.replace(/[^ -~]/g, "?").slice(0, 200)}`);
     }
-    if (head.length > length + 4) return end("sent unexpected data before the TLS handshake");
+    if (head.length > length + 4) return fail("sent unexpected data before the TLS handshake");
     socket.removeAllListeners();
     socket.setTimeout(0);
     callback(null, socket);
   };
-  const late = () => end(`did not respond within ${duration(PROXY_MS)}`);
-  socket.setTimeout(PROXY_MS, () => runNamed("the deadline of a proxy", late));
-  socket.on("error", (error: Error) => end(`can't be reached: ${error.message}`, error));
-  socket.on("close", () => end("closed the connection"));
+  const onTimeout = () => fail(`did not respond within ${duration(PROXY_TIMEOUT_MS)}`);
+  socket.setTimeout(PROXY_TIMEOUT_MS, () => runNamed("the deadline of a proxy", onTimeout));
+  socket.on("error", (error: Error) => fail(`can't be reached: ${error.message}`, error));
+  socket.on("close", () => fail("closed the connection"));
   socket.on("data", onData);
   socket.once(proxy.url.protocol === "https:" ? "secureConnect" : "connect", () => {
     socket.write(requestFor(proxy.url, host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`));

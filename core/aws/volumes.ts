@@ -12,23 +12,23 @@ import { classify } from "./failure.ts";
 import { withFinalLeaseCheck } from "./lease.ts";
 
 /** A volume and an instance that it is attached to. */
-export interface Holding {
+export interface AttachedVolume {
   volumeId: string;
   instanceId: string;
 }
 
 /** A volume, the instance to attach it to, and its device name there. */
-export interface Attachment extends Holding {
+export interface Attachment extends AttachedVolume {
   device: string;
 }
 
 /** A volume to detach from an instance. `heir` is the attachment that will follow. */
-export interface Taking extends Holding {
+export interface Detachment extends AttachedVolume {
   heir?: Omit<Attachment, "volumeId">;
 }
 
 /** The error codes of DetachVolume that mean that the volume is already detached or detaching. */
-const GONE: ReadonlySet<string> = new Set(["IncorrectState", "InvalidAttachment.NotFound"]);
+const ALREADY_DETACHED_CODES: ReadonlySet<string> = new Set(["IncorrectState", "InvalidAttachment.NotFound"]);
 
 /** Returns the state of a volume. */
 export async function readVolume(calls: Ec2Calls, volumeId: string, signal: AbortSignal): Promise<EbsVolume> {
@@ -60,7 +60,7 @@ export async function attachVolume(calls: Ec2Calls, target: Attachment, signal: 
 /**
  * Asks EC2 to detach a volume from another server. Needs the lease, because that server may be the next active server.
  */
-export async function detachVolume(calls: Ec2Calls, target: Taking, signal: AbortSignal): Promise<void> {
+export async function detachVolume(calls: Ec2Calls, target: Detachment, signal: AbortSignal): Promise<void> {
   const { volumeId: VolumeId, instanceId: InstanceId, heir } = target;
   if (heir !== undefined) {
     const input = { VolumeId, InstanceId: heir.instanceId, Device: heir.device, DryRun: true };
@@ -78,19 +78,19 @@ export async function detachVolume(calls: Ec2Calls, target: Taking, signal: Abor
     signal,
     ({ client, commands }, abortSignal, leaseCheck) => {
       const command = withFinalLeaseCheck(new commands.DetachVolumeCommand({ VolumeId, InstanceId }), leaseCheck);
-      return unlessGone(client.send(command, { abortSignal }));
+      return ignoreAlreadyDetached(client.send(command, { abortSignal }));
     },
   );
 }
 
 /** Asks EC2 to detach a volume from this server. */
-export async function releaseVolume(calls: Ec2Calls, target: Holding, signal: AbortSignal): Promise<void> {
+export async function releaseVolume(calls: Ec2Calls, target: AttachedVolume, signal: AbortSignal): Promise<void> {
   const { volumeId: VolumeId, instanceId: InstanceId } = target;
   await calls.read(
     { action: "DetachVolume", subject: `${VolumeId} from ${InstanceId}` },
     signal,
     ({ client, commands }, abortSignal) =>
-      unlessGone(client.send(new commands.DetachVolumeCommand({ VolumeId, InstanceId }), { abortSignal })),
+      ignoreAlreadyDetached(client.send(new commands.DetachVolumeCommand({ VolumeId, InstanceId }), { abortSignal })),
   );
 }
 
@@ -115,11 +115,11 @@ export async function createSnapshot(
 }
 
 /** Awaits a DetachVolume call. "Already detached" counts as success, and is not retried. */
-async function unlessGone(detached: Promise<unknown>): Promise<void> {
+async function ignoreAlreadyDetached(detached: Promise<unknown>): Promise<void> {
   try {
     await detached;
   } catch (error) {
-    if (!GONE.has(classify(error).code)) throw error;
+    if (!ALREADY_DETACHED_CODES.has(classify(error).code)) throw error;
   }
 }
 

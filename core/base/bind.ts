@@ -6,7 +6,7 @@
 import { elapsed } from "./deadline.ts";
 
 /** How long to retry, and the delay between attempts. */
-const LASTS_MS = 1_000;
+const RETRY_TIMEOUT_MS = 1_000;
 const RETRY_DELAY_MS = 20;
 
 /** The retries are short, so they can't be aborted. */
@@ -18,7 +18,7 @@ const NEVER = new AbortController().signal;
  * "address in use" error, or immediately with any other error.
  */
 export async function bind<Socket>(open: () => Socket): Promise<Socket> {
-  const endsAt = performance.now() + LASTS_MS;
+  const endsAt = performance.now() + RETRY_TIMEOUT_MS;
   for (;;) {
     try {
       return open();

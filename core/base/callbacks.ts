@@ -16,20 +16,22 @@ class CallbackError extends Error {
 }
 
 /** Runs a callback and reports what it throws. `label` names the callback: a noun phrase such as "a deadline". */
-export function runNamed(place: string, work: () => void): void {
+export function runNamed(label: string, work: () => void): void {
   const startedMs = performance.now();
   try {
     work();
   } catch (thrown) {
     const message = thrown instanceof Error ? thrown.message : String(thrown);
     reportError(
-      new CallbackError(`internal error, please report it as a bug (debug label "${place}"): ${message}`, {
+      new CallbackError(`internal error, please report it as a bug (debug label "${label}"): ${message}`, {
         cause: thrown,
       }),
     );
   }
   const endedMs = performance.now();
-  if (endedMs - startedMs >= LONG_MS) long = [...long.slice(-7), { place, startedMs, endedMs }];
+  if (endedMs - startedMs >= LONG_THRESHOLD_MS) {
+    recentLong = [...recentLong.slice(-7), { place: label, startedMs, endedMs }];
+  }
 }
 
 /** A callback that ran for a long time. The times are `performance.now()` values. */
@@ -39,41 +41,41 @@ export interface LongCallback {
   endedMs: number;
 }
 
-const LONG_MS = 3;
-let long: readonly LongCallback[] = [];
+const LONG_THRESHOLD_MS = 3;
+let recentLong: readonly LongCallback[] = [];
 
 /** Returns the latest callbacks that took 3 ms or more. */
 export function longCallbacks(): readonly LongCallback[] {
-  return long;
+  return recentLong;
 }
 
 /** Runs `work` once after `ms`; `clearTimeout` cancels it. */
-export function later(place: string, ms: number, work: () => void): ReturnType<typeof setTimeout> {
-  return setTimeout(() => runNamed(place, work), ms);
+export function later(label: string, ms: number, work: () => void): ReturnType<typeof setTimeout> {
+  return setTimeout(() => runNamed(label, work), ms);
 }
 
 /** Runs `work` every `ms` until `clearInterval`, even after it has thrown. */
-export function every(place: string, ms: number, work: () => void): ReturnType<typeof setInterval> {
-  return setInterval(() => runNamed(place, work), ms);
+export function every(label: string, ms: number, work: () => void): ReturnType<typeof setInterval> {
+  return setInterval(() => runNamed(label, work), ms);
 }
 
 /** Runs `work` after pending socket I/O has been processed. Returns a function that cancels it. */
-export function afterIo(place: string, work: () => void): () => void {
-  const immediate = setImmediate(() => runNamed(place, work));
+export function afterIo(label: string, work: () => void): () => void {
+  const immediate = setImmediate(() => runNamed(label, work));
   return () => clearImmediate(immediate);
 }
 
 /** Runs `work` in a microtask. */
-export function soon(place: string, work: () => void): void {
-  queueMicrotask(() => runNamed(place, work));
+export function soon(label: string, work: () => void): void {
+  queueMicrotask(() => runNamed(label, work));
 }
 
 /**
  * Runs `work` once when `signal` aborts; an abort before the call is missed. Returns a function that removes the
  * listener.
  */
-export function onAbort(place: string, signal: AbortSignal, work: () => void): () => void {
-  const listener = () => runNamed(place, work);
+export function onAbort(label: string, signal: AbortSignal, work: () => void): () => void {
+  const listener = () => runNamed(label, work);
   signal.addEventListener("abort", listener, { once: true });
   return () => signal.removeEventListener("abort", listener);
 }

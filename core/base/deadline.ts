@@ -11,17 +11,17 @@ import { duration } from "./durations.ts";
 export const GRACE_MS = 250;
 
 /** The deadline (a `performance.now()` value) of each signal that this module has created. */
-const ends = new WeakMap<AbortSignal, number>();
+const deadlines = new WeakMap<AbortSignal, number>();
 
 /** Returns the milliseconds until the deadline of a signal of this module; undefined for any other signal. */
 export function remainingMs(signal: AbortSignal): number | undefined {
-  const endMs = ends.get(signal);
+  const endMs = deadlines.get(signal);
   return endMs === undefined ? undefined : Math.max(0, endMs - performance.now());
 }
 
 /** Records the deadline of `signal`: `ms` from now, or the deadline of `outer` if that is earlier. */
-function ending(signal: AbortSignal, ms: number, outer: AbortSignal): AbortSignal {
-  ends.set(signal, Math.min(performance.now() + ms, ends.get(outer) ?? Infinity));
+function recordDeadline(signal: AbortSignal, ms: number, outer: AbortSignal): AbortSignal {
+  deadlines.set(signal, Math.min(performance.now() + ms, deadlines.get(outer) ?? Infinity));
   return signal;
 }
 
@@ -37,7 +37,7 @@ export async function withDeadline<T>(
   const deadline = new AbortController();
   const timer = later("a deadline", Math.max(0, Math.ceil(ms)), () => deadline.abort(timeoutError(ms)));
   try {
-    return await work(ending(AbortSignal.any([signal, deadline.signal]), ms, signal));
+    return await work(recordDeadline(AbortSignal.any([signal, deadline.signal]), ms, signal));
   } finally {
     clearTimeout(timer);
   }
@@ -56,20 +56,20 @@ export async function bounded<T>(
 ): Promise<T> {
   const deadline = new AbortController();
   let graceTimer: ReturnType<typeof setTimeout> | undefined;
-  let leave: (reason: unknown) => void = () => {};
-  const abandoned = new Promise<never>((_, reject) => leave = reject);
-  const passOn = () => deadline.abort(signal.reason);
+  let abandon: (reason: unknown) => void = () => {};
+  const abandoned = new Promise<never>((_, reject) => abandon = reject);
+  const forwardAbort = () => deadline.abort(signal.reason);
   // Registered before the work can add its own listener, so that without a grace period the caller gets this reason.
   onAbort("a deadline", deadline.signal, () => {
-    if (graceMs <= 0) return leave(deadline.signal.reason);
-    graceTimer ??= later("the grace period after a deadline", graceMs, () => leave(deadline.signal.reason));
+    if (graceMs <= 0) return abandon(deadline.signal.reason);
+    graceTimer ??= later("the grace period after a deadline", graceMs, () => abandon(deadline.signal.reason));
   });
   const timer = later("a deadline", Math.max(0, Math.ceil(ms)), () => deadline.abort(timeout(ms)));
-  const off = onAbort("the abort of an operation with a deadline", signal, passOn);
-  if (signal.aborted) passOn();
+  const off = onAbort("the abort of an operation with a deadline", signal, forwardAbort);
+  if (signal.aborted) forwardAbort();
   try {
     // A drop-in in plain JavaScript may return no promise, or throw synchronously.
-    const running = (async () => await work(ending(deadline.signal, ms, signal)))();
+    const running = (async () => await work(recordDeadline(deadline.signal, ms, signal)))();
     // The result of abandoned work must not become an unhandled rejection.
     running.catch(() => {});
     return await Promise.race([running, abandoned]);
@@ -147,7 +147,7 @@ export function elapsed(ms: number, signal: AbortSignal): Promise<boolean> {
 export async function together<Works extends readonly unknown[]>(
   works: readonly [...{ [Index in keyof Works]: Promise<Works[Index]> }],
 ): Promise<Works> {
-  const ends = await Promise.allSettled(works);
-  for (const end of ends) if (end.status === "rejected") throw end.reason;
-  return ends.map((end) => (end as PromiseFulfilledResult<unknown>).value) as unknown as Works;
+  const results = await Promise.allSettled(works);
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+  return results.map((result) => (result as PromiseFulfilledResult<unknown>).value) as unknown as Works;
 }

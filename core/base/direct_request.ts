@@ -51,7 +51,7 @@ export function directRequest(
 // each other requests all day. The function above is for requests that need name resolution, TLS, or a hook at connect
 // time.
 
-interface Fetched extends Pick<RequestInit, "method" | "headers" | "body"> {
+interface FetchOptions extends Pick<RequestInit, "method" | "headers" | "body"> {
   /** The local address to connect from. Undefined: the kernel chooses. */
   from: string | undefined;
   /** The maximum size of the response body. */
@@ -60,7 +60,7 @@ interface Fetched extends Pick<RequestInit, "method" | "headers" | "body"> {
 }
 
 /** The response body exceeds `maxBytes`. */
-export class TooLarge extends Error {}
+export class ResponseTooLarge extends Error {}
 
 /**
  * Sends a request on a new connection, and reads the whole response. Redirects are not followed. Rejects with the
@@ -69,7 +69,7 @@ export class TooLarge extends Error {}
 export async function directFetch(
   { host, port }: { host: string; port: number },
   path: string,
-  { from, maxBytes, ...request }: Fetched,
+  { from, maxBytes, ...request }: FetchOptions,
 ): Promise<{ status: number; bytes: Uint8Array<ArrayBuffer> }> {
   const hostname = host.includes(":") ? `[${host}]` : host;
   using client = clientFor(hostname, port, from);
@@ -81,13 +81,13 @@ export async function directFetch(
     let length = 0;
     for await (const part of response.body ?? []) {
       length += part.length;
-      if (length > maxBytes) throw new TooLarge(`the response is larger than ${maxBytes} bytes`);
+      if (length > maxBytes) throw new ResponseTooLarge(`the response is larger than ${maxBytes} bytes`);
       parts.push(part);
     }
     return { status: response.status, bytes: Uint8Array.from(Buffer.concat(parts)) };
   } catch (error) {
     request.signal.throwIfAborted();
-    throw error instanceof TooLarge ? error : new Error(fateOf(error as Error), { cause: error });
+    throw error instanceof ResponseTooLarge ? error : new Error(describeFetchError(error as Error), { cause: error });
   }
 }
 
@@ -103,7 +103,7 @@ function clientFor(hostname: string, port: number, from: string | undefined): De
 }
 
 /** Describes a `fetch` error. These have no codes, only a chain of causes that ends with the OS error number. */
-function fateOf({ message, cause }: Error): string {
+function describeFetchError({ message, cause }: Error): string {
   const chain = cause instanceof Error ? cause.message : message;
   if (/os error (111|10061)\b/.test(chain)) return "no process is listening on that port";
   if (!chain.includes("(Connect)")) return "the connection was interrupted";

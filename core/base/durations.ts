@@ -13,23 +13,23 @@ const LONG_UNITS = [
 ] as const;
 
 /** The units that configuration files and options accept, in milliseconds. */
-const WRITTEN_UNITS = { ms: 1, s: 1_000, min: 60_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
+const UNIT_MS = { ms: 1, s: 1_000, min: 60_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
 /** The canonical form of a duration in a file: `500ms`, `1.5h`, `2d`. A regular expression, for editors. */
-export const WRITTEN_DURATION = `^(\\d+(?:\\.\\d+)?)\\s*(${Object.keys(WRITTEN_UNITS).join("|")})$`;
+export const DURATION_PATTERN = `^(\\d+(?:\\.\\d+)?)\\s*(${Object.keys(UNIT_MS).join("|")})$`;
 
 /** Alternative spellings of the units, case-insensitive. `M` is not accepted, because it could mean a month. */
 const UNIT_NAMES: readonly [RegExp, number][] = [
-  [/^(?:ms|msecs?|milliseconds?)$/i, WRITTEN_UNITS.ms],
-  [/^(?:s|secs?|seconds?)$/i, WRITTEN_UNITS.s],
-  [/^m$/, WRITTEN_UNITS.m],
-  [/^(?:mins?|minutes?)$/i, WRITTEN_UNITS.m],
-  [/^(?:h|hrs?|hours?)$/i, WRITTEN_UNITS.h],
-  [/^(?:d|days?)$/i, WRITTEN_UNITS.d],
+  [/^(?:ms|msecs?|milliseconds?)$/i, UNIT_MS.ms],
+  [/^(?:s|secs?|seconds?)$/i, UNIT_MS.s],
+  [/^m$/, UNIT_MS.m],
+  [/^(?:mins?|minutes?)$/i, UNIT_MS.m],
+  [/^(?:h|hrs?|hours?)$/i, UNIT_MS.h],
+  [/^(?:d|days?)$/i, UNIT_MS.d],
 ];
 
 /** Parses a duration such as `5s`, `30 sec` or `1m30s` into milliseconds. Returns undefined if `text` is invalid. */
-export function writtenMs(text: string): number | undefined {
+export function parseDurationMs(text: string): number | undefined {
   let [sumMs, length, beforeMs] = [0, 0, Infinity];
   for (const [part, count, unit] of text.matchAll(/(\d+(?:\.\d+)?)\s*([A-Za-z]+)(?: (?=\d))?/gy)) {
     const unitMs = UNIT_NAMES.find(([names]) => names.test(unit!))?.[1] ?? Infinity;
@@ -59,24 +59,24 @@ export function measured(ms: number): string {
 }
 
 /** Formats a measured time precisely enough for a column of them to add up: `0.56 s`, `3 min 12 s`. */
-export function exactly(ms: number): string {
+export function formatPrecise(ms: number): string {
   if (ms < 120_000) return `${(ms / 1_000).toFixed(2)} s`;
   const seconds = Math.round(ms / 1_000);
   return seconds >= 7_200 ? measured(ms) : `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
 /** Formats a minimum, rounded up so that the printed value is also sufficient: `850 ms`, `11.1 s`, `4 min 20 s`. */
-export function noLess(ms: number): string {
+export function formatMinimum(ms: number): string {
   return rounded(ms, Math.ceil);
 }
 
 /** Formats a maximum, rounded down so that the printed value is also allowed. */
-export function noMore(ms: number): string {
+export function formatMaximum(ms: number): string {
   return rounded(ms, Math.floor);
 }
 
 /** Formats a derived time like {@linkcode formatMinimum}, but rounds to the nearest value. */
-export function about(ms: number): string {
+export function formatApproximate(ms: number): string {
   return rounded(ms, Math.round);
 }
 

@@ -7,22 +7,22 @@
 import { delay } from "./deadline.ts";
 
 /** How long to retry, and the delay between attempts. */
-const [PATIENCE_MS, AGAIN_MS] = [10_000, 20];
+const [RETRY_TIMEOUT_MS, RETRY_DELAY_MS] = [10_000, 20];
 /** Access denied, sharing violation, lock violation, and a file that is mapped into memory. */
-const HELD = /\(os error (?:5|32|33|1224)\)/;
+const FILE_IN_USE = /\(os error (?:5|32|33|1224)\)/;
 
 /** Runs `work`, and retries while another program has its file open. Throws the last error after 10 s. */
-export async function whenFree<T>(work: () => Promise<T>, signal = new AbortController().signal): Promise<T> {
-  for (const untilMs = performance.now() + PATIENCE_MS;; await delay(AGAIN_MS, signal)) {
+export async function retryWhileInUse<T>(work: () => Promise<T>, signal = new AbortController().signal): Promise<T> {
+  for (const untilMs = performance.now() + RETRY_TIMEOUT_MS;; await delay(RETRY_DELAY_MS, signal)) {
     try {
       return await work();
     } catch (error) {
-      if (Deno.build.os !== "windows" || !HELD.test(String(error)) || performance.now() >= untilMs) throw error;
+      if (Deno.build.os !== "windows" || !FILE_IN_USE.test(String(error)) || performance.now() >= untilMs) throw error;
     }
   }
 }
 
 /** Renames a file, replacing the target if it exists. */
 export function rename(from: string, to: string, signal?: AbortSignal): Promise<void> {
-  return whenFree(() => Deno.rename(from, to), signal);
+  return retryWhileInUse(() => Deno.rename(from, to), signal);
 }

@@ -22,7 +22,7 @@ export interface HttpRequest {
   target: string;
   headers: Headers;
   /** True for HTTP/1.0, where the `Host` header may be missing. */
-  old: boolean;
+  isHttp10: boolean;
   /** True when it has a body, of which nothing has been read yet. */
   hasBody: boolean;
   /**
@@ -47,7 +47,7 @@ const CHUNK = /^([0-9a-fA-F]{1,8})[ \t]*(?:;.*)?$/;
 /** One connection. */
 export class HttpConnection {
   /** Bytes that were read but not parsed. */
-  #left: Buffer = Buffer.alloc(0);
+  #buffered: Buffer = Buffer.alloc(0);
   #request: HttpRequest | undefined;
 
   /** @param maxHeadBytes The maximum size of the request line and the headers. */
@@ -55,7 +55,7 @@ export class HttpConnection {
 
   /** Returns the next request, or undefined when there is none, or none that can be parsed. */
   async next(): Promise<HttpRequest | undefined> {
-    const head = await this.#until(HEAD_END, this.maxHeadBytes, HEAD_PART_BYTES);
+    const head = await this.#readUntil(HEAD_END, this.maxHeadBytes, HEAD_PART_BYTES);
     const [first = "", ...lines] = head?.toString("latin1").split("\r\n") ?? [];
     const [, method, target, minor] = REQUEST_LINE.exec(first) ?? [];
     const headers = new Headers();
@@ -67,13 +67,13 @@ export class HttpConnection {
     const length = headers.get("Content-Length") ?? "0";
     const coding = headers.get("Transfer-Encoding");
     // Contradictory lengths are how requests are smuggled past a proxy.
-    const sound = LENGTH.test(length) && (coding === null || (coding.toLowerCase() === "chunked" && length === "0"));
-    if (method === undefined || !sound) return undefined;
+    const isValid = LENGTH.test(length) && (coding === null || (coding.toLowerCase() === "chunked" && length === "0"));
+    if (method === undefined || !isValid) return undefined;
     const request: HttpRequest = {
       method,
       target: target!,
       headers,
-      old: minor === "0",
+      isHttp10: minor === "0",
       hasBody: coding !== null || Number(length) > 0,
       body: async (maxBytes) => {
         if (!request.hasBody) return new Uint8Array();
@@ -89,34 +89,34 @@ export class HttpConnection {
    * Responds to the latest request. Returns true if the connection can be reused: the client wants that, and the body
    * was read completely. Calls `onProgress` whenever the client has read a part of the response.
    */
-  async respond(response: Response, taken: () => void, keep: boolean): Promise<boolean> {
-    const { method, headers, old, hasBody } = this.#request!;
-    const asked = headers.get("Connection")?.toLowerCase() ?? "";
-    const stays = keep && !hasBody && !old && !asked.includes("close");
+  async respond(response: Response, onProgress: () => void, keepAlive: boolean): Promise<boolean> {
+    const { method, headers, isHttp10, hasBody } = this.#request!;
+    const connectionHeader = headers.get("Connection")?.toLowerCase() ?? "";
+    const isReusable = keepAlive && !hasBody && !isHttp10 && !connectionHeader.includes("close");
     const body = method === "HEAD" ? null : Buffer.from(await response.arrayBuffer());
     const lines = [...response.headers].filter(([name]) => name !== "content-length").map((pair) => pair.join(": "));
     if (body) lines.push(`Content-Length: ${body.length}`);
-    if (!stays) lines.push("Connection: close");
-    await this.#write(Buffer.concat([headOf(response, lines), body ?? Buffer.alloc(0)]), taken);
-    return stays;
+    if (!isReusable) lines.push("Connection: close");
+    await this.#write(Buffer.concat([headOf(response, lines), body ?? Buffer.alloc(0)]), onProgress);
+    return isReusable;
   }
 
   /**
    * Streams a response until it ends or the client disconnects. Calls `onWrite` before a part is sent, and `onIdle`
    * once the client has received it.
    */
-  async respondOn(response: Response, writing: () => void, waiting: () => void): Promise<void> {
+  async respondStreaming(response: Response, onWrite: () => void, onIdle: () => void): Promise<void> {
     const parts = response.body!.getReader();
     try {
-      writing();
+      onWrite();
       const lines = [...response.headers].map((pair) => pair.join(": "));
       await this.#write(headOf(response, [...lines, "Connection: close"]));
-      waiting();
-      void this.#untilGone(parts);
+      onIdle();
+      void this.#cancelOnDisconnect(parts);
       for (let part = await parts.read(); !part.done; part = await parts.read()) {
-        writing();
-        await this.#write(part.value, writing);
-        waiting();
+        onWrite();
+        await this.#write(part.value, onWrite);
+        onIdle();
       }
     } finally {
       await parts.cancel();
@@ -124,7 +124,7 @@ export class HttpConnection {
   }
 
   /** Cancels a streaming response when the client disconnects. Clients send nothing more, so any input means that. */
-  async #untilGone(parts: ReadableStreamDefaultReader): Promise<void> {
+  async #cancelOnDisconnect(parts: ReadableStreamDefaultReader): Promise<void> {
     try {
       await this.#read(1);
     } catch {
@@ -133,8 +133,8 @@ export class HttpConnection {
     await parts.cancel();
   }
 
-  async #write(bytes: Uint8Array, taken = () => {}): Promise<void> {
-    for (let written = 0; written < bytes.length; taken()) {
+  async #write(bytes: Uint8Array, onProgress = () => {}): Promise<void> {
+    for (let written = 0; written < bytes.length; onProgress()) {
       written += await this.wire.write(bytes.subarray(written, written + PART_BYTES));
     }
   }
@@ -145,22 +145,22 @@ export class HttpConnection {
       await this.#write(Buffer.from("HTTP/1.1 100 Continue\r\n\r\n"));
     }
     const parts: Buffer[] = [];
-    if (length !== undefined) await this.#some(length, parts);
+    if (length !== undefined) await this.#readExactly(length, parts);
     for (let bytes = 0; length === undefined;) {
-      const line = await this.#until(LINE_END, MAX_LINE_BYTES, PART_BYTES);
+      const line = await this.#readUntil(LINE_END, MAX_LINE_BYTES, PART_BYTES);
       const [, size] = CHUNK.exec(line?.toString("latin1") ?? "") ?? [];
       if (size === undefined) throw new Error("the request body has invalid chunked encoding");
       bytes += parseInt(size, 16);
       if (bytes > maxBytes) return undefined;
       if (parseInt(size, 16) === 0) break;
-      await this.#some(parseInt(size, 16), parts);
-      if (!await this.#until(LINE_END, LINE_END.length, PART_BYTES)) {
+      await this.#readExactly(parseInt(size, 16), parts);
+      if (!await this.#readUntil(LINE_END, LINE_END.length, PART_BYTES)) {
         throw new Error("a chunk of the request body has the wrong length");
       }
     }
     // Trailers after the last chunk are not used.
     while (length === undefined) {
-      const line = await this.#until(LINE_END, MAX_LINE_BYTES, PART_BYTES);
+      const line = await this.#readUntil(LINE_END, MAX_LINE_BYTES, PART_BYTES);
       if (!line) throw new Error("the chunked request body is not terminated");
       if (line.length === 0) break;
     }
@@ -168,11 +168,13 @@ export class HttpConnection {
   }
 
   /** Reads the next `bytes` bytes. */
-  async #some(bytes: number, into: Buffer[]): Promise<void> {
+  async #readExactly(bytes: number, into: Buffer[]): Promise<void> {
     for (let missing = bytes; missing > 0;) {
-      if (this.#left.length === 0 && !await this.#read(PART_BYTES)) throw new Error("the request body is truncated");
-      const part = this.#left.subarray(0, missing);
-      this.#left = this.#left.subarray(part.length);
+      if (this.#buffered.length === 0 && !await this.#read(PART_BYTES)) {
+        throw new Error("the request body is truncated");
+      }
+      const part = this.#buffered.subarray(0, missing);
+      this.#buffered = this.#buffered.subarray(part.length);
       missing -= part.length;
       into.push(part);
     }
@@ -181,15 +183,15 @@ export class HttpConnection {
   /**
    * Reads everything up to the next `end`, including `end`. Returns undefined when it does not come within `maxBytes`.
    */
-  async #until(end: Buffer, maxBytes: number, partBytes: number): Promise<Buffer | undefined> {
+  async #readUntil(end: Buffer, maxBytes: number, partBytes: number): Promise<Buffer | undefined> {
     for (let scanned = 0;;) {
-      const at = this.#left.indexOf(end, Math.max(0, scanned - end.length));
+      const at = this.#buffered.indexOf(end, Math.max(0, scanned - end.length));
       if (at !== -1 && at + end.length <= maxBytes) {
-        const taken = this.#left.subarray(0, at);
-        this.#left = this.#left.subarray(at + end.length);
-        return taken;
+        const content = this.#buffered.subarray(0, at);
+        this.#buffered = this.#buffered.subarray(at + end.length);
+        return content;
       }
-      scanned = this.#left.length;
+      scanned = this.#buffered.length;
       if (at !== -1 || scanned >= maxBytes || !await this.#read(partBytes)) return undefined;
     }
   }
@@ -198,7 +200,7 @@ export class HttpConnection {
     const part = Buffer.alloc(bytes);
     const read = await this.wire.read(part);
     if (read === null) return false;
-    this.#left = Buffer.concat([this.#left, part.subarray(0, read)]);
+    this.#buffered = Buffer.concat([this.#buffered, part.subarray(0, read)]);
     return true;
   }
 }

@@ -39,7 +39,7 @@ const ACCEPT_DELAY_MS = 10;
 /** Closing a connection with unread data would discard the response in transit, so it stays open for this long. */
 const LINGER_MS = 1_000;
 /** The time that responses in progress get when the server closes. */
-const CLOSE_MS = 1_000;
+const CLOSE_GRACE_MS = 1_000;
 
 /** A certificate chain and its private key, in PEM. */
 export interface Certificate {
@@ -61,7 +61,7 @@ export interface HttpServerParts {
    * Handles a request. Calls `markBusy` once it has accepted the request: from then on the connection can't be evicted.
    * `markBusy` throws if a limit has closed the connection, because the client may then send the request again.
    */
-  answer(request: HttpRequest, from: string, work: () => void): Promise<Response>;
+  answer(request: HttpRequest, from: string, markBusy: () => void): Promise<Response>;
 }
 
 /** An address can't be bound. */
@@ -75,7 +75,7 @@ export class BindError extends Error {
 type Socket = Deno.TcpConn | Deno.TlsConn;
 type Listener = Deno.TcpListener | Deno.TlsListener;
 
-interface Guest {
+interface Client {
   socket: Socket;
   /** True while its request is being handled. */
   busy: boolean;
@@ -90,12 +90,12 @@ export class HttpServer {
   readonly #listeners: Listener[] = [];
   readonly #accepting: Promise<void>[] = [];
   /** The oldest first. */
-  readonly #guests = new Set<Guest>();
+  readonly #clients = new Set<Client>();
   readonly #closed = new AbortController();
-  readonly #allowance: TokenBucket;
+  readonly #acceptRate: TokenBucket;
 
   private constructor(private readonly parts: HttpServerParts) {
-    this.#allowance = new TokenBucket(parts.limits.perSecond, parts.limits.atOnce);
+    this.#acceptRate = new TokenBucket(parts.limits.perSecond, parts.limits.atOnce);
   }
 
   /** Listens at all addresses. Throws a {@linkcode BindError} for the first one where that fails. */
@@ -148,17 +148,17 @@ export class HttpServer {
     this.#closed.abort();
     for (const socket of this.#listeners.splice(0)) socket.close();
     await Promise.all(this.#accepting);
-    for (const guest of this.#guests) {
-      if (guest.busy) this.#within(guest, CLOSE_MS);
-      else end(guest);
+    for (const client of this.#clients) {
+      if (client.busy) this.#setTimeout(client, CLOSE_GRACE_MS);
+      else disconnect(client);
     }
-    await Promise.all([...this.#guests].map(({ ended }) => ended));
+    await Promise.all([...this.#clients].map(({ ended }) => ended));
   }
 
   async #accept(listener: Listener): Promise<void> {
     const { signal } = this.#closed;
     while (this.#listeners.includes(listener)) {
-      if (!this.#allowance.take(performance.now())) {
+      if (!this.#acceptRate.take(performance.now())) {
         await elapsed(ACCEPT_DELAY_MS, signal);
         continue;
       }
@@ -174,50 +174,50 @@ export class HttpServer {
 
   #admit(socket: Socket): void {
     if (this.parts.admits?.(socket.remoteAddr.hostname) === false) return socket.close();
-    const guest: Guest = { socket, busy: false, isClosed: false, timer: undefined, ended: Promise.resolve() };
-    this.#guests.add(guest);
-    guest.ended = this.#serve(guest).finally(() => {
-      end(guest);
-      this.#guests.delete(guest);
+    const client: Client = { socket, busy: false, isClosed: false, timer: undefined, ended: Promise.resolve() };
+    this.#clients.add(client);
+    client.ended = this.#serve(client).finally(() => {
+      disconnect(client);
+      this.#clients.delete(client);
     });
-    if (this.#guests.size > this.parts.limits.connections) {
-      const oldest = this.#guests.values().find(({ busy }) => !busy) ?? guest;
-      this.#guests.delete(oldest);
-      end(oldest);
+    if (this.#clients.size > this.parts.limits.connections) {
+      const oldest = this.#clients.values().find(({ busy }) => !busy) ?? client;
+      this.#clients.delete(oldest);
+      disconnect(oldest);
     }
   }
 
   /** Serves one connection. Never rejects, even if the client has disconnected. */
-  async #serve(guest: Guest): Promise<void> {
+  async #serve(client: Client): Promise<void> {
     const { headBytes, headMs, bodyMs, workMs, sendMs } = this.parts.limits;
-    const connection = new HttpConnection(guest.socket, headBytes);
-    const from = guest.socket.remoteAddr.hostname;
+    const connection = new HttpConnection(client.socket, headBytes);
+    const from = client.socket.remoteAddr.hostname;
     try {
-      for (let stays = true; stays && !this.#closed.signal.aborted; guest.busy = false) {
-        this.#within(guest, headMs);
+      for (let isReusable = true; isReusable && !this.#closed.signal.aborted; client.busy = false) {
+        this.#setTimeout(client, headMs);
         const request = await connection.next();
         if (!request) return;
-        this.#within(guest, bodyMs);
+        this.#setTimeout(client, bodyMs);
         const response = await this.parts.answer(request, from, () => {
-          if (guest.isClosed) throw new Error("the connection is closed");
-          guest.busy = true;
-          this.#within(guest, workMs);
+          if (client.isClosed) throw new Error("the connection is closed");
+          client.busy = true;
+          this.#setTimeout(client, workMs);
         });
         if (response.headers.get("Content-Type") === EVENTS_TYPE && request.method !== "HEAD") {
           // A stream may be idle for a long time, so a new connection may evict it.
-          guest.busy = false;
-          return await connection.respondOn(
+          client.busy = false;
+          return await connection.respondStreaming(
             response,
-            () => this.#within(guest, sendMs),
-            () => clearTimeout(guest.timer),
+            () => this.#setTimeout(client, sendMs),
+            () => clearTimeout(client.timer),
           );
         }
-        const taken = () => this.#within(guest, this.#closed.signal.aborted ? CLOSE_MS : sendMs);
-        taken();
-        stays = await connection.respond(response, taken, this.parts.keepAlive);
+        const onProgress = () => this.#setTimeout(client, this.#closed.signal.aborted ? CLOSE_GRACE_MS : sendMs);
+        onProgress();
+        isReusable = await connection.respond(response, onProgress, this.parts.keepAlive);
         if (request.hasBody) await elapsed(LINGER_MS, this.#closed.signal);
         // Lets other code run: a client may have sent many requests at once.
-        if (stays) await new Promise<void>((resolve) => void setImmediate(resolve));
+        if (isReusable) await new Promise<void>((resolve) => void setImmediate(resolve));
       }
     } catch {
       // The client or a limit has closed the connection.
@@ -225,9 +225,9 @@ export class HttpServer {
   }
 
   /** Closes the connection after `ms`. Replaces the previous timeout. */
-  #within(guest: Guest, ms: number): void {
-    clearTimeout(guest.timer);
-    guest.timer = later("a connection timeout", ms, () => end(guest));
+  #setTimeout(client: Client, ms: number): void {
+    clearTimeout(client.timer);
+    client.timer = later("a connection timeout", ms, () => disconnect(client));
   }
 }
 
@@ -235,10 +235,10 @@ function listen(hostname: string, port: number, certificate: Certificate | undef
   return certificate ? Deno.listenTls({ hostname, port, ...certificate }) : Deno.listen({ hostname, port });
 }
 
-function end(guest: Guest): void {
-  guest.isClosed = true;
-  clearTimeout(guest.timer);
-  close(guest.socket);
+function disconnect(client: Client): void {
+  client.isClosed = true;
+  clearTimeout(client.timer);
+  close(client.socket);
 }
 
 function close(socket: Socket | Listener): void {

@@ -23,11 +23,11 @@ export interface InterpreterProblem {
  */
 export function interpreterProblem(
   program: string,
-  searched = Deno.env.get("PATH") ?? "",
+  searchPath = Deno.env.get("PATH") ?? "",
 ): InterpreterProblem | undefined {
   const path = program.includes("/")
     ? program
-    : searched.split(delimiter).map((directory) => join(directory, program)).find(isThere) ?? program;
+    : searchPath.split(delimiter).map((directory) => join(directory, program)).find(isThere) ?? program;
   const line = firstLine(path);
   if (line === undefined) return undefined;
   const [interpreter = "", option] = line.slice(2).trim().split(/\s+/);

@@ -28,7 +28,7 @@ export const WHAT_IF_COMMAND = "__what-if";
 export const SELFTEST_COMMAND = "__selftest";
 
 /** How this program is distributed: compiled, as the bundle that npm installs next to a runtime, or as a checkout. */
-export const FORM: "executable" | "package" | "source" = Deno.build.standalone
+export const DISTRIBUTION: "executable" | "package" | "source" = Deno.build.standalone
   ? "executable"
   : import.meta.url.endsWith(".js")
   ? "package"
@@ -72,17 +72,17 @@ export function useScriptsIn(directory: string): void {
 
 /** Returns the URL of an entry point of this program. `name` is its source path without the extension. */
 export function ownScript(name: string): URL {
-  if (FORM === "source") return new URL(`../../${name}.ts`, import.meta.url);
+  if (DISTRIBUTION === "source") return new URL(`../../${name}.ts`, import.meta.url);
   // The bundler preserves the directories of the entry points.
   return keptScripts ? pathToFileURL(join(keptScripts, `${name}.js`)) : new URL(`./${name}.js`, mainModule);
 }
 
 /** Returns the command line that runs `baton` with `args`. `program` is a link to or copy of the running executable. */
 export function ownCommand(args: readonly string[], program?: string): [string, ...string[]] {
-  if (FORM === "executable") return [program ?? Deno.execPath(), ...args];
+  if (DISTRIBUTION === "executable") return [program ?? Deno.execPath(), ...args];
   // Without `program`, the command must still work after this process has exited.
-  const main = fileURLToPath(program === undefined && FORM === "package" ? mainModule : ownScript("main"));
-  const flags = FORM === "source"
+  const main = fileURLToPath(program === undefined && DISTRIBUTION === "package" ? mainModule : ownScript("main"));
+  const flags = DISTRIBUTION === "source"
     ? ["run", "--quiet", "--allow-all"]
     : [...PACKAGE_FLAGS, `--env-file=${join(main, "..", RUNTIME_VARIABLES)}`];
   // An agent loads all of its scripts at startup, because an upgrade replaces them.

@@ -7,7 +7,7 @@
  */
 import { dirname, join, resolve } from "node:path";
 import { rightsOf } from "../win32/security.ts";
-import { type Place, writerIn } from "./windows_rights.ts";
+import { type PathRole, untrustedWriter } from "./windows_rights.ts";
 
 /** Write permission for others than the owner and the group. */
 const OTHERS = 0o002;
@@ -16,10 +16,10 @@ const GROUP = 0o020;
 const STICKY = 0o1000;
 /** The maximum number of symbolic links to follow; a longer chain counts as a loop. */
 const MAX_LINKS = 40;
-const MEANS = "anyone with write access to it can run code with the agent's privileges";
+const CONSEQUENCE = "anyone with write access to it can run code with the agent's privileges";
 
 /** The owner and the mode of a file. */
-type Mine = Pick<Deno.FileInfo, "uid" | "gid" | "mode" | "isDirectory" | "isSymlink">;
+type OwnerAndMode = Pick<Deno.FileInfo, "uid" | "gid" | "mode" | "isDirectory" | "isSymlink">;
 
 /** A file or directory that other accounts could change. */
 export interface Exposed {
@@ -74,7 +74,7 @@ export async function exposed(path: string, self: Account = SELF): Promise<Expos
       }
       const found = windows
         ? await exposedOnWindows(one, one === file ? "itself" : "above", self.sid)
-        : exposedAs(one, info, self);
+        : exposedByMode(one, info, self);
       if (found !== undefined) return found;
       if (!info.isSymlink) continue;
       if (++links > MAX_LINKS) throw new Error(`${path} resolves through more than ${MAX_LINKS} symbolic links`);
@@ -93,16 +93,16 @@ export function adviceFor({ message, remedy }: Exposed): string {
 }
 
 /** Checks one file or directory on Windows, without its parents. */
-export async function exposedOnWindows(path: string, place: Place, self?: string): Promise<Exposed | undefined> {
+export async function exposedOnWindows(path: string, place: PathRole, self?: string): Promise<Exposed | undefined> {
   const rights = await rightsOf(path);
-  const writer = rights && writerIn(path, rights, place, self);
-  return writer && { message: `${path} ${writer.who}: ${MEANS}`, remedy: `run \`${writer.remedy}\`` };
+  const writer = rights && untrustedWriter(path, rights, place, self);
+  return writer && { message: `${path} ${writer.who}: ${CONSEQUENCE}`, remedy: `run \`${writer.remedy}\`` };
 }
 
 /** Checks one file or directory by its mode, without its parents. */
-export function exposedAs(
+export function exposedByMode(
   path: string,
-  { uid, gid, mode, isDirectory, isSymlink }: Mine,
+  { uid, gid, mode, isDirectory, isSymlink }: OwnerAndMode,
   self: Account = SELF,
 ): Exposed | undefined {
   if (uid === null || mode === null) return undefined;
@@ -113,16 +113,19 @@ export function exposedAs(
       ? "move Baton's files (configuration, key, plugins) out of that home directory, for example to /etc/baton; " +
         "`baton install --now` does that for cluster.yaml"
       : `run \`chown ${isSymlink ? "-h " : ""}${owner} ${path}\``;
-    return { message: `${shown}: ${MEANS}`, remedy };
+    return { message: `${shown}: ${CONSEQUENCE}`, remedy };
   }
   // A link has no mode of its own.
   if (isSymlink || (isDirectory && (mode & STICKY) !== 0)) return undefined;
   if ((mode & OTHERS) !== 0) {
-    return { message: `${shown}: it is world-writable, and ${MEANS}`, remedy: `run \`chmod go-w ${path}\`` };
+    return { message: `${shown}: it is world-writable, and ${CONSEQUENCE}`, remedy: `run \`chmod go-w ${path}\`` };
   }
   // The account's own group usually has no other members.
   if ((mode & GROUP) !== 0 && gid !== 0 && gid !== self.gid) {
-    return { message: `${shown}: it is writable by group ${gid}, and ${MEANS}`, remedy: `run \`chmod g-w ${path}\`` };
+    return {
+      message: `${shown}: it is writable by group ${gid}, and ${CONSEQUENCE}`,
+      remedy: `run \`chmod g-w ${path}\``,
+    };
   }
   return undefined;
 }

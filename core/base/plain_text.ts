@@ -13,8 +13,8 @@
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\u061c\u200e\u200f\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
 
 /** Returns `text` as one printable line of at most `maxLength` characters. */
-export function plainText(text: string, most = Infinity): string {
-  return text.slice(0, most).replaceAll(UNPRINTABLE, " ");
+export function plainText(text: string, maxLength = Infinity): string {
+  return text.slice(0, maxLength).replaceAll(UNPRINTABLE, " ");
 }
 
 /** Returns `text` with each line made printable. */

@@ -6,8 +6,8 @@
  */
 import { resolve } from "node:path";
 import { restrict, rightsOf } from "../win32/security.ts";
-import { whenFree } from "./held_files.ts";
-import { readerIn } from "./windows_rights.ts";
+import { retryWhileInUse } from "./held_files.ts";
+import { revokeReadCommand } from "./windows_rights.ts";
 
 /** Creates a directory and its parents. An existing directory keeps its permissions. */
 export async function makePrivateDirectory(path: string): Promise<void> {
@@ -23,7 +23,7 @@ export async function writePrivate(
   { createNew = false, synced = true } = {},
 ): Promise<void> {
   const options = { create: true, createNew, write: true, truncate: true, mode: 0o600 };
-  using file = await whenFree(() => Deno.open(path, options));
+  using file = await retryWhileInUse(() => Deno.open(path, options));
   if (Deno.build.os === "windows") await restrict(resolve(path));
   const bytes = new TextEncoder().encode(text);
   for (let written = 0; written < bytes.length;) written += await file.write(bytes.subarray(written));
@@ -31,10 +31,10 @@ export async function writePrivate(
 }
 
 /** Returns the command that makes a file unreadable for other accounts; undefined if it already is. */
-export async function hidingCommand(path: string, sid?: string): Promise<string | undefined> {
+export async function makePrivateCommand(path: string, sid?: string): Promise<string | undefined> {
   if (Deno.build.os !== "windows") {
     return ((await Deno.stat(path)).mode! & 0o077) === 0 ? undefined : `chmod 600 ${path}`;
   }
   const rights = await rightsOf(resolve(path));
-  return rights && readerIn(path, rights, sid);
+  return rights && revokeReadCommand(path, rights, sid);
 }

@@ -16,9 +16,9 @@ import { isIP, type LookupFunction } from "node:net";
 import { atMost, elapsed, until } from "./deadline.ts";
 
 /** Callers that have a fallback don't wait for a lookup that is older than this. */
-const PATIENCE_MS = 50;
+const SLOW_LOOKUP_MS = 50;
 /** The interval between background refreshes. */
-const REFRESH_MS = 30_000;
+const REFRESH_INTERVAL_MS = 30_000;
 /** The runtime has 32 threads, and on Windows 4 per processor. */
 const MAX_LOOKUPS = Deno.build.os === "windows" ? 2 * navigator.hardwareConcurrency : 16;
 /** Beyond this, the least recently used name is forgotten. */
@@ -43,7 +43,7 @@ export class Resolver {
   /** The lookups that run or are queued. */
   #pending = 0;
 
-  constructor(private readonly ask: (host: string) => Promise<string[]>, private readonly maxLookups = MAX_LOOKUPS) {}
+  constructor(private readonly query: (host: string) => Promise<string[]>, private readonly maxLookups = MAX_LOOKUPS) {}
 
   /** Returns the current addresses of a host. The caller sets the deadline. */
   current(host: string): Promise<readonly string[]> {
@@ -51,17 +51,17 @@ export class Resolver {
     const running = this.#lookups.get(host);
     // One lost packet must not fail several checks in a row, so a slow lookup is shared only if threads are scarce.
     const isScarce = this.#pending >= this.maxLookups / 2 || host === "localhost";
-    const shares = running && (isScarce || performance.now() - running.startedMs < PATIENCE_MS);
+    const shares = running && (isScarce || performance.now() - running.startedMs < SLOW_LOOKUP_MS);
     return (shares ? running : this.#lookUp(host)).addresses;
   }
 
   /** Like `current`, but falls back to the last good addresses. Only a name that was never resolved has to wait. */
-  async lastGood(host: string, patienceMs = PATIENCE_MS): Promise<Resolved> {
+  async lastGood(host: string, slowLookupMs = SLOW_LOOKUP_MS): Promise<Resolved> {
     this.watch(host);
     const before = this.#known.get(host);
     if (!before?.length) return { addresses: await this.current(host), isStale: false };
     const { startedMs, addresses } = this.#lookups.get(host) ?? this.#lookUp(host);
-    const leftMs = startedMs + patienceMs - performance.now();
+    const leftMs = startedMs + slowLookupMs - performance.now();
     const fresh = leftMs > 0 && await atMost(leftMs, addresses) ? await addresses.catch(() => undefined) : undefined;
     return { addresses: fresh ?? before, isStale: fresh === undefined };
   }
@@ -77,7 +77,7 @@ export class Resolver {
 
   /** Refreshes the watched names until `signal` aborts. A standby may not use some of them for months. */
   async keepFresh(signal: AbortSignal): Promise<void> {
-    while (await elapsed(REFRESH_MS, signal)) {
+    while (await elapsed(REFRESH_INTERVAL_MS, signal)) {
       for (const host of [...this.#known.keys()]) {
         if (!signal.aborted) await until(this.current(host), signal).catch(() => {});
       }
@@ -86,8 +86,8 @@ export class Resolver {
 
   #lookUp(host: string): Lookup {
     // A local check must not queue behind lookups that need a name server.
-    const asked = host === "localhost" ? this.ask(host) : this.#askInTurn(host);
-    const addresses = asked.then((found) => {
+    const queried = host === "localhost" ? this.query(host) : this.#queryQueued(host);
+    const addresses = queried.then((found) => {
       if (this.#known.has(host)) this.#known.set(host, found);
       return found;
     }).finally(() => {
@@ -99,10 +99,10 @@ export class Resolver {
     return lookup;
   }
 
-  async #askInTurn(host: string): Promise<string[]> {
+  async #queryQueued(host: string): Promise<string[]> {
     if (++this.#pending > this.maxLookups) await new Promise<void>((resolve) => this.#queue.push(resolve));
     try {
-      return await this.ask(host);
+      return await this.query(host);
     } finally {
       this.#pending -= 1;
       this.#queue.shift()?.();
@@ -134,18 +134,18 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
 }
 
 /** {@linkcode addressesOf} as the `lookup` option of `node:net`. */
-export const sharedLookup: LookupFunction = async (host, { all }, answer) => {
+export const sharedLookup: LookupFunction = async (host, { all }, callback) => {
   try {
     const entries = (await addressesOf(host)).map((address) => ({ address, family: isIP(address) }));
-    if (all) answer(null, entries);
-    else answer(null, entries[0]!.address, entries[0]!.family);
+    if (all) callback(null, entries);
+    else callback(null, entries[0]!.address, entries[0]!.family);
   } catch (error) {
-    answer(error as Error, []);
+    callback(error as Error, []);
   }
 };
 
 /** Like {@linkcode sharedLookup}, but always with the fallback. */
-export const lastGoodLookup: LookupFunction = (...asked) => withLastGoodAddresses(() => sharedLookup(...asked));
+export const lastGoodLookup: LookupFunction = (...args) => withLastGoodAddresses(() => sharedLookup(...args));
 
 /** Returns the host of a URL, without the brackets of an IPv6 address. */
 export function hostOf(url: URL): string {

@@ -1,21 +1,21 @@
 /** Reads a secret from a file that only the agent's account can access. */
 import { Fault, type FaultCode } from "./fault.ts";
 import { exposed } from "./ownership.ts";
-import { hidingCommand } from "./private_files.ts";
+import { makePrivateCommand } from "./private_files.ts";
 
 /** Returns the text of the file. Rejects with a `Fault` that has `code`. */
 export async function readSecretFile(path: string, code: FaultCode, signal: AbortSignal): Promise<string> {
   const unusable = (message: string, remedy: string): Fault =>
     new Fault(code, message, { symptom: "file-unusable", remedy });
   const bytes = await Deno.readFile(path, { signal }).catch((error: Error) => {
-    const is = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
-    throw unusable(`the secret file ${path} ${is}`, "copy it to every server");
+    const problem = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
+    throw unusable(`the secret file ${path} ${problem}`, "copy it to every server");
   });
-  const open = await exposed(path);
-  if (open !== undefined) throw unusable(`the secret file ${open.message}`, open.remedy);
-  const hiding = await hidingCommand(path);
-  if (hiding !== undefined) {
-    throw unusable(`the secret file ${path} is readable by other accounts`, `run \`${hiding}\``);
+  const exposure = await exposed(path);
+  if (exposure !== undefined) throw unusable(`the secret file ${exposure.message}`, exposure.remedy);
+  const fixCommand = await makePrivateCommand(path);
+  if (fixCommand !== undefined) {
+    throw unusable(`the secret file ${path} is readable by other accounts`, `run \`${fixCommand}\``);
   }
   // Windows PowerShell writes UTF-16.
   return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes);

@@ -11,7 +11,7 @@ import { atMost, until } from "./deadline.ts";
  */
 const WAIT_MS = [10, 100, 1_000] as const;
 
-interface Reading<T> {
+interface PendingRead<T> {
   result: Promise<T>;
   callers: number;
   stop: AbortController;
@@ -23,19 +23,19 @@ interface Reading<T> {
  */
 export function sharedRead<T>(read: (signal: AbortSignal) => Promise<T>): (signal: AbortSignal) => Promise<T> {
   let inFlight: Promise<unknown> | undefined;
-  let next: Reading<T> | undefined;
-  let open = 0;
+  let next: PendingRead<T> | undefined;
+  let unfinished = 0;
 
-  async function afterFormer(signal: AbortSignal): Promise<T> {
-    await (inFlight && atMost(WAIT_MS[Math.min(open, WAIT_MS.length) - 1]!, inFlight));
+  async function readAfterPrevious(signal: AbortSignal): Promise<T> {
+    await (inFlight && atMost(WAIT_MS[Math.min(unfinished, WAIT_MS.length) - 1]!, inFlight));
     signal.throwIfAborted();
     next = undefined;
     const own = inFlight = read(signal);
-    open += 1;
+    unfinished += 1;
     try {
       return await own;
     } finally {
-      open -= 1;
+      unfinished -= 1;
       if (inFlight === own) inFlight = undefined;
     }
   }
@@ -43,7 +43,7 @@ export function sharedRead<T>(read: (signal: AbortSignal) => Promise<T>): (signa
   return async (signal) => {
     signal.throwIfAborted();
     const stop = new AbortController();
-    const reading = next ??= { result: afterFormer(stop.signal), callers: 0, stop };
+    const reading = next ??= { result: readAfterPrevious(stop.signal), callers: 0, stop };
     reading.callers += 1;
     try {
       return await until(reading.result, signal);

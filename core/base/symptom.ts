@@ -129,7 +129,7 @@ export type Symptom = typeof SYMPTOMS[number];
 const MAX_LENGTH = 64;
 
 /** Returns `value` if it has the form of a symptom: lowercase letters and digits, with hyphens between them. */
-export function soundSymptom(value: unknown): string | undefined {
+export function validSymptom(value: unknown): string | undefined {
   return typeof value === "string" && value.length <= MAX_LENGTH && /^[a-z\d]+(?:-[a-z\d]+)*$/.test(value)
     ? value
     : undefined;

@@ -28,21 +28,21 @@ export async function replaceSynced(path: string, text: string): Promise<void> {
  * Gives a file the mode and the owner of the one that it is to replace, so that the same accounts can read it. Throws
  * if the agent lacks the permission.
  */
-export async function sameRights(path: string, like: string): Promise<void> {
+export async function copyOwnerAndMode(path: string, like: string): Promise<void> {
   if (Deno.build.os === "windows") return await copyRights(like, path);
-  const [is, was] = await Promise.all([Deno.stat(path), Deno.stat(like)]);
-  if (is.uid !== was.uid || is.gid !== was.gid) {
+  const [actual, wanted] = await Promise.all([Deno.stat(path), Deno.stat(like)]);
+  if (actual.uid !== wanted.uid || actual.gid !== wanted.gid) {
     try {
-      await Deno.chown(path, was.uid, was.gid);
+      await Deno.chown(path, wanted.uid, wanted.gid);
     } catch (error) {
       throw new Error(
-        `${like} is owned by user ${was.uid} and group ${was.gid}, and the agent can't give the new version of the ` +
+        `${like} is owned by user ${wanted.uid} and group ${wanted.gid}, and the agent can't give the new version of the ` +
           `file the same owner (${(error as Error).message}): run the agent as root or as that user and group, or ` +
           "chown the file to the agent's account",
       );
     }
   }
-  if (was.mode !== null) await Deno.chmod(path, was.mode & 0o7777);
+  if (wanted.mode !== null) await Deno.chmod(path, wanted.mode & 0o7777);
 }
 
 /** Makes the renames in a directory durable. Windows can't sync a directory, but journals renames. */

@@ -18,11 +18,11 @@ export function takeExporter(): void {
   if (!Deno.build.standalone || Deno.env.get("BATON_BUILT_WITH_TELEMETRY") !== "1") return;
   const { debug, info, warn, error } = console;
   exporter = { debug, info, warn, error };
-  const to = (output: Pick<typeof Deno.stdout, "writeSync">) => (...args: unknown[]) => {
+  const printerFor = (output: Pick<typeof Deno.stdout, "writeSync">) => (...args: unknown[]) => {
     const bytes = new TextEncoder().encode(`${format(...args)}\n`);
     for (let written = 0; written < bytes.length;) written += output.writeSync(bytes.subarray(written));
   };
-  const [out, err] = [to(Deno.stdout), to(Deno.stderr)];
+  const [out, err] = [printerFor(Deno.stdout), printerFor(Deno.stderr)];
   Object.assign(console, { log: out, info: out, debug: out, warn: err, error: err, trace: err });
 }
 

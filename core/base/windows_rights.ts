@@ -23,10 +23,10 @@ const NAMES: Readonly<Record<string, string>> = {
 };
 
 /** Whether a path is the file or directory being checked, or one of its parents. */
-export type Place = "itself" | "above";
+export type PathRole = "itself" | "above";
 
 /** Returns an account other than administrators and `self` that could change a path, and the command that fixes it. */
-export function writerIn(path: string, { owner, allowed }: Rights, place: Place, self?: string) {
+export function untrustedWriter(path: string, { owner, allowed }: Rights, role: PathRole, self?: string) {
   if (!isTrusted(owner, self)) {
     return {
       who: `is owned by ${NAMES[owner] ?? owner}`,
@@ -35,20 +35,20 @@ export function writerIn(path: string, { owner, allowed }: Rights, place: Place,
   }
   const { account } =
     allowed.find(({ account, mask, inheritedOnly }) =>
-      !isTrusted(account, self) && (place === "above" ? !inheritedOnly && mask & REPLACE : mask & CHANGE)
+      !isTrusted(account, self) && (role === "above" ? !inheritedOnly && mask & REPLACE : mask & CHANGE)
     ) ?? {};
   if (account === undefined) return undefined;
-  return { who: `can be modified by ${NAMES[account] ?? account}`, remedy: without(account, path) };
+  return { who: `can be modified by ${NAMES[account] ?? account}`, remedy: revokeCommand(account, path) };
 }
 
 /** Returns the command that revokes the read access of such an account; undefined if none has it. */
-export function readerIn(path: string, { allowed }: Rights, self?: string): string | undefined {
+export function revokeReadCommand(path: string, { allowed }: Rights, self?: string): string | undefined {
   const reader = allowed.find(({ account, mask }) => !isTrusted(account, self) && mask & READ);
-  return reader && without(reader.account, path);
+  return reader && revokeCommand(reader.account, path);
 }
 
 /** An inherited entry can be removed only after it has been converted to an explicit one. */
-function without(account: string, path: string): string {
+function revokeCommand(account: string, path: string): string {
   const word = powerShellWord(path);
   return `icacls ${word} /inheritance:d; icacls ${word} /remove:g *${account}`;
 }

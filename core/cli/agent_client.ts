@@ -24,21 +24,21 @@ import { printToStderr, UsageError, WorkError } from "./command.ts";
 import { configPath, openConfig } from "./config_file.ts";
 import type { Options } from "./options.ts";
 import { trustFile } from "./trust.ts";
-import { Waiting } from "./waiting.ts";
+import { WaitReporter } from "./waiting.ts";
 
 /** The default timeout of a request. */
 const TIMEOUT_MS = 5_000;
 /** A longer timeout for the request that makes the agent query the other servers. */
-const STATUSES = { timeoutMs: 10_000, what: "all servers to report their status" } as const;
+const STATUSES_WAIT = { timeoutMs: 10_000, what: "all servers to report their status" } as const;
 
 /** The environment variable with a token from `baton token`, for agents on other machines. */
 const TOKEN_VARIABLE = "BATON_TOKEN";
 
 /** The maximum number of characters shown from an unexpected response. */
-const MAX_SHOWN = 500;
+const MAX_SHOWN_CHARS = 500;
 
 /** The timeout of a request, and what the "Waiting for ..." message names if the request is slow. */
-interface Patience {
+interface WaitOptions {
   timeoutMs?: number;
   what?: string;
 }
@@ -66,7 +66,7 @@ export class AgentClient {
   /** `file` is the `cluster.yaml` that names the endpoint and the state directory. */
   private constructor(
     readonly url: string,
-    readonly waiting: Waiting,
+    readonly waiting: WaitReporter,
     readonly stateDir?: string,
     private readonly file?: string,
   ) {}
@@ -76,77 +76,77 @@ export class AgentClient {
    * suppresses the "Waiting for ..." messages.
    */
   static async find(options: Options, quiet = options.boolean("json")): Promise<AgentClient> {
-    const waiting = new Waiting(quiet);
+    const waiting = new WaitReporter(quiet);
     const at = urlOption(options);
     if (at !== undefined) {
       // If a configuration is given too, its state directory holds the operator's token.
       const named = options.string("config");
       if (named === undefined) return new AgentClient(at, waiting);
-      return new AgentClient(at, waiting, (await AgentClient.#place(named, waiting, at)).stateDir, named);
+      return new AgentClient(at, waiting, (await AgentClient.#locate(named, waiting, at)).stateDir, named);
     }
     const path = await configPath(options.string("config"));
-    const { url, stateDir } = await AgentClient.#place(path, waiting);
+    const { url, stateDir } = await AgentClient.#locate(path, waiting);
     return new AgentClient(url, waiting, stateDir, path);
   }
 
   /** Returns the agent on this server that runs `config`, or the one at `--url`. */
   static of(config: ClusterConfig, options: Options): AgentClient {
-    const { url, stateDir } = placeOf(config);
-    return new AgentClient(urlOption(options) ?? url, new Waiting(options.boolean("json")), stateDir, config.path);
+    const { url, stateDir } = locationOf(config);
+    return new AgentClient(urlOption(options) ?? url, new WaitReporter(options.boolean("json")), stateDir, config.path);
   }
 
   /**
    * Returns the URL and state directory of the agent that a configuration names. This also works for an invalid or
    * unreadable configuration, provided that an agent responds there.
    */
-  static async #place(path: string, waiting: Waiting, at?: string): Promise<AgentPlace> {
+  static async #locate(path: string, waiting: WaitReporter, at?: string): Promise<AgentLocation> {
     try {
-      return placeOf(await openConfig(path));
-    } catch (broken) {
-      if (!(broken instanceof ConfigError)) throw broken;
+      return locationOf(await openConfig(path));
+    } catch (configError) {
+      if (!(configError instanceof ConfigError)) throw configError;
       const text = await Deno.readTextFile(path).catch((error: Error) => error);
-      const place = placeIn(typeof text === "string" ? text : "", path);
-      const url = at ?? place.url;
+      const location = locationFromText(typeof text === "string" ? text : "", path);
+      const url = at ?? location.url;
       await new AgentClient(url, waiting).status().catch(() => {
-        throw broken;
+        throw configError;
       });
       // Don't warn about a file that this account merely lacks permission to read.
       if (!(text instanceof Deno.errors.PermissionDenied)) {
         printToStderr(
-          `warning: ${broken.toString().split("\n")[0]}; the agent at ${url} is still running with the previous ` +
+          `warning: ${configError.toString().split("\n")[0]}; the agent at ${url} is still running with the previous ` +
             "configuration; fix the configuration file",
         );
       }
-      return { url, stateDir: place.stateDir };
+      return { url, stateDir: location.stateDir };
     }
   }
 
   async status(): Promise<Status> {
     const answer = await this.#read("/api/v1/status");
     const { status, text } = answer;
-    if (status === 401 || status === 429) return this.#answerOf(answer) as never;
-    const seen = parsed(text);
-    if (status !== 200 || seen === undefined) {
-      const excerpt = text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)} ...` : text;
+    if (status === 401 || status === 429) return this.#parseResponse(answer) as never;
+    const body = parseJsonObject(text);
+    if (status !== 200 || body === undefined) {
+      const excerpt = text.length > MAX_SHOWN_CHARS ? `${text.slice(0, MAX_SHOWN_CHARS)} ...` : text;
       throw new WorkError(
         `the agent at ${this.url} responded with HTTP status ${status}: ${excerpt}`,
         FAULT_CODES.noAgent,
       );
     }
-    return seen as unknown as Status;
+    return body as unknown as Status;
   }
 
   /** Returns the status of every server that the agent reaches. Throws a {@linkcode WorkError}. */
   async statuses(): Promise<AllStatuses> {
-    return await this.get("/api/v1/statuses", STATUSES) as AllStatuses;
+    return await this.get("/api/v1/statuses", STATUSES_WAIT) as AllStatuses;
   }
 
   /**
    * Requests an operation (`core/operations/table.ts`). Throws a {@linkcode WorkError} with the reason when it is
    * refused.
    */
-  async operate(operation: string, asked: Readonly<Record<string, unknown>>): Promise<OperationAnswer> {
-    return await this.post(operation, asked) as OperationAnswer;
+  async operate(operation: string, fields: Readonly<Record<string, unknown>>): Promise<OperationAnswer> {
+    return await this.post(operation, fields) as OperationAnswer;
   }
 
   /**
@@ -157,36 +157,38 @@ export class AgentClient {
   }
 
   /** Gets a route that requires an `operate` token. Throws a {@linkcode WorkError}. */
-  async get(path: string, patience: Patience = {}): Promise<unknown> {
-    return this.#answerOf(await this.#ask(path, { method: "GET", headers: await this.#authorization(), ...patience }));
+  async get(path: string, wait: WaitOptions = {}): Promise<unknown> {
+    return this.#parseResponse(
+      await this.#send(path, { method: "GET", headers: await this.#authorization(), ...wait }),
+    );
   }
 
   /** Gets a route that any token may read. Throws a {@linkcode WorkError}. */
-  async read(path: string, patience: Patience = {}): Promise<unknown> {
-    return this.#answerOf(await this.#read(path, patience));
+  async read(path: string, wait: WaitOptions = {}): Promise<unknown> {
+    return this.#parseResponse(await this.#read(path, wait));
   }
 
   /** Requests a route that any token may read. On the agent's own server, this usually needs no token. */
-  async #read(path: string, patience: Patience = {}): Promise<AgentAnswer> {
-    const own = Deno.env.get(TOKEN_VARIABLE) !== undefined;
-    const ask = (headers = {}) => this.#ask(path, { method: "GET", headers, ...patience });
-    const answer = await ask(own ? await this.#authorization() : {});
+  async #read(path: string, wait: WaitOptions = {}): Promise<AgentResponse> {
+    const hasEnvToken = Deno.env.get(TOKEN_VARIABLE) !== undefined;
+    const send = (headers = {}) => this.#send(path, { method: "GET", headers, ...wait });
+    const answer = await send(hasEnvToken ? await this.#authorization() : {});
     // The agent's own token is sent only if it is needed.
     const needed = answer.status === 401 || answer.status === 429;
-    return needed && !own && this.stateDir !== undefined ? await ask(await this.#authorization()) : answer;
+    return needed && !hasEnvToken && this.stateDir !== undefined ? await send(await this.#authorization()) : answer;
   }
 
   /** Posts to `/api/v1/operations/NAME` and returns the response. Throws a {@linkcode WorkError} if it is refused. */
-  async post(operation: string, asked: Readonly<Record<string, unknown>>, patience: Patience = {}): Promise<unknown> {
+  async post(operation: string, fields: Readonly<Record<string, unknown>>, wait: WaitOptions = {}): Promise<unknown> {
     const headers = { ...await this.#authorization(), "Content-Type": "application/json" };
-    const body = JSON.stringify({ ...asked, by: operator() });
-    const answer = await this.#ask(`/api/v1/operations/${operation}`, { method: "POST", headers, body, ...patience });
-    return this.#answerOf(answer);
+    const body = JSON.stringify({ ...fields, by: operator() });
+    const answer = await this.#send(`/api/v1/operations/${operation}`, { method: "POST", headers, body, ...wait });
+    return this.#parseResponse(answer);
   }
 
   /** Returns the requested data. Throws a {@linkcode WorkError} with the reason when the request was refused. */
-  #answerOf({ status, text }: AgentAnswer): Record<string, unknown> {
-    const answer = parsed(text);
+  #parseResponse({ status, text }: AgentResponse): Record<string, unknown> {
+    const answer = parseJsonObject(text);
     if (status === 200 && answer !== undefined) return answer;
     const error = answer?.["error"];
     const why = answer?.["why"];
@@ -220,7 +222,7 @@ export class AgentClient {
       [token, owner] = await Promise.all([Deno.readTextFile(path), Deno.stat(path)]);
     } catch (error) {
       // The agent writes the token when it starts. If no agent is running, this throws the more useful message.
-      await this.#ask("/healthz", { method: "GET" });
+      await this.#send("/healthz", { method: "GET" });
       throw new WorkError(
         `cannot read the operator token ${path} (${(error as Error).message}); check that the agent is running ` +
           "on this server, and run the command as root (sudo) or as the agent's user",
@@ -233,16 +235,19 @@ export class AgentClient {
     return token.trim();
   }
 
-  async #ask(path: string, request: Omit<AgentRequest, "timeoutMs"> & Patience): Promise<AgentAnswer> {
+  async #send(path: string, request: Omit<AgentRequest, "timeoutMs"> & WaitOptions): Promise<AgentResponse> {
     const { timeoutMs = TIMEOUT_MS, what = `the agent at ${this.url}`, ...rest } = request;
     try {
-      const answer = await this.waiting.for(what, () => askAgent(`${this.url}${path}`, { ...rest, timeoutMs }));
+      const answer = await this.waiting.for(what, () => requestAgent(`${this.url}${path}`, { ...rest, timeoutMs }));
       this.answered = true;
       return answer;
     } catch (error) {
       const changes = request.method === "POST";
       this.gone = isClosed(error) || (this.answered && isRefused(error));
-      throw new WorkError(await silence(this.url, error, { waitedMs: timeoutMs, changes }), FAULT_CODES.noAgent);
+      throw new WorkError(
+        await noResponseMessage(this.url, error, { waitedMs: timeoutMs, changes }),
+        FAULT_CODES.noAgent,
+      );
     }
   }
 }
@@ -261,7 +266,7 @@ function operator(): string {
 /** Returns true if the other end closed the connection during the request. */
 function isClosed(error: unknown): boolean {
   const { code = "", message = "" } = error as { code?: string; message?: string };
-  return code === "ECONNRESET" || code === "EPIPE" || message === BROKEN_OFF;
+  return code === "ECONNRESET" || code === "EPIPE" || message === TRUNCATED_MESSAGE;
 }
 
 function isRefused(error: unknown): boolean {
@@ -269,7 +274,7 @@ function isRefused(error: unknown): boolean {
 }
 
 /** Parses a JSON object. Returns undefined for any other text. */
-function parsed(text: string): Record<string, unknown> | undefined {
+function parseJsonObject(text: string): Record<string, unknown> | undefined {
   try {
     // Strip control characters: the text goes to a terminal, and any program may be listening on the agent's port.
     const value: unknown = plainValue(JSON.parse(text));
@@ -290,7 +295,7 @@ interface AgentRequest {
 }
 
 /** An agent's HTTP response. */
-interface AgentAnswer {
+interface AgentResponse {
   status: number;
   text: string;
 }
@@ -299,12 +304,12 @@ interface AgentAnswer {
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
 /** The error message for a truncated response. */
-const BROKEN_OFF = "the connection closed before the response was complete";
+const TRUNCATED_MESSAGE = "the connection closed before the response was complete";
 
 /**
  * Sends a request without following redirects. Rejects with a `TimeoutError` if the response is not complete in time.
  */
-export async function askAgent(url: string, { timeoutMs, body, ...options }: AgentRequest): Promise<AgentAnswer> {
+export async function requestAgent(url: string, { timeoutMs, body, ...options }: AgentRequest): Promise<AgentResponse> {
   const signal = AbortSignal.timeout(timeoutMs);
   const length = body === undefined ? {} : { "Content-Length": String(Buffer.byteLength(body)) };
   const headers = { "User-Agent": "baton", ...length, ...options.headers };
@@ -324,7 +329,7 @@ export async function askAgent(url: string, { timeoutMs, body, ...options }: Age
   }
 }
 
-function read(response: IncomingMessage, resolve: (answer: AgentAnswer) => void, reject: (error: Error) => void) {
+function read(response: IncomingMessage, resolve: (answer: AgentResponse) => void, reject: (error: Error) => void) {
   const parts: Buffer[] = [];
   let bytes = 0;
   response.on("error", reject);
@@ -338,14 +343,14 @@ function read(response: IncomingMessage, resolve: (answer: AgentAnswer) => void,
   response.on("end", () => {
     // The runtime of trial executables never sets `complete`, so also compare the length.
     const whole = response.complete || bytes === Number(response.headers["content-length"]);
-    if (!whole) return reject(new Error(BROKEN_OFF));
+    if (!whole) return reject(new Error(TRUNCATED_MESSAGE));
     resolve({ status: response.statusCode ?? 0, text: Buffer.concat(parts).toString() });
   });
-  response.on("close", () => reject(new Error(BROKEN_OFF)));
+  response.on("close", () => reject(new Error(TRUNCATED_MESSAGE)));
 }
 
 /** The URL of an agent, and its state directory. */
-interface AgentPlace {
+interface AgentLocation {
   url: string;
   stateDir: string;
 }
@@ -354,14 +359,14 @@ interface AgentPlace {
  * Extracts the agent's location from an invalid configuration, because a typo must not keep anyone from operating the
  * agent.
  */
-export function placeIn(text: string, path: string): AgentPlace {
+export function locationFromText(text: string, path: string): AgentLocation {
   return {
     url: `http://${topLevelValue(text, "status") ?? `127.0.0.1:${DEFAULT_STATUS_PORT}`}`,
     stateDir: stateDirIn(text, path),
   };
 }
 
-function placeOf({ status, stateDir }: Pick<ClusterConfig, "status" | "stateDir">): AgentPlace {
+function locationOf({ status, stateDir }: Pick<ClusterConfig, "status" | "stateDir">): AgentLocation {
   const host = reachableHost(status.host);
   return { url: `http://${host.includes(":") ? `[${host}]` : host}:${status.port}`, stateDir };
 }
@@ -371,10 +376,10 @@ function placeOf({ status, stateDir }: Pick<ClusterConfig, "status" | "stateDir"
 // needs a start, and the second has to be resumed.
 
 /** The timeout of the connection that tests whether the port is open. */
-const CONNECT_MS = 1_000;
+const CONNECT_TIMEOUT_MS = 1_000;
 
 /** A request that got no response. */
-interface Asked {
+interface UnansweredRequest {
   /** How long the client waited. */
   waitedMs: number;
   /** True if the request would have changed something. */
@@ -384,7 +389,11 @@ interface Asked {
 /**
  * Returns a message, without a full stop, on why `url` did not respond and what to do. `thrown` is the request's error.
  */
-export async function silence(url: string, thrown: unknown, { waitedMs, changes }: Asked): Promise<string> {
+export async function noResponseMessage(
+  url: string,
+  thrown: unknown,
+  { waitedMs, changes }: UnansweredRequest,
+): Promise<string> {
   const timedOut = isTimeout(thrown);
   if (!timedOut || !await listens(url)) {
     const cause = thrown instanceof Error ? thrown.message : String(thrown);
@@ -401,7 +410,7 @@ async function listens(url: string): Promise<boolean> {
   const host = hostname.replace(/^\[|\]$/g, "");
   const number = port !== "" ? Number(port) : protocol === "https:" ? 443 : 80;
   try {
-    await tcpConnect(host, number, AbortSignal.timeout(CONNECT_MS));
+    await tcpConnect(host, number, AbortSignal.timeout(CONNECT_TIMEOUT_MS));
     return true;
   } catch {
     return false;

@@ -91,7 +91,7 @@ function describe(options: Options, config: ClusterConfig, text: string): void {
       name: group.name,
       servers: group.servers,
       resources: group.resources.map(({ name }) => name),
-      ...promised(config, group),
+      ...outageBounds(config, group),
     })),
     monitors: monitors.map(({ name }) => name),
     warnings,
@@ -154,7 +154,7 @@ function describeFailures(config: ClusterConfig): string[] {
  * Returns a group's longest outage after a switchover (`moveMs`) and after the loss of its server (`lossMs`); null if
  * no other server would take over.
  */
-function promised(config: ClusterConfig, group: GroupConfig): { moveMs: number | null; lossMs: number | null } {
+function outageBounds(config: ClusterConfig, group: GroupConfig): { moveMs: number | null; lossMs: number | null } {
   const { moveMs, lossMs } = longestOutage(config, group);
   const others = group.servers.length > 1;
   return { moveMs: others ? moveMs : null, lossMs: others && survivesLoss(config, group) ? lossMs : null };

@@ -78,14 +78,14 @@ export function print(text: string): void {
   try {
     console.log(text);
   } catch (thrown) {
-    if (isGone(thrown)) return;
+    if (isBrokenPipe(thrown)) return;
     const why = thrown instanceof Error ? thrown.message : String(thrown);
     throw new WorkError(`cannot write the command's output: ${why}`, FAULT_CODES.output);
   }
 }
 
 /** Prints a result for people, wrapping long lines to fit a terminal. For `hang` see {@linkcode folded}. */
-export function printFolded(text: string, hang?: number): void {
+export function printWrapped(text: string, hang?: number): void {
   print(folded(text, hang));
 }
 
@@ -107,6 +107,6 @@ export function printMessage(text: string): void {
 }
 
 /** Returns true when the other end of the pipe is closed. */
-function isGone(thrown: unknown): boolean {
+function isBrokenPipe(thrown: unknown): boolean {
   return thrown instanceof Deno.errors.BrokenPipe || (thrown as { code?: string } | null)?.code === "EPIPE";
 }

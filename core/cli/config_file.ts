@@ -35,7 +35,7 @@ export async function openConfig(
 ): Promise<ClusterConfig> {
   const found = await configPath(path);
   const executable = Deno.build.standalone ? Deno.execPath() : undefined;
-  const hosts = dropIns ?? new DropInsOnDemand({ log: () => SILENT });
+  const hosts = dropIns ?? new DropInsOnDemand({ log: () => SILENT_LOG });
   try {
     return await loadConfig(found, {
       text,
@@ -55,12 +55,12 @@ export async function openConfig(
 
 /** Checks a configuration as an agent would. Its drop-ins can't be called. */
 export async function inspectConfig(path: string, source: ConfigSource): Promise<ClusterConfig> {
-  const hosts = new DropInsOnDemand({ log: () => SILENT, trust: trustDropIn });
+  const hosts = new DropInsOnDemand({ log: () => SILENT_LOG, trust: trustDropIn });
   return await openConfig(path, hosts, source).finally(() => hosts.close());
 }
 
 /** Discards the output of drop-ins, for commands that only read the configuration. */
-export const SILENT: PluginLog = { debug: () => {}, info: () => {}, warn: () => {} };
+export const SILENT_LOG: PluginLog = { debug: () => {}, info: () => {}, warn: () => {} };
 
 /** Returns the named file, or the first of {@linkcode DEFAULT_PATHS} that exists. */
 export async function configPath(named: string | undefined): Promise<string> {
@@ -113,7 +113,7 @@ function lineOf(text: string, warning: string): number | undefined {
  * Returns a file that the configuration names by a relative path, and therefore expects beside it. The cluster key and
  * the `plugins` directory don't count.
  */
-export async function neighbourOf({ path, groups, monitors, https }: ClusterConfig): Promise<string | undefined> {
+export async function findRelativeFile({ path, groups, monitors, https }: ClusterConfig): Promise<string | undefined> {
   const written = [...valuesByKey(await readConfigText(path), path).values()].join("\n");
   const [directory, dropIns] = [join(dirname(path), sep), join(dirname(path), "plugins", sep)];
   const options = [...groups.flatMap(({ resources }) => resources), ...monitors].flatMap((

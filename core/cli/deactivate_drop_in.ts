@@ -17,14 +17,14 @@ import type { PluginLog, ResourcePlugin } from "../plugin/contract.ts";
 import { trustDropIn } from "./trust.ts";
 
 /** Generous, since the switch has its own time limit for this command. */
-const LOAD_MS = 120_000;
+const LOAD_TIMEOUT_MS = 120_000;
 const LOG: PluginLog = { debug() {}, info() {}, warn: (text) => console.error(text) };
 
 /** Runs the hidden command. Returns the exit status. */
 export async function main(): Promise<number> {
   const order: DeactivateOrder = await new Response(Deno.stdin.readable).json();
   const { type, name, group, server, servers } = order;
-  const dropIns = new DropIns({ log: () => LOG, trust: trustDropIn, loadMs: LOAD_MS });
+  const dropIns = new DropIns({ log: () => LOG, trust: trustDropIn, loadMs: LOAD_TIMEOUT_MS });
   const contexts = new Contexts(server, await createOs(), order.aws, () => LOG, () => 0);
   try {
     const plugin = await dropIns.load(type, "resource", order.file, order.settings) as ResourcePlugin;

@@ -23,7 +23,7 @@ export function renderDropIns(dropIns: readonly DropInState[], style: Style): st
       : ["outdated", style.warn] as const;
     return [
       `  ${show(state.padEnd(8))} ${type.padEnd(16)} ${
-        [dropIn.kind, ...whereabouts(dropIn), ...calls(dropIn)].join(", ")
+        [dropIn.kind, ...describeProcess(dropIn), ...calls(dropIn)].join(", ")
       }`,
       ...(outdated === null
         ? []
@@ -40,7 +40,7 @@ export function renderDropIns(dropIns: readonly DropInState[], style: Style): st
 }
 
 /** Describes the process in which a drop-in runs. */
-function whereabouts({ pid, alone, memoryMb }: DropInState): string[] {
+function describeProcess({ pid, alone, memoryMb }: DropInState): string[] {
   if (pid === null) return [];
   const memory = memoryMb === null ? "" : ` using ${memoryMb} MiB`;
   return [`${alone ? "process" : "shared process"} ${pid}${memory}`];

@@ -7,7 +7,7 @@
 import { modulesOf, type ModuleView } from "../agent/view.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { nearest } from "../base/nearest.ts";
-import { presentWord, withPreviewFacts, withPreviewWords } from "../compat/journal.ts";
+import { currentCode, withPreviewCodes, withPreviewFacts } from "../compat/journal.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { byArea } from "../explain/areas.ts";
 import { causesOf, CODES, type Meaning, meaningOf } from "../explain/codes.ts";
@@ -55,20 +55,20 @@ Exit status: 0 success; 1 unknown name, or no agent responded at --url;
     if (what === undefined) {
       printResult(
         options,
-        { codes: CODES.map(plain), reasons: withPreviewWords(REASONS) },
+        { codes: CODES.map(withGuideRows), reasons: withPreviewCodes(REASONS) },
         () => folded(renderCodes(style)),
       );
       return 0;
     }
     // A name in the cluster may also be a numeric or journal code. The code wins unless `-c` or `--url` is given.
-    const named = options.string("config") !== undefined || options.string("url") !== undefined;
-    const known = ofCatalogue(what, json, style);
-    if (known !== undefined && !named) {
+    const clusterGiven = options.string("config") !== undefined || options.string("url") !== undefined;
+    const known = explainCode(what, json, style);
+    if (known !== undefined && !clusterGiven) {
       print(known);
       return 0;
     }
-    if (/^\d+$/.test(what) && !named) throw new UsageError(unknownNumber(Number(what)));
-    const found = await ofCluster(options, what, known !== undefined);
+    if (/^\d+$/.test(what) && !clusterGiven) throw new UsageError(unknownCodeMessage(Number(what)));
+    const found = await explainFromCluster(options, what, known !== undefined);
     if (known !== undefined && found.length === 0) {
       print(known);
       return 0;
@@ -84,20 +84,20 @@ Exit status: 0 success; 1 unknown name, or no agent responded at --url;
 };
 
 /** Explains a numeric code or a journal code. Returns undefined if `what` is neither. */
-function ofCatalogue(what: string, json: boolean, style: Style): string | undefined {
+function explainCode(what: string, json: boolean, style: Style): string | undefined {
   const code = /^\d+$/.test(what) ? Number(what) : undefined;
   const meaning = code === undefined ? undefined : meaningOf(code);
   if (meaning) {
     const { entry, warning } = meaning;
     return json
-      ? JSON.stringify({ ...plain(entry), code, warning }, null, 2)
+      ? JSON.stringify({ ...withGuideRows(entry), code, warning }, null, 2)
       : folded(renderCode(meaning, code!, style));
   }
-  const word = reasonOf(presentWord(what));
+  const word = reasonOf(currentCode(what));
   if (word) {
     return json
       ? JSON.stringify({ word: what, ...word }, null, 2)
-      : folded(renderReason(presentWord(what), word, style));
+      : folded(renderReason(currentCode(what), word, style));
   }
   return undefined;
 }
@@ -106,7 +106,7 @@ function ofCatalogue(what: string, json: boolean, style: Style): string | undefi
  * Explains every part of the cluster with this name. Throws if there is none, unless `optional`. Without an agent, it
  * falls back to the configuration.
  */
-async function ofCluster(options: Options, name: string, maybe: boolean): Promise<Explanation[]> {
+async function explainFromCluster(options: Options, name: string, optional: boolean): Promise<Explanation[]> {
   const client = await AgentClient.find(options).catch((error) => {
     // A misspelt journal code looks like a name, and then the missing configuration is not the real problem.
     if (!(error instanceof UsageError) || options.string("config") !== undefined) throw error;
@@ -120,47 +120,49 @@ async function ofCluster(options: Options, name: string, maybe: boolean): Promis
     view = await client.status();
   } catch (error) {
     if (!(error instanceof WorkError) || options.string("url") !== undefined) throw error;
-    return await ofFile(options, name, maybe);
+    return await explainFromConfig(options, name, optional);
   }
   const journal = client.stateDir ? await journalTail(client.stateDir) : [];
   // The journal file has all the entries that the status has, and more. But it may belong to another agent.
   const reasons = journal.some(({ server }) => server === view.server) ? journal : view.reasons;
   const found = explainName({ ...view, reasons }, name, Date.now());
-  if (found.length > 0 || maybe) return found;
+  if (found.length > 0 || optional) return found;
   const known = knownNames(view);
-  const meant = nearest(name, [...known, ...Object.keys(REASONS)]);
+  const suggestion = nearest(name, [...known, ...Object.keys(REASONS)]);
   throw new WorkError(
-    `cluster ${view.cluster} has nothing named ${name}${meant ? `; did you mean ${meant}?` : ""} (known names: ` +
+    `cluster ${view.cluster} has nothing named ${name}${
+      suggestion ? `; did you mean ${suggestion}?` : ""
+    } (known names: ` +
       `${known.join(", ")})`,
     FAULT_CODES.arguments,
   );
 }
 
-async function ofFile(options: Options, name: string, maybe: boolean): Promise<Explanation[]> {
+async function explainFromConfig(options: Options, name: string, optional: boolean): Promise<Explanation[]> {
   const config = await openConfig(options.string("config"));
   const found = describeName(config, name);
   if (found.length > 0) await printJournalTail(config.stateDir);
-  if (found.length > 0 || maybe) return found;
-  const meant = nearest(name, [...namesIn(config), ...Object.keys(REASONS)]);
+  if (found.length > 0 || optional) return found;
+  const suggestion = nearest(name, [...namesIn(config), ...Object.keys(REASONS)]);
   throw new WorkError(
     `${name} is not a numeric code, a journal code or a name in ${config.path}` +
-      `${meant ? `; did you mean ${meant}?` : ""}`,
+      `${suggestion ? `; did you mean ${suggestion}?` : ""}`,
     FAULT_CODES.arguments,
   );
 }
 
-function unknownNumber(code: number): string {
+function unknownCodeMessage(code: number): string {
   return `${code} is not a built-in code: it is a script's exit status, or a code of one of your drop-in plugins. ` +
     `The built-in codes are ${CODES.map(({ code }) => code).join(", ")} (add 100 to a code for its warning form)`;
 }
 
 function codeOf({ code }: { code: number }) {
   const meaning = meaningOf(code);
-  return meaning ? { ...plain(meaning.entry), code, warning: meaning.warning } : { code };
+  return meaning ? { ...withGuideRows(meaning.entry), code, warning: meaning.warning } : { code };
 }
 
 /** Returns an entry for JSON output, with the ids in `guide` replaced by their rows. */
-function plain(entry: (typeof CODES)[number]) {
+function withGuideRows(entry: (typeof CODES)[number]) {
   return {
     ...entry,
     guide: entry.guide.map(guideRow),

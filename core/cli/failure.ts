@@ -35,10 +35,10 @@ export function failureOf({ text, details }: DescribedFailure): Failure {
 
 /** An error class whose message is meant for the operator. */
 // deno-lint-ignore no-explicit-any -- the constructors take different things, and none is called.
-type Kind = abstract new (...args: any[]) => Error;
+type ErrorClass = abstract new (...args: any[]) => Error;
 
 /** The error classes that have a fixed code and exit status. */
-const KINDS: readonly (readonly [Kind, FaultCode, 1 | 2])[] = [
+const ERROR_CLASSES: readonly (readonly [ErrorClass, FaultCode, 1 | 2])[] = [
   [IdentityError, FAULT_CODES.identity, 2],
   [KeyError, FAULT_CODES.key, 2],
   [PluginError, FAULT_CODES.fileType, 2],
@@ -58,7 +58,7 @@ export function describeFailure(error: unknown): DescribedFailure {
   if (error instanceof WorkError) {
     return { text: explained(error.message, error.code), status: 1, details: error.details };
   }
-  const kind = KINDS.find(([kind]) => error instanceof kind);
+  const kind = ERROR_CLASSES.find(([kind]) => error instanceof kind);
   if (kind !== undefined) return { text: explained((error as Error).message, kind[1]), status: kind[2] };
   // An unexpected error: a bug report needs the stack.
   const text = error instanceof Error ? error.stack ?? error.message : String(error);

@@ -65,9 +65,11 @@ ${JSON_HELP}`,
       const command = await commands.find((each) => each.name === name)?.load();
       const text = command?.help ?? await typeHelp(name, await dropInsPath(given.string("config")));
       if (text === undefined) {
-        const meant = nearest(name, [...commands.map((each) => each.name), ...typeNames()]);
+        const suggestion = nearest(name, [...commands.map((each) => each.name), ...typeNames()]);
         throw new UsageError(
-          `there is no command or type ${name}${meant ? `; did you mean ${meant}?` : ""} (see baton help; the ` +
+          `there is no command or type ${name}${
+            suggestion ? `; did you mean ${suggestion}?` : ""
+          } (see baton help; the ` +
             `types are ${typeNames().join(", ")}, and the drop-in plugins in plugins/)`,
         );
       }

@@ -13,13 +13,13 @@ import { dropInDirs, dropInFiles } from "../plugin/loader.ts";
 import type { OptionSpec } from "../plugin/options.ts";
 import { mayBeScript, SCRIPT_EXTENSIONS, scriptFor } from "../plugin/script_types.ts";
 import { TYPE_NAME, yieldsToDropIn } from "../plugin/registry.ts";
-import { SILENT } from "./config_file.ts";
+import { SILENT_LOG } from "./config_file.ts";
 import { wrapped } from "../base/style.ts";
 
 const KINDS = Object.keys(builtIns) as PluginKind[];
 
 /** Where each kind of plugin is configured in `cluster.yaml`. */
-const PLACES: Readonly<Record<PluginKind, string>> = {
+const SECTIONS: Readonly<Record<PluginKind, string>> = {
   resource: "under groups.GROUP.resources",
   monitor: "under monitors",
   quorum: "under quorum",
@@ -62,7 +62,7 @@ async function dropInPlugin(type: string, configPath: string): Promise<Plugin | 
     const script = mayBeScript(type) ? scriptFor(type, await dropInFiles(type, dirs, SCRIPT_EXTENSIONS)) : undefined;
     return script === undefined ? undefined : await scripts(type, script);
   }
-  const dropIns = new DropIns({ log: () => SILENT });
+  const dropIns = new DropIns({ log: () => SILENT_LOG });
   try {
     return await dropIns.describe(type, file);
   } finally {
@@ -74,7 +74,7 @@ function describe(type: string, plugin: Plugin): string {
   const options = Object.entries(plugin.options);
   const width = Math.max(0, ...options.map(([name]) => name.length)) + 2;
   return [
-    `${type}, a ${plugin.kind} type (in cluster.yaml ${PLACES[plugin.kind]})`,
+    `${type}, a ${plugin.kind} type (in cluster.yaml ${SECTIONS[plugin.kind]})`,
     "",
     ...wrapped(plugin.description, ""),
     "",

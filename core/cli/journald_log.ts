@@ -6,7 +6,7 @@
 import type { JournalLine } from "../agent/journal.ts";
 import { type Entry, logsToJournald, openJournald, PRIORITIES } from "../os/linux/journald.ts";
 import { printToStderr } from "./command.ts";
-import { openOutlet, type Sink } from "./output_queue.ts";
+import { openOutputQueue, type Sink } from "./output_queue.ts";
 
 /** A log line. `line` holds its data if it comes from Baton's own journal (its log of events and decisions). */
 export interface LogLine {
@@ -19,8 +19,8 @@ export interface LogLine {
 /** Returns a function that logs a line and never waits; undefined if the log of this process goes elsewhere. */
 export async function journaldLog(): Promise<((line: LogLine) => void) | undefined> {
   if (!await logsToJournald()) return undefined;
-  const outlet = openOutlet(entrySink(openJournald(), printToStderr));
-  return (line) => outlet.put(JSON.stringify(entryOf(line)));
+  const queue = openOutputQueue(entrySink(openJournald(), printToStderr));
+  return (line) => queue.put(JSON.stringify(entryOf(line)));
 }
 
 /** Returns the entry for a line. */
@@ -43,12 +43,12 @@ export function entryOf({ level, text, plugin, line }: LogLine): Entry {
 }
 
 /** Returns a sink for JSON lines, each holding one entry. Entries that journald does not accept go to `fallback`. */
-export function entrySink(send: (entry: Entry) => Promise<void>, otherwise: (text: string) => void): Sink {
+export function entrySink(send: (entry: Entry) => Promise<void>, fallback: (text: string) => void): Sink {
   return async (bytes) => {
     for (const text of new TextDecoder().decode(bytes).trimEnd().split("\n")) {
       // The output queue itself writes plain text, such as its note about dropped lines.
       const entry: Entry = text.startsWith("{") ? JSON.parse(text) : entryOf({ level: "warning", text });
-      await send(entry).catch(() => otherwise(`<${entry["PRIORITY"]}>${entry["MESSAGE"]}`));
+      await send(entry).catch(() => fallback(`<${entry["PRIORITY"]}>${entry["MESSAGE"]}`));
     }
     return bytes.length;
   };

@@ -62,7 +62,7 @@ ${JSON_HELP}`,
 
 /** Adds a new key before the old one. Returns a message with the next step. */
 async function add(path: string): Promise<string> {
-  const keys = await textsOf(path);
+  const keys = await readKeyTexts(path);
   if (keys.length >= MAX_KEYS) {
     throw new WorkError(
       `${path} already has ${keys.length} keys: first finish the current key rotation with baton key --retire`,
@@ -76,7 +76,7 @@ async function add(path: string): Promise<string> {
 
 /** Removes the old key. Returns a message with the next step. */
 async function retire(path: string, options: Options): Promise<string> {
-  const keys = await textsOf(path);
+  const keys = await readKeyTexts(path);
   const [first] = keys;
   if (first === undefined || keys.length < MAX_KEYS) {
     throw new WorkError(
@@ -84,30 +84,32 @@ async function retire(path: string, options: Options): Promise<string> {
       FAULT_CODES.key,
     );
   }
-  if (!options.boolean("yes")) await all(path, options);
+  if (!options.boolean("yes")) await assertAllHaveNewKey(path, options);
   await write(path, [first]);
   return `${path} now contains only the new key; copy the file to every other server with mode 600`;
 }
 
 /** Throws unless the local agent reports that all servers are online and accept the new key. */
-async function all(path: string, options: Options): Promise<void> {
+async function assertAllHaveNewKey(path: string, options: Options): Promise<void> {
   const client = await AgentClient.find(options);
   const { keys, view } = await client.status();
   if (!keys || keys.accepted < MAX_KEYS) {
     throw new WorkError(`the local agent has not reloaded ${path} yet; try again in a few seconds`, FAULT_CODES.key);
   }
-  const silent = view.servers.filter(({ name, status }) => name !== view.me && status !== "online").map(({ name }) =>
-    name
-  );
-  if (keys.waiting.length > 0 || silent.length > 0) {
-    const without = keys.waiting.length === 0
+  const unreachable = view.servers.filter(({ name, status }) => name !== view.me && status !== "online").map((
+    { name },
+  ) => name);
+  if (keys.waiting.length > 0 || unreachable.length > 0) {
+    const missingText = keys.waiting.length === 0
       ? ""
       : `The new key is missing on ${keys.waiting.join(", ")}: copy ${path} there. `;
-    const away = silent.length === 0
+    const unreachableText = unreachable.length === 0
       ? ""
-      : `Cannot reach ${silent.join(", ")}: a server that returns with only the old key cannot rejoin the cluster. `;
+      : `Cannot reach ${
+        unreachable.join(", ")
+      }: a server that returns with only the old key cannot rejoin the cluster. `;
     throw new WorkError(
-      `the old key was not retired. ${without}${away}To retire it anyway: baton key --retire --yes`,
+      `the old key was not retired. ${missingText}${unreachableText}To retire it anyway: baton key --retire --yes`,
       FAULT_CODES.key,
     );
   }
@@ -117,28 +119,28 @@ async function all(path: string, options: Options): Promise<void> {
  * Reads the keys. The file is checked against its own owner, so that root can rotate the key of an agent that runs
  * under another account.
  */
-async function textsOf(path: string): Promise<string[]> {
+async function readKeyTexts(path: string): Promise<string[]> {
   const owner = await Deno.stat(path).catch(() => undefined);
   return (await readKeys(path, owner)).map((bytes) => new TextDecoder().decode(bytes));
 }
 
 /** Replaces the file atomically and keeps its owner. It is never readable by other accounts. */
 async function write(path: string, keys: readonly string[]): Promise<void> {
-  const next = join(dirname(path), `.baton.key.${crypto.randomUUID()}`);
+  const tempPath = join(dirname(path), `.baton.key.${crypto.randomUUID()}`);
   try {
-    await writePrivate(next, keys.map((text) => `${text}\n`).join(""));
-    await keepOwner(path, next);
-    await rename(next, path);
+    await writePrivate(tempPath, keys.map((text) => `${text}\n`).join(""));
+    await keepOwner(path, tempPath);
+    await rename(tempPath, path);
     await syncDirectory(dirname(path));
   } catch (error) {
-    await Deno.remove(next).catch(() => {});
+    await Deno.remove(tempPath).catch(() => {});
     throw new WorkError(`cannot write ${path}: ${(error as Error).message}`, FAULT_CODES.output);
   }
 }
 
-async function keepOwner(path: string, next: string): Promise<void> {
+async function keepOwner(path: string, tempPath: string): Promise<void> {
   const { uid, gid } = await Deno.stat(path);
   if (Deno.build.os === "windows" || uid === null || gid === null) return;
-  const own = await Deno.stat(next);
-  if (own.uid !== uid || own.gid !== gid) await Deno.chown(next, uid, gid);
+  const own = await Deno.stat(tempPath);
+  if (own.uid !== uid || own.gid !== gid) await Deno.chown(tempPath, uid, gid);
 }

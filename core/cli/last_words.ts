@@ -17,10 +17,10 @@ import { printMessage, printToStderr, WorkError } from "./command.ts";
 /** The maximum number of entries shown. */
 const MAX_LINES = 8;
 /** How long to wait for the last entry to reach the disk. */
-const WRITING_MS = 300;
+const FLUSH_DELAY_MS = 300;
 
 /** Runs `work`. If the agent exits meanwhile, prints its last journal entries and throws an error that says so. */
-export async function withLastWords<T>(client: AgentClient, work: () => Promise<T>): Promise<T> {
+export async function withJournalOnExit<T>(client: AgentClient, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (thrown) {
@@ -41,7 +41,7 @@ export async function withLastWords<T>(client: AgentClient, work: () => Promise<
  * Runs `work`. If no agent responds, prints the last journal entries of the previous one on this server, and throws an
  * error that suggests trying another server.
  */
-export async function orLastWords<T>(client: AgentClient, work: () => Promise<T>): Promise<T> {
+export async function withJournalIfDown<T>(client: AgentClient, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (thrown) {
@@ -66,7 +66,7 @@ function printLines(lines: readonly JournalLine[]): void {
 
 async function linesSince({ stateDir, since }: AgentClient) {
   if (stateDir === undefined) return [];
-  await new Promise((resolve) => setTimeout(resolve, WRITING_MS));
+  await new Promise((resolve) => setTimeout(resolve, FLUSH_DELAY_MS));
   return (await journalTail(stateDir)).filter(({ time }) => time >= since).slice(-MAX_LINES);
 }
 

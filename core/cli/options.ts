@@ -58,9 +58,9 @@ export function readOptions(command: string, argv: readonly string[], names: Opt
       if (!value || (!inlineValue && /^-./.test(value))) throw new UsageError(`${rawName} needs a value ${seeHelp}`);
       values.set(name, [...values.get(name) ?? [], value]);
     } else {
-      const meant = nearest(name, [...string, ...boolean, ...list]);
+      const suggestion = nearest(name, [...string, ...boolean, ...list]);
       throw new UsageError(
-        `baton ${command} has no option ${rawName}${meant ? `; did you mean --${meant}?` : ""} ${seeHelp}`,
+        `baton ${command} has no option ${rawName}${suggestion ? `; did you mean --${suggestion}?` : ""} ${seeHelp}`,
       );
     }
   }
@@ -82,9 +82,9 @@ export function readOptions(command: string, argv: readonly string[], names: Opt
 /** The options that also have a short name. */
 const SHORT: Readonly<Record<string, string>> = { config: "c", output: "o" };
 
-function tokensOf(argv: readonly string[], valued: readonly string[], boolean: readonly string[]) {
+function tokensOf(argv: readonly string[], valueOptions: readonly string[], boolean: readonly string[]) {
   const options = Object.fromEntries([
-    ...valued.map((name) => {
+    ...valueOptions.map((name) => {
       const short = SHORT[name];
       return [name, short === undefined ? { type: "string" } : { type: "string", short }] as const;
     }),

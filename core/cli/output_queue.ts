@@ -15,7 +15,7 @@ const MAX_WAITING_BYTES = 256 * 1024;
  * How long an exiting agent waits for a slow reader. It is short because the dead man's switches, which stop the
  * agent's groups if necessary, act only once the agent is gone.
  */
-const FLUSH_MS = 100;
+const FLUSH_TIMEOUT_MS = 100;
 
 /** Writes bytes. Returns how many were accepted. */
 export type Sink = (bytes: Uint8Array) => Promise<number>;
@@ -71,14 +71,14 @@ export class OutputQueue {
 /** The severity of a line. */
 export type Level = "info" | "warning" | "error";
 
-const outlets: OutputQueue[] = [];
+const queues: OutputQueue[] = [];
 let byLevel: Readonly<Record<Level, OutputQueue>> | undefined;
 
 /** Creates a queue that {@linkcode outputWritten} waits for. */
-export function openOutlet(sink: Sink): OutputQueue {
-  const outlet = new OutputQueue(sink);
-  outlets.push(outlet);
-  return outlet;
+export function openOutputQueue(sink: Sink): OutputQueue {
+  const queue = new OutputQueue(sink);
+  queues.push(queue);
+  return queue;
 }
 
 /** Prints a line of the log: to standard error, unless the levels have sinks of their own. */
@@ -91,15 +91,15 @@ export function printLog(level: Level, line: string): void {
  * Redirects the console through queues, so that nothing in this process blocks on standard output or standard error: no
  * command, no library, and no runtime warning. `sinkFor` sends the lines of each level elsewhere.
  */
-export function loosenOutput(sinkFor?: (level: Level) => Sink): void {
-  if (outlets.length > 0) return;
+export function makeOutputNonBlocking(sinkFor?: (level: Level) => Sink): void {
+  if (queues.length > 0) return;
   const out = new OutputQueue(sinkFor?.("info") ?? ((bytes) => Deno.stdout.write(bytes)));
   const err = new OutputQueue(sinkFor?.("error") ?? ((bytes) => Deno.stderr.write(bytes)));
   const warnings = sinkFor ? new OutputQueue(sinkFor("warning")) : err;
   if (sinkFor) byLevel = { info: out, warning: warnings, error: err };
-  outlets.push(out, warnings, err);
-  const to = (outlet: OutputQueue) => (...args: unknown[]) =>
-    outlet.put(args.map((part) => typeof part === "string" ? part : inspect(part)).join(" "));
+  queues.push(out, warnings, err);
+  const to = (queue: OutputQueue) => (...args: unknown[]) =>
+    queue.put(args.map((part) => typeof part === "string" ? part : inspect(part)).join(" "));
   Object.assign(console, {
     log: to(out),
     info: to(out),
@@ -115,7 +115,7 @@ export function loosenOutput(sinkFor?: (level: Level) => Sink): void {
 /** Resolves when all output is written, or after a short timeout. */
 export async function outputWritten(): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const patience = new Promise<void>((resolve) => timer = setTimeout(resolve, FLUSH_MS));
-  await Promise.race([Promise.all(outlets.map((outlet) => outlet.written())), patience]);
+  const timeout = new Promise<void>((resolve) => timer = setTimeout(resolve, FLUSH_TIMEOUT_MS));
+  await Promise.race([Promise.all(queues.map((queue) => queue.written())), timeout]);
   clearTimeout(timer);
 }

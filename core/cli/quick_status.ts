@@ -23,7 +23,7 @@ export async function quickStatus(options: Options): Promise<AgentStatus | undef
     const bytes = readConfiguration(options.string("config"));
     const port = bytes && loopbackPortIn(new TextDecoder().decode(bytes));
     if (!bytes || !port) return undefined;
-    const [status, digest] = await Promise.all([ask(port), crypto.subtle.digest("SHA-256", bytes)]);
+    const [status, digest] = await Promise.all([fetchStatus(port), crypto.subtle.digest("SHA-256", bytes)]);
     return status?.file?.running === new Uint8Array(digest).toHex() ? status : undefined;
   } catch {
     return undefined;
@@ -51,7 +51,7 @@ export function loopbackPortIn(text: string): number | undefined {
 }
 
 /** Implements HTTP directly, because the runtime's clients take as long to load as the request takes. */
-async function ask(port: number): Promise<AgentStatus | undefined> {
+async function fetchStatus(port: number): Promise<AgentStatus | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   using connection = await Deno.connect({ hostname: "127.0.0.1", port, signal });
   const off = onAbort("the timeout of a status request", signal, () => connection.close());

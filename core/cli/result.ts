@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { print, printFolded } from "./command.ts";
+import { print, printWrapped } from "./command.ts";
 import type { Options } from "./options.ts";
 import { folded } from "../base/style.ts";
 
@@ -31,8 +31,8 @@ export interface Result {
 }
 
 /** Prints a result: `data` with `--json`, otherwise the text that `render` returns. */
-export function printResult(options: Pick<Options, "boolean">, data: unknown, words: () => string): void {
-  print(options.boolean("json") ? JSON.stringify(data, null, 2) : words());
+export function printResult(options: Pick<Options, "boolean">, data: unknown, render: () => string): void {
+  print(options.boolean("json") ? JSON.stringify(data, null, 2) : render());
 }
 
 /** Prints the result of an operation with a single subject. */
@@ -44,10 +44,10 @@ export function printDone(options: Pick<Options, "boolean">, result: Result): vo
  * Prints a partial result immediately. With `--json`, {@linkcode printFinalJson} prints everything at the end instead.
  */
 export function printStep(options: Pick<Options, "boolean">, text: string): void {
-  if (!options.boolean("json")) printFolded(text);
+  if (!options.boolean("json")) printWrapped(text);
 }
 
 /** With `--json`, prints the complete result that {@linkcode printStep} otherwise prints piece by piece. */
-export function printWhole(options: Pick<Options, "boolean">, data: unknown): void {
+export function printFinalJson(options: Pick<Options, "boolean">, data: unknown): void {
   if (options.boolean("json")) print(JSON.stringify(data, null, 2));
 }

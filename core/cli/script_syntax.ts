@@ -9,9 +9,9 @@ import { ConfigError } from "../config/problem.ts";
 import { exec } from "../os/exec.ts";
 import { isScriptType, type RunParser } from "../plugin/script_types.ts";
 
-const PARSE_MS = 10_000;
+const PARSE_TIMEOUT_MS = 10_000;
 
-const run: RunParser = (command, { env }) => exec(command, { env, signal: AbortSignal.timeout(PARSE_MS) });
+const run: RunParser = (command, { env }) => exec(command, { env, signal: AbortSignal.timeout(PARSE_TIMEOUT_MS) });
 
 export async function syntaxErrors(monitors: ClusterConfig["monitors"]): Promise<{ type: string; message: string }[]> {
   const errors: { type: string; message: string }[] = [];

@@ -40,17 +40,20 @@ reflects the cluster's health, use baton health.`,
     }
     const json = options.boolean("json");
     const watches = options.boolean("watch");
-    const show = async (seen: Status, style: Style) => {
+    const show = async (agentStatus: Status, style: Style) => {
       const nowMs = Date.now();
-      const report = reportOf(seen, nowMs);
+      const report = reportOf(agentStatus, nowMs);
       // Programs that follow the status get each JSON document on one line.
       const indent = watches && !Deno.stdout.isTerminal() ? 0 : 2;
       // Add the fields of the preview (the release before 0.1.0), except with `--watch`, which it did not have.
       if (json) {
-        return { report, text: JSON.stringify(watches ? report : { ...report, ...previewStatus(seen) }, null, indent) };
+        return {
+          report,
+          text: JSON.stringify(watches ? report : { ...report, ...previewStatus(agentStatus) }, null, indent),
+        };
       }
       const details = output === "wide"
-        ? (await import("./status/details.ts")).renderDetails(seen, style, nowMs)
+        ? (await import("./status/details.ts")).renderDetails(agentStatus, style, nowMs)
         : null;
       return { report, text: renderReport(report, style, details).join("\n") };
     };
@@ -64,8 +67,9 @@ reflects the cluster's health, use baton health.`,
     const fetchAndRender = async () => await show(await client.status(), style);
     if (watches) await (await import("./status/watch.ts")).watchStatus(fetchAndRender, json);
     else {print(
-        (json ? await fetchAndRender() : await (await import("./last_words.ts")).orLastWords(client, fetchAndRender))
-          .text,
+        (json
+          ? await fetchAndRender()
+          : await (await import("./last_words.ts")).withJournalIfDown(client, fetchAndRender)).text,
       );}
     return 0;
   },

@@ -96,17 +96,17 @@ async function readToken(right: TokenRight): Promise<string> {
  */
 async function save(stateDir: string, right: TokenRight, text: string | undefined): Promise<void> {
   const path = hashesPath(stateDir);
-  const next = `${path}.${crypto.randomUUID()}`;
+  const tempPath = `${path}.${crypto.randomUUID()}`;
   // A damaged file is replaced.
   const hashes: TokenHashes = await readHashes(stateDir).catch(() => ({}));
   try {
     const owner = await Deno.stat(dirname(path));
-    await writePrivate(next, JSON.stringify({ ...hashes, [right]: text === undefined ? undefined : hashOf(text) }));
-    if (Deno.build.os !== "windows") await Deno.chown(next, owner.uid, owner.gid);
-    await rename(next, path);
+    await writePrivate(tempPath, JSON.stringify({ ...hashes, [right]: text === undefined ? undefined : hashOf(text) }));
+    if (Deno.build.os !== "windows") await Deno.chown(tempPath, owner.uid, owner.gid);
+    await rename(tempPath, path);
     await syncDirectory(dirname(path));
   } catch (error) {
-    await Deno.remove(next).catch(() => {});
+    await Deno.remove(tempPath).catch(() => {});
     throw new WorkError(
       `cannot write to the state directory ${stateDir} (${(error as Error).message}); check that the agent has run ` +
         "on this server before, and run the command as root or as the agent's user",

@@ -13,15 +13,15 @@ import { NOTHING_ALLOWED } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
 import { UsageError } from "./command.ts";
 
-const SUDO_MS = 10_000;
+const SUDO_TIMEOUT_MS = 10_000;
 
 /**
  * Throws a {@linkcode UsageError} when accounts other than root and `account` could change a `cluster.yaml`, because
  * the file names programs to run and the address of an agent. Default: the account of this process.
  */
 export async function trustFile(path: string, account?: Account): Promise<void> {
-  const open = await exposed(path, account);
-  if (open !== undefined) throw new UsageError(adviceFor(open), FAULT_CODES.fileText);
+  const exposure = await exposed(path, account);
+  if (exposure !== undefined) throw new UsageError(adviceFor(exposure), FAULT_CODES.fileText);
 }
 
 /**
@@ -31,15 +31,17 @@ export async function trustFile(path: string, account?: Account): Promise<void> 
 export async function trustSudoUser(): Promise<void> {
   const [name, uid, gid] = ["USER", "UID", "GID"].map((part) => Deno.env.get(`SUDO_${part}`));
   if (Deno.uid() !== 0 || !name || !uid || !gid) return;
-  const asked = exec(["sudo", "-n", "-l", "-U", name, "/bin/sh"], { signal: AbortSignal.timeout(SUDO_MS) });
-  if (await asked.then(({ status }) => status === 0, () => false)) trustAccount({ uid: Number(uid), gid: Number(gid) });
+  const result = exec(["sudo", "-n", "-l", "-U", name, "/bin/sh"], { signal: AbortSignal.timeout(SUDO_TIMEOUT_MS) });
+  if (await result.then(({ status }) => status === 0, () => false)) {
+    trustAccount({ uid: Number(uid), gid: Number(gid) });
+  }
 }
 
 /** Checks the files of a drop-in in the same way; throws a {@linkcode PluginError}. For `DropIns`. */
 export async function trustDropIn(type: string, files: readonly string[]): Promise<void> {
   for (const file of files) {
-    const open = await exposed(file);
-    if (open !== undefined) throw new PluginError(type, adviceFor(open), { file });
+    const exposure = await exposed(file);
+    if (exposure !== undefined) throw new PluginError(type, adviceFor(exposure), { file });
   }
 }
 
@@ -50,14 +52,14 @@ export async function trustDropIn(type: string, files: readonly string[]): Promi
  */
 export function restrictedLoader(load: DropInLoader): DropInLoader {
   return async (type, kind, file, settings) => {
-    const theirs = await firstExposed(await importedFiles(file));
-    if (theirs === undefined) return await load(type, kind, file, settings);
+    const exposureMessage = await firstExposed(await importedFiles(file));
+    if (exposureMessage === undefined) return await load(type, kind, file, settings);
     try {
       return await load(type, kind, file, { allow: NOTHING_ALLOWED, memoryMb: settings.memoryMb });
     } catch (error) {
       if (error instanceof Error) {
         error.message = `other users could modify the code of the drop-in plugin "${type}", so Baton withheld the ` +
-          `permissions that cluster.yaml grants it. The plugin then failed to load: ${error.message}. ${theirs}`;
+          `permissions that cluster.yaml grants it. The plugin then failed to load: ${error.message}. ${exposureMessage}`;
       }
       throw error;
     }
@@ -67,8 +69,8 @@ export function restrictedLoader(load: DropInLoader): DropInLoader {
 /** Returns why other users could modify one of the files. A file that can't be inspected counts as modifiable. */
 async function firstExposed(files: readonly string[]): Promise<string | undefined> {
   for (const file of files) {
-    const open = await exposed(file).catch((error: Error) => error);
-    if (open !== undefined) return open.message;
+    const exposure = await exposed(file).catch((error: Error) => error);
+    if (exposure !== undefined) return exposure.message;
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 import manifest from "../../deno.json" with { type: "json" };
-import { FORM } from "../base/own_command.ts";
+import { DISTRIBUTION } from "../base/own_command.ts";
 import type { Command } from "./command.ts";
 import { JSON_HELP, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
@@ -42,7 +42,7 @@ export function versionText(): string {
  * Returns the origin of the runtime in this executable, unless it is the official one. The build writes `build.json`.
  */
 function origin(): string {
-  if (FORM !== "executable") return FORM === "package" ? " from npm" : "";
+  if (DISTRIBUTION !== "executable") return DISTRIBUTION === "package" ? " from npm" : "";
   const note: unknown = JSON.parse(Deno.readTextFileSync(new URL("./build.json", import.meta.url)));
   const { runtime } = note as { runtime: string };
   return runtime === "official" ? "" : ` ${runtime}`;

@@ -9,7 +9,7 @@ import { printMessage } from "./command.ts";
 export const QUIET_MS = 1_000;
 
 /** Reports the slow steps of one command on standard error, each only once. */
-export class Waiting {
+export class WaitReporter {
   readonly #reported = new Set<string>();
 
   /** `quiet` suppresses all messages, for output that programs read or that is drawn on a screen. */

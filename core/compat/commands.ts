@@ -16,7 +16,7 @@ export const OPTIONS: Readonly<Record<string, Readonly<Record<string, string>>>>
 const FAULTS: Readonly<Record<string, string>> = { "tie-breaker": "device", hang: "freeze" };
 
 /** Returns the arguments of a command with old option names replaced by the current ones. */
-export function presentOptions(command: string, argv: readonly string[]): string[] {
+export function withCurrentOptions(command: string, argv: readonly string[]): string[] {
   const names = new Map(Object.entries(OPTIONS[command] ?? {}));
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
   return argv.map((arg, index) => index < end ? arg.replace(/(?<=^--)[^=]+/, (old) => names.get(old) ?? old) : arg);
@@ -34,10 +34,10 @@ interface ScenarioResult {
  * Adds the preview's fields to the JSON result of a simulated scenario. Two fields have a different form now. They get
  * the old one only if `old` is true: an old option has shown that the command line was written for the preview.
  */
-export function previewScenario(today: object, old: boolean): object {
-  const { faults, startedByHand, groups, trace } = today as ScenarioResult;
+export function previewScenario(current: object, old: boolean): object {
+  const { faults, startedByHand, groups, trace } = current as ScenarioResult;
   const added = {
-    ...today,
+    ...current,
     groups: groups.map((group) => ({ ...group, waits: group.waits.map((wait) => ({ ...wait, text: wait.why.text })) })),
   };
   return !old ? added : {

@@ -7,7 +7,7 @@ import type { Reason } from "../cluster/reasons.ts";
 import type { ReasonCode } from "../cluster/reasons/code.ts";
 
 /** The journal codes of the preview that have since been renamed. */
-type PreviewWord =
+type PreviewCode =
   | "both-active"
   | "device-lost"
   | "device-reached"
@@ -16,7 +16,7 @@ type PreviewWord =
   | "permit-lost"
   | "roster";
 
-const WORDS: Readonly<Record<PreviewWord, ReasonCode>> = {
+const CURRENT_CODES: Readonly<Record<PreviewCode, ReasonCode>> = {
   "both-active": "dual-active",
   "device-lost": "tie-breaker-lost",
   "device-reached": "tie-breaker-reached",
@@ -26,7 +26,7 @@ const WORDS: Readonly<Record<PreviewWord, ReasonCode>> = {
   "roster": "voter-set",
 };
 
-const OLD_WORDS = new Map(Object.entries(WORDS).map(([old, code]) => [code, old as PreviewWord]));
+const PREVIEW_CODES = new Map(Object.entries(CURRENT_CODES).map(([old, code]) => [code, old as PreviewCode]));
 
 /** The top-level fields of an entry in the preview. */
 export interface PreviewFacts {
@@ -38,17 +38,17 @@ export interface PreviewFacts {
 
 /** The fields in which a line of the preview differs. */
 export interface PreviewLine extends PreviewFacts {
-  code: ReasonCode | PreviewWord;
+  code: ReasonCode | PreviewCode;
 }
 
 /** Returns the current name of a journal code that may be the preview's. */
-export function presentWord(word: string): string {
-  return Object.hasOwn(WORDS, word) ? WORDS[word as PreviewWord] : word;
+export function currentCode(word: string): string {
+  return Object.hasOwn(CURRENT_CODES, word) ? CURRENT_CODES[word as PreviewCode] : word;
 }
 
 /** Returns a copy of a table keyed by journal code, with its entries also under the preview's codes. */
-export function withPreviewWords<Entry>(table: Readonly<Record<ReasonCode, Entry>>): Record<string, Entry> {
-  return { ...table, ...Object.fromEntries([...OLD_WORDS].map(([code, old]) => [old, table[code]])) };
+export function withPreviewCodes<Entry>(table: Readonly<Record<ReasonCode, Entry>>): Record<string, Entry> {
+  return { ...table, ...Object.fromEntries([...PREVIEW_CODES].map(([code, old]) => [old, table[code]])) };
 }
 
 /** Adds a failure's numeric code, which the preview had at the top level. `votes` has not moved. */
@@ -59,5 +59,5 @@ export function withPreviewFacts<Line extends Reason>(line: Line): Line & Previe
 
 /** Returns an entry with the preview's code and top-level fields. */
 export function previewLine<Line extends Reason>(line: Line): Omit<Line, "code"> & PreviewLine {
-  return { ...withPreviewFacts(line), code: OLD_WORDS.get(line.code) ?? line.code };
+  return { ...withPreviewFacts(line), code: PREVIEW_CODES.get(line.code) ?? line.code };
 }

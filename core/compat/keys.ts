@@ -11,9 +11,9 @@ export const KEYS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns the current name of `key`, which may be that of an earlier release. `parents` is the path above it. */
-export function presentKey(above: readonly string[], key: string): string {
+export function currentKey(parents: readonly string[], key: string): string {
   // A name that the user chooses may contain a dot.
-  return key.includes(".") ? key : KEYS.get([...above, key].join(".")) ?? key;
+  return key.includes(".") ? key : KEYS.get([...parents, key].join(".")) ?? key;
 }
 
 /**

@@ -25,13 +25,13 @@ export function isThisMachine(host: string): boolean {
  * How long the list of addresses is cached. Reading the interfaces blocks the thread that renews leases, so
  * unauthenticated clients must not be able to trigger it more often.
  */
-const OWN_ADDRESSES_MS = 5_000;
+const ADDRESS_CACHE_TTL_MS = 5_000;
 let own = { addresses: [] as string[], untilMs: -Infinity };
 
 function ownAddresses(): string[] {
   if (performance.now() >= own.untilMs) {
     const addresses = Deno.networkInterfaces().map(({ address }) => address);
-    own = { addresses, untilMs: performance.now() + OWN_ADDRESSES_MS };
+    own = { addresses, untilMs: performance.now() + ADDRESS_CACHE_TTL_MS };
   }
   return own.addresses;
 }

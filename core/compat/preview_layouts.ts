@@ -109,12 +109,12 @@ function currentIntents(intents: unknown): unknown {
   );
 }
 
-function authorOf(words: string): Requester {
+function authorOf(text: string): Requester {
   for (const [pattern, author] of AUTHORS) {
-    const match = pattern.exec(words);
+    const match = pattern.exec(text);
     if (match) return author(...match.slice(1));
   }
-  return words;
+  return text;
 }
 
 /** No release has written both names of a field. If both are present, it is unclear which one applies. */

@@ -11,8 +11,8 @@ import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { inflateSync } from "node:zlib";
 
-const MARK = Buffer.from("BTN1");
-const BODY_AT = MARK.length + 32;
+const MAGIC = Buffer.from("BTN1");
+const BODY_OFFSET = MAGIC.length + 32;
 const DEFLATED = 0x78;
 const MAX_BODY_BYTES = 256 * 1024;
 
@@ -29,8 +29,8 @@ export function previewSender(
   cluster: string,
   me: string,
 ): string | undefined {
-  if (packet.length <= BODY_AT || !MARK.equals(packet.subarray(0, MARK.length))) return undefined;
-  const [hash, body] = [packet.subarray(MARK.length, BODY_AT), packet.subarray(BODY_AT)];
+  if (packet.length <= BODY_OFFSET || !MAGIC.equals(packet.subarray(0, MAGIC.length))) return undefined;
+  const [hash, body] = [packet.subarray(MAGIC.length, BODY_OFFSET), packet.subarray(BODY_OFFSET)];
   // The preview treats a whole key file as one key, whereas this release reads two long lines as two keys.
   const whole = keys.length === 2 ? [Buffer.concat([keys[0]!, Buffer.from("\n"), keys[1]!])] : [];
   if (![...keys, ...whole].some((key) => timingSafeEqual(hash, createHmac("sha256", key).update(body).digest()))) {

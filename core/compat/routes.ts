@@ -32,7 +32,7 @@ export interface PreviewOperation {
   /** Returns the fields of its body, besides `by`. */
   fields(request: PreviewRequest): object | Promise<object>;
   /** Translates a successful response. Absent if the current response has only gained fields. */
-  answer?(today: never): object;
+  answer?(current: never): object;
 }
 
 /** The response of `POST /file`. */

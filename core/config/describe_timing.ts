@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { duration, noLess, noMore } from "../base/durations.ts";
+import { duration, formatMaximum, formatMinimum } from "../base/durations.ts";
 import { SELF_FENCING_SHARE } from "../cluster/stopping/emergency_stop.ts";
 import {
   agentExitMs,
@@ -92,16 +92,20 @@ function describeSelfFencing({ timing: { stopMs }, emergencyStop: action }: Clus
   const wholeMs = agentSelfFenceMs(Math.floor(stopMs * SELF_FENCING_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = selfFencingBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `the agent gives up and exits within ${noMore(agentExitMs(stopMs))} (\`emergencyStop: ${action}\`). A helper ` +
-      `process then has ${noMore(switchMs(stopMs, action))} to stop the resource`
+    ? `the agent gives up and exits within ${
+      formatMaximum(agentExitMs(stopMs))
+    } (\`emergencyStop: ${action}\`). A helper ` +
+      `process then has ${formatMaximum(switchMs(stopMs, action))} to stop the resource`
     : `Baton ${action === "reboot" ? "reboots" : "shuts down"} the machine (\`emergencyStop: ${action}\`), and ` +
-      `allows ${noMore(powerMs(stopMs))} for that`;
+      `allows ${formatMaximum(powerMs(stopMs))} for that`;
   return [
     `stop time: a server has ${duration(stopMs)} to stop its groups after its lease expires. The agent tries first, ` +
-    `for up to ${noMore(wholeMs)}. If a resource is still running after that, ${rest}. ` +
+    `for up to ${formatMaximum(wholeMs)}. If a resource is still running after that, ${rest}. ` +
     "The times of these steps are rounded down",
-    `stop steps: in an emergency stop, the agent has ${noMore(addressesMs)} to remove IP addresses, ` +
-    `${noMore(stopsMs)} to run stop commands, ${noMore(killMs)} to kill processes, and ${noMore(againMs)} to retry ` +
+    `stop steps: in an emergency stop, the agent has ${formatMaximum(addressesMs)} to remove IP addresses, ` +
+    `${formatMaximum(stopsMs)} to run stop commands, ${formatMaximum(killMs)} to kill processes, and ${
+      formatMaximum(againMs)
+    } to retry ` +
     "the stop commands",
   ];
 }
@@ -111,10 +115,10 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
     config,
     group,
   );
-  const grace = graceMs === 0 ? "" : ` + wait for checks ${noLess(graceMs)}`;
-  const start = `voting ${noLess(votesMs)} + start ${noLess(activationMs)}${grace}`;
+  const grace = graceMs === 0 ? "" : ` + wait for checks ${formatMinimum(graceMs)}`;
+  const start = `voting ${formatMinimum(votesMs)} + start ${formatMinimum(activationMs)}${grace}`;
   const others = group.servers.length > 1;
-  const fence = fenceMs === 0 ? "" : ` + fence ${noLess(fenceMs)}`;
+  const fence = fenceMs === 0 ? "" : ` + fence ${formatMinimum(fenceMs)}`;
   return [
     describeGroupTimes(config, group),
     ...[describeAgentDeath(config, group) ?? []].flat(),
@@ -122,8 +126,8 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
     `group ${group.name}: a stop takes at most ${sumOfAttempts(group, deactivationOf(group))}`,
     ...(others
       ? [
-        `group ${group.name}: clients wait at most ${noLess(moveMs)} in a switchover: stop ${
-          noLess(deactivationMs)
+        `group ${group.name}: clients wait at most ${formatMinimum(moveMs)} in a switchover: stop ${
+          formatMinimum(deactivationMs)
         } + ${start}`,
       ]
       : []),
@@ -132,8 +136,8 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
     ),
     ...(others && survivesLoss(config, group)
       ? [
-        `group ${group.name}: clients wait at most ${noLess(lossMs)} if the active server fails: detection ${
-          noLess(silenceMs)
+        `group ${group.name}: clients wait at most ${formatMinimum(lossMs)} if the active server fails: detection ${
+          formatMinimum(silenceMs)
         }${fence} + ${start}`,
       ]
       : []),
@@ -142,7 +146,7 @@ function describeGroup(config: ClusterConfig, group: GroupConfig): string[] {
 
 function sumOfAttempts({ resources }: GroupConfig, steps: readonly Attempts[]): string {
   const parts = steps.map((step, index) => `resource "${resources[index]!.name}" (${attempts(step)})`);
-  return [noLess(attemptsMs(steps)), parts.join(" + ")].filter(Boolean).join(": ");
+  return [formatMinimum(attemptsMs(steps)), parts.join(" + ")].filter(Boolean).join(": ");
 }
 
 function attempts({ timeoutMs, retries }: Attempts): string {

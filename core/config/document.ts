@@ -5,7 +5,7 @@
  */
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from "yaml";
 import { FAULT_CODES } from "../base/fault.ts";
-import { presentKey } from "../compat/keys.ts";
+import { currentKey } from "../compat/keys.ts";
 import { lookAlike, valueWarning } from "./near_misses.ts";
 import type { Place, Problems } from "./problem.ts";
 
@@ -153,7 +153,7 @@ export class Cursor {
         );
         continue;
       }
-      const key = presentKey(this.path, written);
+      const key = currentKey(this.path, written);
       // Problems show the key as it is written, even if that is an outdated name for it.
       const path = [...this.path, written];
       const place = placeAt(this.source, keyOffset, path);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { duration, noLess, noMore } from "../base/durations.ts";
+import { duration, formatMaximum, formatMinimum } from "../base/durations.ts";
 import { groupTiming } from "../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import { toleratedOutageMs } from "./group_times.ts";
@@ -48,14 +48,14 @@ function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
   const canFailOver = group.servers.length > 1 && group.failover === "auto" && monitor.recovery.maxFailovers > 0;
   const restarts = crash.restarts === 1 ? "a restart" : `up to ${crash.restarts} restarts`;
   if (monitor.adaptive && canFailOver) {
-    const soon = monitor.watches ? ` within ${noLess(crash.errorMs)}` : "";
-    const within = `failover within ${noLess(crash.totalMs)} of the crash ` +
-      `(${noLess(hang.totalMs)} if the service hangs)`;
+    const soon = monitor.watches ? ` within ${formatMinimum(crash.errorMs)}` : "";
+    const within = `failover within ${formatMinimum(crash.totalMs)} of the crash ` +
+      `(${formatMinimum(hang.totalMs)} if the service hangs)`;
     return crash.restarts > 0 ? `${restarts}${soon}; if that fails, ${within}` : within;
   }
   const steps = [...crash.restarts > 0 ? [restarts] : [], ...canFailOver ? ["failover"] : []];
   const action = steps.length > 0 ? steps.join("; if that fails, ") : "no restart and no failover";
-  return `detected within ${noLess(crash.errorMs)} by ${monitor.name}; ${action}`;
+  return `detected within ${formatMinimum(crash.errorMs)} by ${monitor.name}; ${action}`;
 }
 
 function onPowerLoss(config: ClusterConfig, group: GroupConfig): string {
@@ -79,5 +79,5 @@ function onNetworkOutage(config: ClusterConfig, group: GroupConfig, isWindows: b
   const failover = group.servers.length > 1 && survivesLoss(config, group)
     ? `; a standby with quorum takes over after ${duration(times.detectionMs)}`
     : "";
-  return `the group runs for ${noMore(toleratedOutageMs(times))} without quorum, then ${fencing}${failover}`;
+  return `the group runs for ${formatMaximum(toleratedOutageMs(times))} without quorum, then ${fencing}${failover}`;
 }

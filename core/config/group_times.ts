@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { duration, noMore } from "../base/durations.ts";
+import { duration, formatMaximum } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { isKilledAtOnce, isPausable } from "../cluster/stopping/stop_plan.ts";
 import {
@@ -164,7 +164,7 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
       "stop the group",
       `. To allow more time for a graceful stop, set the group's \`stopTime\`${describeLeaseGain(config, times)}`,
     ];
-  return `group ${group.name}: the group tolerates ${noMore(toleratedOutageMs(times))} without quorum: its ` +
+  return `group ${group.name}: the group tolerates ${formatMaximum(toleratedOutageMs(times))} without quorum: its ` +
     `${duration(leaseMs)} lease (permission to run), minus the time needed to renew it. A longer outage can lead to ` +
     `these steps, timed from the last renewal. (1) At ${duration(leaseMs)}, the lease expires, and the active server ` +
     `gets ${duration(stopMs)} to ${halt}. (2) At ${duration(detectionMs)}, a standby may take over${more}`;
@@ -210,8 +210,8 @@ export function describeAgentDeath(config: ClusterConfig, group: GroupConfig): s
 function describeLeaseGain(config: ClusterConfig, now: Timing): string {
   const then = groupTiming(config, { stopTimeMs: 1 });
   return then.leaseMs > now.leaseMs
-    ? `. That setting also raises the tolerated time without quorum from ${noMore(toleratedOutageMs(now))} to ` +
-      noMore(toleratedOutageMs(then))
+    ? `. That setting also raises the tolerated time without quorum from ${formatMaximum(toleratedOutageMs(now))} to ` +
+      formatMaximum(toleratedOutageMs(then))
     : "";
 }
 

@@ -7,7 +7,7 @@
 import { defined } from "../base/defined.ts";
 import type { Plugin, PluginKind } from "../plugin/contract.ts";
 import type { OptionSpec, OptionSpecs } from "../plugin/options.ts";
-import { WRITTEN_DURATION } from "../base/durations.ts";
+import { DURATION_PATTERN } from "../base/durations.ts";
 import type { PluginTable } from "../plugin/registry.ts";
 import { CLUSTER_SHAPE } from "./cluster.ts";
 import { isValueShape, NAME, type SectionShape, type Shape, type ValueShape } from "./shape/shape.ts";
@@ -171,8 +171,8 @@ function scalarSchema(spec: OptionSpec, type: OptionSpec["type"]): JsonSchema {
       };
     case "duration":
       // Zero needs no unit.
-      if (spec.min === 0) return { anyOf: [{ type: "string", pattern: WRITTEN_DURATION }, { const: 0 }] };
-      return { type: "string", pattern: WRITTEN_DURATION };
+      if (spec.min === 0) return { anyOf: [{ type: "string", pattern: DURATION_PATTERN }, { const: 0 }] };
+      return { type: "string", pattern: DURATION_PATTERN };
     case "address":
       return { type: "string", pattern: ADDRESS };
     case "endpoint":

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { duration, noLess } from "../base/durations.ts";
+import { duration, formatMinimum } from "../base/durations.ts";
 import { GRACE_CHECK_DELAY, RESTART_BUDGET, restartBudgetMs } from "../cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { GroupConfig, MonitorConfig } from "./config.ts";
@@ -57,16 +57,18 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   if (!adaptive || maxFailovers === 0 || group?.failover !== "auto" || group.servers.length < 2) return [];
   const { errorMs, scriptsMs, restarts, restartMs, totalMs } = recoveryBound(monitor, 0);
   const parts = [
-    `error detection ${noLess(errorMs)}`,
-    ...scriptsMs > 0 ? [`scripts ${noLess(scriptsMs)}`] : [],
-    ...restarts > 0 ? [`${restarts > 1 ? `${restarts} * ` : ""}local restart attempt ${noLess(restartMs)}`] : [],
+    `error detection ${formatMinimum(errorMs)}`,
+    ...scriptsMs > 0 ? [`scripts ${formatMinimum(scriptsMs)}`] : [],
+    ...restarts > 0 ? [`${restarts > 1 ? `${restarts} * ` : ""}local restart attempt ${formatMinimum(restartMs)}`] : [],
   ];
   const promptMs = recoveryBound({ ...monitor, timeoutMs: 0 }, 0).totalMs;
   const fullMs = recoveryBound(monitor, Infinity).totalMs;
-  const bound = `monitor ${name}: a service whose checks time out fails over within ${noLess(totalMs)} ` +
-    `(${parts.join(" + ")}); one whose checks fail immediately, within ${noLess(promptMs)}. Both times exclude the ` +
+  const bound = `monitor ${name}: a service whose checks time out fails over within ${formatMinimum(totalMs)} ` +
+    `(${parts.join(" + ")}); one whose checks fail immediately, within ${
+      formatMinimum(promptMs)
+    }. Both times exclude the ` +
     "service's stop and start commands";
-  const longer = `monitor ${name}: in the worst case, failover takes ${noLess(fullMs)}. Baton first restarts ` +
+  const longer = `monitor ${name}: in the worst case, failover takes ${formatMinimum(fullMs)}. Baton first restarts ` +
     "the service locally and waits for the check to pass. Normally, Baton stops waiting early, after " +
     `${RESTART_BUDGET.factor} times the service's usual start time (at least ` +
     `${duration(RESTART_BUDGET.leastMs)}). Baton waits longer, up to the worst case, if the usual start time ` +

@@ -9,7 +9,7 @@ import { agentSelfFenceMs, selfFencingBudget } from "../cluster/stopping/stop_bu
 import { SELF_FENCING_SHARE } from "../cluster/stopping/emergency_stop.ts";
 import { MAX_DETECTION_MS, timingFor } from "../cluster/timing.ts";
 import type { ClusterConfig } from "./config.ts";
-import { duration, noMore } from "../base/durations.ts";
+import { duration, formatMaximum } from "../base/durations.ts";
 
 /**
  * The time that a stop command needs on a busy machine, in milliseconds. Measured with 20 shells at once on two cores:
@@ -48,7 +48,7 @@ export function describeStopLoad(config: ClusterConfig): string[] {
   return [
     `stop commands after a loss of quorum: ${load.server} may have to stop its resources with ` +
     `${formatLoad(load)}. Launching the commands takes about ${duration(load.commands * STOP_COMMAND_MS)} on a busy ` +
-    `machine (${duration(STOP_COMMAND_MS)} each). \`timing.stop\` leaves ${noMore(haveMs)} for them, which is ` +
+    `machine (${duration(STOP_COMMAND_MS)} each). \`timing.stop\` leaves ${formatMaximum(haveMs)} for them, which is ` +
     `enough to launch ${Math.floor(haveMs / STOP_COMMAND_MS)} commands`,
   ];
 }
@@ -66,8 +66,10 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
     : `set timing: { detection: ${Math.ceil(detectionMs / 1_000)}s }, or spread the groups over more servers`;
   return [
     `timing: if ${load.server} loses quorum, it might not stop its groups in time. It may have to run ` +
-    `${formatLoad(load)} within ${noMore(haveMs)} after its lease (permission to run) expires. That leaves ` +
-    `${noMore(haveMs / load.commands)} per command, but a busy machine needs about ${duration(STOP_COMMAND_MS)}. ` +
+    `${formatLoad(load)} within ${formatMaximum(haveMs)} after its lease (permission to run) expires. That leaves ` +
+    `${formatMaximum(haveMs / load.commands)} per command, but a busy machine needs about ${
+      duration(STOP_COMMAND_MS)
+    }. ` +
     `If the groups stop too late, Baton takes the \`emergencyStop\` action (${config.emergencyStop}). ` +
     `The server that takes over would have just as many groups to stop. To fix this, ${remedy}`,
   ];

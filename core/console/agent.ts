@@ -8,11 +8,11 @@
  * The `localStorage` key for the session's proof, a secret that must accompany the session cookie
  * (`core/http/console/sessions.ts`). Only this origin can read it.
  */
-const PROOF = "baton-proof";
+const PROOF_KEY = "baton-proof";
 /** The timeout for an operation or an outage report. */
-const ANSWER_MS = 60_000;
+const REQUEST_TIMEOUT_MS = 60_000;
 /** The delay before retrying a request that the agent has rate-limited. */
-const TURN_MS = 5_000;
+const RETRY_DELAY_MS = 5_000;
 
 /** The agent responded with a refusal, whose text is the error's message. */
 export class Refused extends Error {
@@ -26,12 +26,12 @@ export class Refused extends Error {
  * background requests.
  */
 function proof(): Record<string, string> {
-  return { "Baton-Proof": localStorage.getItem(PROOF) ?? "" };
+  return { "Baton-Proof": localStorage.getItem(PROOF_KEY) ?? "" };
 }
 
 /** Sends a request. Rejects with {@linkcode Refused}, or with another error if there is no answer. */
 export async function request(path: string, init: RequestInit = {}): Promise<Response> {
-  const answer = await fetch(path, { signal: AbortSignal.timeout(ANSWER_MS), ...init });
+  const answer = await fetch(path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS), ...init });
   if (answer.ok) return answer;
   const { error = answer.statusText } = await answer.json().catch(() => ({}));
   throw new Refused(answer.status, error);
@@ -41,12 +41,12 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
 export async function read<Answer>(path: string, query: Record<string, string>, signal: AbortSignal): Promise<Answer> {
   for (let tries = 1;; tries++) {
     try {
-      const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]);
+      const within = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
       return await (await request(`${path}?${new URLSearchParams(query)}`, { signal: within, headers: proof() }))
         .json();
     } catch (thrown) {
       if (!(thrown instanceof Refused && thrown.status === 429) || tries === 4) throw thrown;
-      await new Promise((resolve) => setTimeout(resolve, TURN_MS));
+      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
     }
   }
 }
@@ -64,21 +64,21 @@ export async function operate<Answer>(name: string, fields: object): Promise<Ans
 /** Exchanges a token for a session. The page does not keep the token. */
 export async function logIn(token: string): Promise<void> {
   const answer = await request("/console/login", { method: "POST", headers: { Authorization: `Bearer ${token}` } });
-  localStorage.setItem(PROOF, (await answer.json()).proof);
+  localStorage.setItem(PROOF_KEY, (await answer.json()).proof);
 }
 
 export async function logOut(): Promise<void> {
   await request("/console/logout", { method: "POST" });
-  localStorage.removeItem(PROOF);
+  localStorage.removeItem(PROOF_KEY);
 }
 
 /** Passes the result of a request to one of two callbacks. For event handlers, which can't be awaited. */
 export async function settle<Answer>(
-  asked: Promise<Answer>,
+  pending: Promise<Answer>,
   onAnswer: (answer: Answer) => void,
   onError: (thrown: unknown) => void,
 ): Promise<void> {
-  await asked.then(onAnswer, onError);
+  await pending.then(onAnswer, onError);
 }
 
 /** Returns the message for a failed request. */

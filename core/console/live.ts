@@ -10,8 +10,8 @@ import { Refused, request } from "./agent.ts";
 
 /** The longest and the shortest interval between two polls, and the timeout of a poll. */
 const POLL_INTERVAL_MS = 1_000;
-const APART_MS = 250;
-const ANSWER_MS = 4_000;
+const MIN_POLL_INTERVAL_MS = 250;
+const POLL_TIMEOUT_MS = 4_000;
 
 /** The page's latest state. */
 export interface Live {
@@ -26,27 +26,27 @@ export interface Live {
 export function useLive(): [Live, () => void] {
   const [live, setLive] = useState<Live>({ connection: "opening", summary: null, mayOperate: false, loggedIn: false });
   const [round, setRound] = useState(0);
-  useEffect(() => follow((news) => setLive((before) => ({ ...before, ...news }))), [round]);
+  useEffect(() => follow((update) => setLive((before) => ({ ...before, ...update }))), [round]);
   return [live, () => setRound((before) => before + 1)];
 }
 
 /** Polls the agent and passes each result to `onUpdate`. Returns a function that stops polling. */
-function follow(onUpdate: (news: Partial<Live>) => void): () => void {
-  let [ended, asking, dueMs] = [false, false, 0];
+function follow(onUpdate: (update: Partial<Live>) => void): () => void {
+  let [ended, polling, dueMs] = [false, false, 0];
   let events: EventSource | undefined;
   const poll = async () => {
-    [asking, dueMs] = [true, performance.now() + POLL_INTERVAL_MS];
-    const news = await ask();
-    asking = false;
+    [polling, dueMs] = [true, performance.now() + POLL_INTERVAL_MS];
+    const update = await fetchSummary();
+    polling = false;
     if (ended) return;
-    onUpdate(news);
+    onUpdate(update);
     // A browser allows only six connections to a server, so a hidden page closes its event stream.
-    if (news.connection !== "live" || document.hidden) return events?.close();
+    if (update.connection !== "live" || document.hidden) return events?.close();
     if (events !== undefined && events.readyState !== EventSource.CLOSED) return;
     events = new EventSource("/api/v1/events");
     events.onmessage = events.onerror = () => dueMs = 0;
   };
-  const timer = setInterval(() => void (!asking && performance.now() >= dueMs && poll()), APART_MS);
+  const timer = setInterval(() => void (!polling && performance.now() >= dueMs && poll()), MIN_POLL_INTERVAL_MS);
   void poll();
   return () => {
     ended = true;
@@ -55,9 +55,9 @@ function follow(onUpdate: (news: Partial<Live>) => void): () => void {
   };
 }
 
-async function ask(): Promise<Partial<Live>> {
+async function fetchSummary(): Promise<Partial<Live>> {
   try {
-    const answer = await request("/console/summary", { signal: AbortSignal.timeout(ANSWER_MS) });
+    const answer = await request("/console/summary", { signal: AbortSignal.timeout(POLL_TIMEOUT_MS) });
     return {
       connection: "live",
       summary: await answer.json(),

@@ -6,7 +6,7 @@
  */
 import { render, useEffect, useState } from "hono/jsx/dom";
 import type { Summary } from "../status/summary.ts";
-import { Act } from "./actions/act.tsx";
+import { ActionDialog } from "./actions/act.tsx";
 import type { Subject } from "./actions/actions.ts";
 import { logOut, settle } from "./agent.ts";
 import { Dialog } from "./dialog.tsx";
@@ -14,7 +14,7 @@ import { Journal } from "./history/journal.tsx";
 import { Why } from "./history/why.tsx";
 import { useLive } from "./live.ts";
 import { Login } from "./login.tsx";
-import { Lost } from "./lost.tsx";
+import { ConnectionLost } from "./lost.tsx";
 import { Overview } from "./overview/overview.tsx";
 import { Setup } from "./setup/setup.tsx";
 import { WhatIf } from "./what_if/what_if.tsx";
@@ -70,7 +70,7 @@ function Console() {
         )}
       </header>
       <main class={lost ? "old" : ""}>
-        {lost && <Lost summary={summary} />}
+        {lost && <ConnectionLost summary={summary} />}
         {connection === "locked" && (
           <section class="card narrow">
             <h2>Log in</h2>
@@ -87,7 +87,14 @@ function Console() {
           <Login onDone={done} />
         </Dialog>
       )}
-      {summary && subject && <Act subject={subject} summary={summary} lost={lost} onClose={() => setSubject(null)} />}
+      {summary && subject && (
+        <ActionDialog
+          subject={subject}
+          summary={summary}
+          lost={lost}
+          onClose={() => setSubject(null)}
+        />
+      )}
     </div>
   );
 }

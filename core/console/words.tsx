@@ -11,7 +11,7 @@ import type { Child } from "hono/jsx/dom";
  */
 export type Tone = "good" | "warn" | "bad" | "unknown" | "busy" | "wanted";
 
-const SHAPES: Readonly<Record<Tone, string>> = {
+const ICON_PATHS: Readonly<Record<Tone, string>> = {
   good: "M3 8.5 6.5 12 13 4.5",
   warn: "M8 2.5 14 13H2ZM8 7v2.5",
   bad: "M4 4l8 8M12 4l-8 8",
@@ -36,7 +36,7 @@ export function State({ word, tone = toneOf(word) }: { word: string; tone?: Tone
   return (
     <span class={`state ${tone}`}>
       <svg viewBox="0 0 16 16" aria-hidden="true">
-        <path d={SHAPES[tone]} />
+        <path d={ICON_PATHS[tone]} />
       </svg>
       {word}
     </span>
@@ -68,6 +68,6 @@ export function timeText(time: string | number, today?: string): string {
 }
 
 /** Capitalizes the first letter. Not for texts that may begin with a name. */
-export function capital(text: string): string {
+export function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -91,9 +91,9 @@ export function incompatibility(before: Declaration, now: Declaration): string |
     if (other === undefined) return `the option \`${name}\` was removed`;
     if (rules(spec) !== rules(other)) return `the declaration of the option \`${name}\` has changed`;
   }
-  const demanded = Object.entries(now.options)
+  const newRequired = Object.entries(now.options)
     .find(([name, { required }]) => required && !Object.hasOwn(before.options, name));
-  return demanded && `the required option \`${demanded[0]}\` was added`;
+  return newRequired && `the required option \`${newRequired[0]}\` was added`;
 }
 
 /** Serializes an option without its description, so that options with equal rules compare equal. */

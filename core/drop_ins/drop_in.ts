@@ -17,7 +17,7 @@ type ContextExtras = Pick<CallFacts, "reason" | "epoch" | "lostServer" | "target
 };
 
 /** The latest misbehaviour of a drop-in, and how often it has misbehaved. */
-export interface Misdeed {
+export interface Misbehaviour {
   /** The wall clock time, ISO 8601. */
   time: string;
   reason: string;
@@ -61,7 +61,7 @@ export interface DropInState {
    *
    * @opaque
    */
-  misdeed: Misdeed | null;
+  misdeed: Misbehaviour | null;
   /** Why the new version of the drop-in's file is not in use. */
   outdated: string | null;
 }
@@ -71,7 +71,7 @@ export interface DropInOrigin {
   file: string;
   settings: PluginSettings;
   deactivateCommand: readonly [string, ...string[]];
-  /** Returns {@linkcode DropIn.added}. */
+  /** Returns {@linkcode DropIn.addedOptions}. */
   addedOptions(): Record<string, unknown>;
 }
 
@@ -81,19 +81,19 @@ export class DropIn {
   failures = 0;
   latestMs: number | null = null;
   longestMs: number | null = null;
-  misdeed: Misdeed | null = null;
+  misdeed: Misbehaviour | null = null;
   outdated: string | null = null;
   /** The declaration with which the configuration was parsed. */
   declaration!: Declaration;
   /** The declaration of a newer version that has replaced it. A new configuration may use its options. */
   latest: Declaration | undefined;
   /** Options that were added by the version in use, with their defaults. */
-  added: Record<string, unknown> = {};
+  addedOptions: Record<string, unknown> = {};
   /** The drop-in's source files, and their fingerprint when they were loaded. */
   files: string[] = [];
   fingerprint = "";
   /** The fingerprint at the latest poll. It may belong to a rejected version, or to files that are still changing. */
-  seen = "";
+  polledFingerprint = "";
 
   #directoryMade = false;
 
@@ -102,21 +102,21 @@ export class DropIn {
     readonly kind: PluginKind,
     readonly file: string,
     readonly settings: PluginSettings,
-    public cell: HostSupervisor,
+    public supervisor: HostSupervisor,
   ) {}
 
   /**
    * True for monitors, which share a host process. Any other drop-in affects decisions about a group and has its own
    * host, so that no monitor can delay it.
    */
-  get shares(): boolean {
+  get sharesHost(): boolean {
     return this.kind === "monitor";
   }
 
   /** The drop-in's data directory. */
   get directory(): string | undefined {
     const { stateDir } = this.settings;
-    return stateDir === undefined ? undefined : join(stateDir, ...(this.shares ? ["monitors"] : []), this.type);
+    return stateDir === undefined ? undefined : join(stateDir, ...(this.sharesHost ? ["monitors"] : []), this.type);
   }
 
   /** Creates the data directory once. A failure is ignored: the drop-in gets an error when it writes there. */
@@ -127,15 +127,15 @@ export class DropIn {
   }
 
   /** Records the end of a call. */
-  ended(startedMs: number, well: boolean): void {
+  recordCall(startedMs: number, succeeded: boolean): void {
     this.calls += 1;
-    if (!well) this.failures += 1;
+    if (!succeeded) this.failures += 1;
     this.latestMs = Math.round(performance.now() - startedMs);
     this.longestMs = Math.max(this.longestMs ?? 0, this.latestMs);
   }
 
   /** Records that the drop-in misbehaved. */
-  wrong(reason: string): void {
+  recordMisbehaviour(reason: string): void {
     this.misdeed = { time: new Date().toISOString(), reason, count: (this.misdeed?.count ?? 0) + 1 };
   }
 
@@ -145,7 +145,7 @@ export class DropIn {
     const { everywhere, targetOptions, ...more } = context as unknown as ContextExtras;
     const leftMs = leaseRemainingMs?.();
     const facts: CallFacts = {
-      options: { ...this.added, ...options },
+      options: { ...this.addedOptions, ...options },
       name,
       server,
       group,
@@ -158,9 +158,9 @@ export class DropIn {
       epoch: more.epoch,
       lostServer: more.lostServer,
       target: more.target,
-      targetOptions: targetOptions && { ...this.added, ...targetOptions },
+      targetOptions: targetOptions && { ...this.addedOptions, ...targetOptions },
       thorough: more.thorough,
-      everywhere: everywhere && [...everywhere].map(([each, values]) => [each, { ...this.added, ...values }]),
+      everywhere: everywhere && [...everywhere].map(([each, values]) => [each, { ...this.addedOptions, ...values }]),
     };
     // JSON drops undefined values.
     return facts;
@@ -169,7 +169,7 @@ export class DropIn {
 
 /** Returns a string that changes whenever one of the files changes. */
 export async function fingerprintOf(files: readonly string[]): Promise<string> {
-  const seen = await Promise.all(files.map(async (file) => {
+  const parts = await Promise.all(files.map(async (file) => {
     try {
       const { mtime, size } = await Deno.stat(file);
       return `${mtime?.getTime() ?? 0}/${size}`;
@@ -177,5 +177,5 @@ export async function fingerprintOf(files: readonly string[]): Promise<string> {
       return "missing";
     }
   }));
-  return seen.join(" ");
+  return parts.join(" ");
 }

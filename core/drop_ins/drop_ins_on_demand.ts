@@ -14,40 +14,43 @@ export type DropInHosts = Pick<DropIns, "load" | "report" | "watch" | "renew" | 
 /** A lazy wrapper that creates the {@linkcode DropIns} on the first `load`. */
 export class DropInsOnDemand implements DropInHosts {
   report: (journalEvent: JournalEvent) => void;
-  #making: Promise<DropIns> | undefined;
-  #made: DropIns | undefined;
-  #watches = false;
+  #creating: Promise<DropIns> | undefined;
+  #instance: DropIns | undefined;
+  #isWatching = false;
   #closed = false;
 
   constructor(private readonly parts: DropInsParts) {
     this.report = parts.report ?? (() => {});
   }
 
-  readonly load: DropIns["load"] = async (...asked) => await (await (this.#making ??= this.#make())).load(...asked);
+  readonly load: DropIns["load"] = async (...args) => await (await (this.#creating ??= this.#create())).load(...args);
 
   watch(): void {
-    this.#watches = true;
-    this.#made?.watch();
+    this.#isWatching = true;
+    this.#instance?.watch();
   }
 
   async renew(): Promise<void> {
-    await this.#made?.renew();
+    await this.#instance?.renew();
   }
 
   states(): DropInState[] {
-    return this.#made?.states() ?? [];
+    return this.#instance?.states() ?? [];
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    await this.#made?.close();
+    await this.#instance?.close();
   }
 
-  async #make(): Promise<DropIns> {
+  async #create(): Promise<DropIns> {
     const { DropIns } = await import("./drop_ins.ts");
-    const made = this.#made = new DropIns({ ...this.parts, report: (journalEvent) => this.report(journalEvent) });
-    if (this.#closed) await made.close();
-    else if (this.#watches) made.watch();
-    return made;
+    const instance = this.#instance = new DropIns({
+      ...this.parts,
+      report: (journalEvent) => this.report(journalEvent),
+    });
+    if (this.#closed) await instance.close();
+    else if (this.#isWatching) instance.watch();
+    return instance;
   }
 }

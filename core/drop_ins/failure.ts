@@ -8,7 +8,7 @@ import { Fault } from "../base/fault.ts";
 import { PluginError } from "../plugin/loader.ts";
 import { defined } from "../base/defined.ts";
 import { plainText } from "../base/plain_text.ts";
-import { soundSymptom, type Symptom } from "../base/symptom.ts";
+import { type Symptom, validSymptom } from "../base/symptom.ts";
 
 /** An error as data. */
 export interface Failure {
@@ -22,12 +22,12 @@ export interface Failure {
   place?: { file?: string; line?: number; column?: number };
 }
 
-const MAX_MESSAGE = 2_000;
+const MAX_MESSAGE_LENGTH = 2_000;
 
 /** Converts any thrown value to data. Never throws. */
 export function failureOf(error: unknown): Failure {
   try {
-    const message = cut(error instanceof Error || error instanceof DOMException ? error.message : String(error));
+    const message = truncate(error instanceof Error || error instanceof DOMException ? error.message : String(error));
     if (error instanceof Fault) {
       const { code, remedy, uncertain, symptom } = error;
       return {
@@ -35,7 +35,7 @@ export function failureOf(error: unknown): Failure {
         message,
         code: Number(code),
         ...defined({ symptom }),
-        remedy: cut(String(remedy)),
+        remedy: truncate(String(remedy)),
         uncertain: uncertain === true,
       };
     }
@@ -50,13 +50,13 @@ export function failureOf(error: unknown): Failure {
 
 /** Converts the data back to an error. */
 export function errorOf(failure: Failure, type = ""): Error {
-  const message = cut(String(failure.message));
+  const message = truncate(String(failure.message));
   switch (failure.kind) {
     case "fault": {
       const code = Number.isSafeInteger(failure.code) && failure.code! > 0 ? failure.code! : 99;
-      const remedy = typeof failure.remedy === "string" ? cut(failure.remedy) : "";
+      const remedy = typeof failure.remedy === "string" ? truncate(failure.remedy) : "";
       // A symptom that this version does not know is harmless.
-      const symptom = soundSymptom(failure.symptom) as Symptom | undefined;
+      const symptom = validSymptom(failure.symptom) as Symptom | undefined;
       return new Fault(code, message, { symptom, remedy, uncertain: failure.uncertain === true });
     }
     case "plugin":
@@ -70,6 +70,6 @@ export function errorOf(failure: Failure, type = ""): Error {
   }
 }
 
-function cut(text: string): string {
-  return plainText(text, MAX_MESSAGE) + (text.length > MAX_MESSAGE ? "…" : "");
+function truncate(text: string): string {
+  return plainText(text, MAX_MESSAGE_LENGTH) + (text.length > MAX_MESSAGE_LENGTH ? "…" : "");
 }

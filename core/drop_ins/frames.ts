@@ -36,7 +36,7 @@ export class FrameReader {
   #bytes: Uint8Array = new Uint8Array(0);
 
   /** `onStrayBytes` is called with the bytes between frames, which only a plugin can have written. */
-  constructor(private readonly head: Uint8Array, private readonly stray: (bytes: Uint8Array) => void) {}
+  constructor(private readonly head: Uint8Array, private readonly onStrayBytes: (bytes: Uint8Array) => void) {}
 
   /** Returns the messages that are complete now. Throws when the stream can't be decoded. */
   *add(chunk: Uint8Array): Generator<unknown> {
@@ -44,9 +44,9 @@ export class FrameReader {
     for (;;) {
       const start = indexOf(this.#bytes, this.head);
       // A head may arrive in two parts.
-      const strayEnd = start < 0 ? this.#bytes.length - tail(this.#bytes, this.head) : start;
+      const strayEnd = start < 0 ? this.#bytes.length - partialMatchLength(this.#bytes, this.head) : start;
       if (strayEnd > 0) {
-        this.stray(this.#bytes.subarray(0, strayEnd));
+        this.onStrayBytes(this.#bytes.subarray(0, strayEnd));
         this.#bytes = this.#bytes.subarray(strayEnd);
       }
       if (start < 0) return;
@@ -82,7 +82,7 @@ function indexOf(bytes: Uint8Array, wanted: Uint8Array): number {
 }
 
 /** Returns the number of bytes at the end that may be the beginning of `wanted`. */
-function tail(bytes: Uint8Array, wanted: Uint8Array): number {
+function partialMatchLength(bytes: Uint8Array, wanted: Uint8Array): number {
   for (let length = Math.min(wanted.length - 1, bytes.length); length > 0; length--) {
     const from = bytes.length - length;
     if (wanted.subarray(0, length).every((byte, index) => bytes[from + index] === byte)) return length;
@@ -91,17 +91,17 @@ function tail(bytes: Uint8Array, wanted: Uint8Array): number {
 }
 
 /** A rate limiter with a fixed window. */
-export class Flow {
+export class RateLimiter {
   #untilMs = 0;
   #sum = 0;
 
-  constructor(private readonly limit: number, private readonly stretchMs: number) {}
+  constructor(private readonly limit: number, private readonly windowMs: number) {}
 
   /** Returns false when the amount exceeds the limit of the current window. */
   take(amount: number): boolean {
     const nowMs = performance.now();
     if (nowMs >= this.#untilMs) {
-      this.#untilMs = nowMs + this.stretchMs;
+      this.#untilMs = nowMs + this.windowMs;
       this.#sum = 0;
     }
     this.#sum += amount;

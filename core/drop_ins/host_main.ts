@@ -7,7 +7,7 @@
 import { fileURLToPath } from "node:url";
 import { measured } from "../base/durations.ts";
 import os from "node:os";
-import { FORM, ownScript } from "../base/own_command.ts";
+import { DISTRIBUTION, ownScript } from "../base/own_command.ts";
 import { SANDBOX_VARIABLE } from "../os/mod.ts";
 import type { Os } from "../os/os.ts";
 import { watchPrograms } from "../os/programs.ts";
@@ -15,24 +15,32 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { importsTypeScript } from "../plugin/strip_types.ts";
 import { encodeFrame } from "./frames.ts";
 import { failureOf } from "./failure.ts";
-import { decisiveVariable, mayRun } from "./permissions.ts";
-import type { Ask, FromHost, FromThread, HostPermissions, ThreadStart, ToHost, ToThread } from "./protocol.ts";
-import { Silence } from "./silence.ts";
+import { mayRun, unsafeVariable } from "./permissions.ts";
+import type {
+  FromHost,
+  FromThread,
+  HostPermissions,
+  PluginRequest,
+  ThreadStart,
+  ToHost,
+  ToThread,
+} from "./protocol.ts";
+import { PingTracker } from "./silence.ts";
 import { killTree } from "../os/kill_tree.ts";
 
 /** The interval between pings, which check that the event loop of the plugin thread runs. */
-const PING_MS = 500;
+const PING_INTERVAL_MS = 500;
 /** The thread counts as stuck when it has not answered pings for this long. */
-const STUCK_MS = 3_000;
+const PING_TIMEOUT_MS = 3_000;
 /** The thread also counts as stuck when it has not acknowledged an abort for this long. */
-const DEAF_MS = 600;
+const ABORT_ACK_TIMEOUT_MS = 600;
 /**
  * The maximum number of messages queued for the pipe to the agent. Further log lines are dropped; any other message
  * marks the host as failed.
  */
 const MAX_UNSENT = 1_000;
 /** How long an exiting host waits for its last message to be written. */
-const LAST_WORDS_MS = 200;
+const FLUSH_TIMEOUT_MS = 200;
 
 /** The main thread of a host. */
 export class HostMain {
@@ -51,9 +59,9 @@ export class HostMain {
   #port: MessagePort | undefined;
   #unsent = 0;
   #sent: Promise<void> = Promise.resolve();
-  readonly #silence = new Silence(PING_MS);
+  readonly #pings = new PingTracker(PING_INTERVAL_MS);
   #pinging: ReturnType<typeof setInterval> | undefined;
-  #fallen = false;
+  #hasFailed = false;
 
   constructor(private readonly head: Uint8Array, private readonly machine: Os) {
     watchPrograms({
@@ -81,15 +89,15 @@ export class HostMain {
         if (message.facts?.environment) this.#environments.set(message.id, message.facts.environment);
         break;
       case "abort":
-        this.#aborting.set(message.id, setTimeout(() => this.#stuck(DEAF_MS), DEAF_MS));
+        this.#aborting.set(message.id, setTimeout(() => this.#reportStuck(ABORT_ACK_TIMEOUT_MS), ABORT_ACK_TIMEOUT_MS));
     }
     this.#sendToThread(message);
   }
 
   /** Reports to the agent, once, that this host can't continue. */
-  fell(reason: string, type?: string): void {
-    if (this.#fallen) return;
-    this.#fallen = true;
+  reportFailure(reason: string, type?: string): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
     this.#send({ t: "fell", reason, ...(type === undefined ? {} : { type }) });
   }
 
@@ -99,8 +107,8 @@ export class HostMain {
     for (const pid of this.#pids) killTree(pid);
     // Normally the agent removes the directory, but it can't if it was killed.
     if (this.#scratch !== "") await Deno.remove(this.#scratch, { recursive: true }).catch(() => {});
-    const patience = new Promise<void>((resolve) => setTimeout(resolve, LAST_WORDS_MS));
-    await Promise.race([this.#sent, patience]);
+    const timeout = new Promise<void>((resolve) => setTimeout(resolve, FLUSH_TIMEOUT_MS));
+    await Promise.race([this.#sent, timeout]);
   }
 
   #begin({ permissions, scratch, nice }: Extract<ToHost, { t: "hello" }>): void {
@@ -114,7 +122,7 @@ export class HostMain {
       // Not required for the host to work.
     }
     // The thread loads parts of the package when it needs them.
-    const own = FORM === "package" ? [fileURLToPath(new URL(".", Deno.mainModule))] : [];
+    const own = DISTRIBUTION === "package" ? [fileURLToPath(new URL(".", Deno.mainModule))] : [];
     const read = typeof permissions.read === "boolean" ? permissions.read : [...permissions.read, ...own];
     const options = {
       type: "module",
@@ -124,11 +132,11 @@ export class HostMain {
     const thread = this.#thread = new Worker(ownScript("core/drop_ins/worker"), options as WorkerOptions);
     thread.addEventListener("error", (raised) => {
       raised.preventDefault();
-      this.fell(`the plugin thread crashed: ${raised.message}`);
+      this.reportFailure(`the plugin thread crashed: ${raised.message}`);
     });
     const { port1, port2 } = new MessageChannel();
     this.#port = port1;
-    port1.onmessage = ({ data }: MessageEvent<FromThread>) => this.#heard(data);
+    port1.onmessage = ({ data }: MessageEvent<FromThread>) => this.#onThreadMessage(data);
     const start: ThreadStart = {
       port: port2,
       running: this.#running,
@@ -143,14 +151,14 @@ export class HostMain {
   }
 
   #ping(): void {
-    const silentMs = this.#silence.pinged();
-    if (silentMs >= STUCK_MS) this.#stuck(silentMs);
+    const silentMs = this.#pings.pinged();
+    if (silentMs >= PING_TIMEOUT_MS) this.#reportStuck(silentMs);
     this.#sendToThread({ t: "ping" });
   }
 
-  #stuck(silentMs: number): void {
+  #reportStuck(silentMs: number): void {
     const type = this.#types.get(Atomics.load(new Int32Array(this.#running), 0));
-    this.fell(`plugin code blocked the event loop for ${measured(silentMs)}`, type);
+    this.reportFailure(`plugin code blocked the event loop for ${measured(silentMs)}`, type);
   }
 
   #sendToThread(message: ToThread): void {
@@ -161,15 +169,15 @@ export class HostMain {
    * Handles a message from the plugin thread. Drops unexpected messages, because a plugin may have found a way to send
    * one.
    */
-  #heard(message: FromThread): void {
+  #onThreadMessage(message: FromThread): void {
     switch (message.t) {
       case "ready":
-        this.#pinging = setInterval(() => this.#ping(), PING_MS);
+        this.#pinging = setInterval(() => this.#ping(), PING_INTERVAL_MS);
         return;
       case "pong":
-        return this.#silence.answered();
+        return this.#pings.answered();
       case "fell":
-        return this.fell(message.reason, message.type);
+        return this.reportFailure(message.reason, message.type);
       case "ask":
         if (message.what === "exec") return void this.#exec(message);
         break;
@@ -196,7 +204,7 @@ export class HostMain {
     this.#send(message);
   }
 
-  async #exec({ id, call, args }: Ask): Promise<void> {
+  async #exec({ id, call, args }: PluginRequest): Promise<void> {
     const abort = new AbortController();
     this.#programs.set(id, abort);
     try {
@@ -213,11 +221,11 @@ export class HostMain {
           uncertain: true,
         });
       }
-      const decisive = decisiveVariable(this.#permissions.run, options?.env ?? {});
-      if (decisive !== undefined) {
+      const unsafe = unsafeVariable(this.#permissions.run, options?.env ?? {});
+      if (unsafe !== undefined) {
         throw new Fault(
           FAULT_CODES.internal,
-          `the drop-in plugin is not allowed to set the environment variable ${decisive} for ${command[0]}`,
+          `the drop-in plugin is not allowed to set the environment variable ${unsafe} for ${command[0]}`,
           {
             symptom: "not-allowed",
             remedy: "remove the variable from the exec call; it could be used to bypass allow.run",
@@ -225,7 +233,7 @@ export class HostMain {
           },
         );
       }
-      const env = { ...this.#allowed(), ...options?.env, ...this.#environments.get(call) };
+      const env = { ...this.#allowedEnvironment(), ...options?.env, ...this.#environments.get(call) };
       const stdin = typeof options?.stdin === "string" ? { stdin: options.stdin } : {};
       const value = await this.machine.exec(command, { env, commonOnly: true, ...stdin, signal: abort.signal });
       this.#send({ t: "ran", call, program: command[0], status: value.status, lines: value.lastLines ?? [] });
@@ -238,7 +246,7 @@ export class HostMain {
   }
 
   /** Returns the environment variables that the plugins may read. Their programs get the same ones. */
-  #allowed(): Record<string, string> {
+  #allowedEnvironment(): Record<string, string> {
     const { env } = this.#permissions;
     if (env === true) return Deno.env.toObject();
     const found = (env || []).map((name) => [name, Deno.env.get(name)] as const);
@@ -247,7 +255,7 @@ export class HostMain {
 
   #send(message: FromHost): void {
     if (this.#unsent >= MAX_UNSENT) {
-      if (message.t !== "log") this.#fallen = true;
+      if (message.t !== "log") this.#hasFailed = true;
       return;
     }
     let frame: Uint8Array;

@@ -12,7 +12,7 @@ import { killMarked, MARK_VARIABLE } from "../os/marked_processes.ts";
 import { trackProgram } from "../os/programs.ts";
 import { startInSession } from "../os/session.ts";
 import { type Child, spawn } from "../os/windows/spawn.ts";
-import { encodeFrame, Flow, FrameReader, HEAD_BYTES } from "./frames.ts";
+import { encodeFrame, FrameReader, HEAD_BYTES, RateLimiter } from "./frames.ts";
 import type { FromHost, HostPermissions, ToHost } from "./protocol.ts";
 
 /** The launch settings and callbacks of a host. */
@@ -44,11 +44,11 @@ const MAX_STRAY = 512 * 1024;
 /** The maximum number of lines of stray output that are logged in ten seconds. */
 const MAX_STRAY_LINES = 20;
 /** The time that a host gets to exit by itself. */
-const CLOSE_MS = 500;
+const CLOSE_TIMEOUT_MS = 500;
 /** How long output is still read after the host has exited. */
-const LAST_WORDS_MS = 100;
+const FINAL_OUTPUT_TIMEOUT_MS = 100;
 /** The exit statuses of a fatal V8 error: SIGTRAP as a shell reports it, and STATUS_BREAKPOINT on Windows. */
-const TRAPS = [133, 0x8000_0003];
+const V8_FATAL_STATUSES = [133, 0x8000_0003];
 /** The time limit for killing all processes that the host has left behind. */
 const KILL_TIMEOUT_MS = 2_000;
 
@@ -64,13 +64,13 @@ export class HostPipe {
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #mark = `plugin-host:${crypto.randomUUID()}`;
   readonly #programs = new Map<number, () => void>();
-  readonly #bytes = new Flow(MAX_BYTES, 1_000);
-  readonly #messages = new Flow(MAX_MESSAGES, 1_000);
-  readonly #stray = new Flow(MAX_STRAY, 10_000);
-  readonly #lines = new Flow(MAX_STRAY_LINES, 10_000);
-  #hasEnded = () => {};
+  readonly #bytes = new RateLimiter(MAX_BYTES, 1_000);
+  readonly #messages = new RateLimiter(MAX_MESSAGES, 1_000);
+  readonly #stray = new RateLimiter(MAX_STRAY, 10_000);
+  readonly #lines = new RateLimiter(MAX_STRAY_LINES, 10_000);
+  #unregister = () => {};
   #unsent = 0;
-  #over = false;
+  #isClosed = false;
 
   constructor(private readonly parts: HostPipeParts) {
     const env = hostEnvironment(parts.permissions.env, {
@@ -80,7 +80,7 @@ export class HostPipe {
     });
     this.#child = startHost(parts.command, env, (pid) => {
       this.pid = pid;
-      if (parts.guarded) this.#hasEnded = trackProgram(pid).end;
+      if (parts.guarded) this.#unregister = trackProgram(pid).end;
     });
     this.#input = this.#child.stdin.getWriter();
     this.#input.closed.catch(() => {});
@@ -94,7 +94,7 @@ export class HostPipe {
 
   /** Sends a message. Returns the reason when that is not possible. */
   send(message: ToHost): "too-long" | "unread" | undefined {
-    if (this.#over) return undefined;
+    if (this.#isClosed) return undefined;
     if (this.#unsent >= MAX_UNSENT) return "unread";
     let frame: Uint8Array;
     try {
@@ -108,7 +108,7 @@ export class HostPipe {
 
   /** Kills the host and the programs that it is running. */
   kill(): void {
-    this.#over = true;
+    this.#isClosed = true;
     this.#child.kill();
     for (const [pid, ended] of this.#programs) {
       killTree(pid);
@@ -119,12 +119,12 @@ export class HostPipe {
 
   /** Asks the host to exit, and waits briefly. */
   async close(): Promise<void> {
-    this.#over = true;
+    this.#isClosed = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const patience = new Promise<void>((resolve) =>
-      timer = later("the shutdown of a drop-in process", CLOSE_MS, resolve)
+    const timeout = new Promise<void>((resolve) =>
+      timer = later("the shutdown of a drop-in process", CLOSE_TIMEOUT_MS, resolve)
     );
-    await Promise.race([this.#input.close().catch(() => {}).then(() => this.#child.status), patience]);
+    await Promise.race([this.#input.close().catch(() => {}).then(() => this.#child.status), timeout]);
     clearTimeout(timer);
   }
 
@@ -140,27 +140,29 @@ export class HostPipe {
   }
 
   async #readMessages(head: Uint8Array): Promise<void> {
-    const frames = new FrameReader(head, (bytes) => this.#strayed(bytes));
+    const frames = new FrameReader(head, (bytes) => this.#onStrayOutput(bytes));
     for await (const chunk of chunksOf(this.#output)) {
-      if (this.#over) continue;
-      if (!this.#bytes.take(chunk.length)) return this.#broke("it sent too many messages to the agent");
+      if (this.#isClosed) continue;
+      if (!this.#bytes.take(chunk.length)) return this.#reportFailure("it sent too many messages to the agent");
       try {
         for (const message of frames.add(chunk)) {
-          if (!this.#messages.take(1)) return this.#broke("it sent too many messages to the agent");
+          if (!this.#messages.take(1)) return this.#reportFailure("it sent too many messages to the agent");
           this.#receive(message as FromHost);
         }
       } catch (error) {
-        return this.#broke(`its messages can't be decoded: ${error instanceof Error ? error.message : error}`);
+        return this.#reportFailure(`its messages can't be decoded: ${error instanceof Error ? error.message : error}`);
       }
     }
   }
 
   async #readErrors(): Promise<void> {
-    for await (const chunk of chunksOf(this.#errors)) if (!this.#over) this.#strayed(chunk);
+    for await (const chunk of chunksOf(this.#errors)) if (!this.#isClosed) this.#onStrayOutput(chunk);
   }
 
-  #strayed(bytes: Uint8Array): void {
-    if (!this.#stray.take(bytes.length)) return this.#broke("it wrote too much to standard output or standard error");
+  #onStrayOutput(bytes: Uint8Array): void {
+    if (!this.#stray.take(bytes.length)) {
+      return this.#reportFailure("it wrote too much to standard output or standard error");
+    }
     const text = new TextDecoder().decode(bytes.subarray(0, 4_096));
     for (const line of text.split("\n")) {
       if (line.trim() === "" || !this.#lines.take(1)) continue;
@@ -169,7 +171,7 @@ export class HostPipe {
   }
 
   #receive(message: FromHost): void {
-    if (this.#over) return;
+    if (this.#isClosed) return;
     if (message.t === "begun" && Number.isSafeInteger(message.pid) && message.pid > 1) {
       this.#programs.set(message.pid, trackProgram(message.pid).end);
     } else if (message.t === "ended") {
@@ -178,29 +180,31 @@ export class HostPipe {
     } else this.parts.onMessage(message);
   }
 
-  #broke(reason: string): void {
-    if (!this.#over) this.parts.broke(reason);
+  #reportFailure(reason: string): void {
+    if (!this.#isClosed) this.parts.broke(reason);
   }
 
   async #end(read: Promise<unknown>): Promise<void> {
     const { code, signal } = await this.#child.status;
-    this.#hasEnded();
+    this.#unregister();
     // The last output explains more than the exit status. Processes that the host has started may hold the pipes open
     // for ever.
     let timer: ReturnType<typeof setTimeout> | undefined;
     await Promise.race([
       read,
-      new Promise<void>((resolve) => timer = later("the final output of a drop-in process", LAST_WORDS_MS, resolve)),
+      new Promise<void>((resolve) =>
+        timer = later("the final output of a drop-in process", FINAL_OUTPUT_TIMEOUT_MS, resolve)
+      ),
     ]).catch(
       () => {},
     );
     clearTimeout(timer);
-    if (!this.#over) {
+    if (!this.#isClosed) {
       const how = signal ? `it received the signal ${signal}` : `it exited with status ${code}`;
-      const why = TRAPS.includes(code >>> 0) || signal === "SIGTRAP" || signal === "SIGILL"
+      const why = V8_FATAL_STATUSES.includes(code >>> 0) || signal === "SIGTRAP" || signal === "SIGILL"
         ? " (the usual cause is a lack of memory)"
         : "";
-      this.#broke(how + why);
+      this.#reportFailure(how + why);
     }
     this.kill();
     await this.#input.abort().catch(() => {});
@@ -214,17 +218,17 @@ export class HostPipe {
 }
 
 /** Variables that a runtime or the simulated machine needs. */
-const RUNTIME =
+const RUNTIME_VARIABLES =
   /^(?:DENO_(?!AUTH_TOKENS)[A-Z_]+|XDG_CACHE_HOME|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR)|BATON_SANDBOX)$/;
 /** The proxies for the plugins' own requests. */
-const PROXY = /^(?:https?|all|no)_proxy$/i;
+const PROXY_VARIABLES = /^(?:https?|all|no)_proxy$/i;
 
 /** Returns the environment of a host. The agent's own may hold credentials, and the host's programs inherit from it. */
 function hostEnvironment(allowed: HostPermissions["env"], more: Record<string, string>): Record<string, string> {
   const own = Deno.env.toObject();
   if (allowed === true) return { ...own, ...more };
   const wanted = Object.entries(own).filter(([name]) =>
-    RUNTIME.test(name) || PROXY.test(name) || (allowed || []).includes(name)
+    RUNTIME_VARIABLES.test(name) || PROXY_VARIABLES.test(name) || (allowed || []).includes(name)
   );
   return commonEnvironment({ ...Object.fromEntries(wanted), ...more }, own);
 }
@@ -252,13 +256,13 @@ const NOT_STARTED = 126;
 type Start = (
   command: readonly [string, ...string[]],
   env: Record<string, string>,
-  begun: (pid: number) => void,
+  onStarted: (pid: number) => void,
 ) => HostChild;
 
-const inOwnGroup: Start = (command, env, begun) => {
+const inOwnGroup: Start = (command, env, onStarted) => {
   const pipes = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
   const { child: { pid, stdin, stdout, stderr, status }, kill } = startInSession(command, { env, ...pipes });
-  begun(pid);
+  onStarted(pid);
   return { stdin, stdout, stderr, status, kill };
 };
 
@@ -266,13 +270,13 @@ const inOwnGroup: Start = (command, env, begun) => {
  * On Windows, `Deno.Command` occupies a thread for each pipe, and Deno has only four per processor. A few hosts would
  * use them all, and the agent could no longer write a vote to disk.
  */
-const inOwnJob: Start = (command, env, begun) => {
+const inOwnJob: Start = (command, env, onStarted) => {
   const [input, output, errors] = [new TransformStream(), new TransformStream(), new TransformStream()];
   const killed = new AbortController();
   let running: number | undefined;
   const run = async () => {
     const { pid, stdin, stdout, stderr, status } = await spawn(command, { env, host: true, signal: killed.signal });
-    begun(running = pid);
+    onStarted(running = pid);
     if (killed.signal.aborted) killTree(pid);
     const pipes = [input.readable.pipeTo(stdin), stdout.pipeTo(output.writable), stderr.pipeTo(errors.writable)];
     // A pipe that breaks closes its other end, where the caller notices it.

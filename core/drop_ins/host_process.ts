@@ -12,9 +12,16 @@ import type { PluginContext, PluginLog, PreflightContext } from "../plugin/contr
 import type { Declaration } from "./declaration.ts";
 import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
 import { errorOf, failureOf } from "./failure.ts";
-import { Flow } from "./frames.ts";
+import { RateLimiter } from "./frames.ts";
 import { HostPipe, type HostPipeParts } from "./host_pipe.ts";
-import { type Ask, type CallFacts, type FromHost, type LoadRequest, MAX_LINE, type ToHost } from "./protocol.ts";
+import {
+  type CallFacts,
+  type FromHost,
+  type LoadRequest,
+  MAX_LINE_LENGTH,
+  type PluginRequest,
+  type ToHost,
+} from "./protocol.ts";
 import type { SpawnQueue } from "./spawn_queue.ts";
 
 /** The time that a plugin gets to return after an abort. It is shorter than the agent's own wait. */
@@ -22,7 +29,7 @@ const ABORT_GRACE_MS = 180;
 /** The additional time before a shared host is killed, because machines are slow at times. */
 const SHARED_GRACE_MS = 700;
 /** The maximum number of concurrent requests from a host. */
-const MAX_ASKED = 64;
+const MAX_CONCURRENT_REQUESTS = 64;
 /** The maximum number of a host's log lines per second. */
 const MAX_LINES = 20;
 
@@ -43,14 +50,14 @@ export interface HostListener {
    * The host can't continue. `type` is the drop-in that caused it, if known; `suspects` are those whose code was
    * running.
    */
-  fell(reason: string, type: string | undefined, suspects: string[]): void;
+  onFailure(reason: string, type: string | undefined, suspects: string[]): void;
   /** Returns true when several drop-ins use this host. */
   shared(): boolean;
   /** A call to `type` did not return after its abort, although the host itself works. */
-  overran(type: string, reason: string): void;
+  onOverrun(type: string, reason: string): void;
   log: PluginLog;
   /** The queue for requests that start a program. */
-  turns: SpawnQueue;
+  spawnQueue: SpawnQueue;
 }
 
 /** A call that the host has not answered. */
@@ -58,7 +65,7 @@ interface Pending {
   type: string;
   context?: PluginContext;
   /** True once the plugin thread has acknowledged the abort. */
-  heard: boolean;
+  isAbortAcknowledged: boolean;
   /** Called when the host is gone. */
   lost(reason: string): void;
   onAnswer(message: FromHost): void;
@@ -68,13 +75,13 @@ interface Pending {
 export class HostProcess {
   readonly #pipe: HostPipe;
   readonly #pending = new Map<number, Pending>();
-  readonly #asked = new Map<number, AbortController>();
-  readonly #lines = new Flow(MAX_LINES, 1_000);
-  #lostLines = 0;
+  readonly #requests = new Map<number, AbortController>();
+  readonly #lines = new RateLimiter(MAX_LINES, 1_000);
+  #droppedLines = 0;
   /** The types that are loaded or being loaded. */
   readonly loaded = new Map<string, Promise<{ declaration: Declaration; files: string[] }>>();
   #next = 1;
-  #reason: string | undefined;
+  #killReason: string | undefined;
 
   /** The memory limit, in MiB. */
   readonly memoryMb: number;
@@ -84,7 +91,7 @@ export class HostProcess {
     this.#pipe = new HostPipe({
       ...parts,
       onMessage: (message) => this.#receive(message),
-      broke: (reason) => this.fall(reason),
+      broke: (reason) => this.fail(reason),
       line: (text) => listener.log.debug(text),
     });
   }
@@ -94,7 +101,7 @@ export class HostProcess {
   }
 
   /** The number of calls in progress. */
-  get busy(): number {
+  get pendingCalls(): number {
     return this.#pending.size;
   }
 
@@ -105,7 +112,7 @@ export class HostProcess {
   ): Promise<{ declaration: Declaration; files: string[] }> {
     const known = this.loaded.get(request.type);
     if (known) return known;
-    const loading = this.#ask(
+    const loading = this.#request(
       (id) => ({ t: "load", id, ...request }),
       { type: request.type, method: "load", args: [], signal },
     ) as Promise<{ declaration: Declaration; files: string[] }>;
@@ -117,23 +124,23 @@ export class HostProcess {
   /** Calls a function of a loaded drop-in. */
   call(call: HostCall): Promise<unknown> {
     const { type, method, facts, args } = call;
-    return this.#ask((id) => ({ t: "call", id, type, method, ...(facts ? { facts } : {}), args }), call);
+    return this.#request((id) => ({ t: "call", id, type, method, ...(facts ? { facts } : {}), args }), call);
   }
 
   /** Kills the host with everything that it has started. Its calls fail with `reason`. */
   kill(reason: string): void {
-    this.#reason ??= reason;
+    this.#killReason ??= reason;
     this.#pipe.kill();
-    for (const controller of this.#asked.values()) controller.abort(new DOMException(reason, "AbortError"));
+    for (const controller of this.#requests.values()) controller.abort(new DOMException(reason, "AbortError"));
     for (const pending of [...this.#pending.values()]) pending.lost(reason);
   }
 
   /** Kills the host because it misbehaves, and reports that. `type` is the drop-in that caused it. */
-  fall(reason: string, type?: string): void {
-    if (this.#reason !== undefined) return;
-    this.#reason = reason;
+  fail(reason: string, type?: string): void {
+    if (this.#killReason !== undefined) return;
+    this.#killReason = reason;
     const suspects = [...new Set([...this.#pending.values()].map((pending) => pending.type))];
-    this.listener.fell(reason, type, suspects);
+    this.listener.onFailure(reason, type, suspects);
     this.kill(reason);
   }
 
@@ -149,8 +156,8 @@ export class HostProcess {
     return this.#pipe.ended;
   }
 
-  #ask(message: (id: number) => ToHost, { type, method, signal, context }: HostCall): Promise<unknown> {
-    if (this.#reason !== undefined) return Promise.reject(lostError(type, this.#reason, undefined));
+  #request(message: (id: number) => ToHost, { type, method, signal, context }: HostCall): Promise<unknown> {
+    if (this.#killReason !== undefined) return Promise.reject(lostError(type, this.#killReason, undefined));
     if (signal.aborted) return Promise.reject(signal.reason);
     const id = this.#next++;
     return new Promise((resolve, reject) => {
@@ -175,9 +182,9 @@ export class HostProcess {
         });
       };
       const giveUp = (reason: string) => {
-        if (!pending.heard) return this.fall(`${reason}, and the plugin's process is stuck`);
+        if (!pending.isAbortAcknowledged) return this.fail(`${reason}, and the plugin's process is stuck`);
         lost(reason);
-        this.listener.overran(type, reason);
+        this.listener.onOverrun(type, reason);
       };
       const onAnswer = (answer: FromHost) => {
         settle();
@@ -196,7 +203,7 @@ export class HostProcess {
           }
         }
       };
-      const pending: Pending = { type, heard: false, lost, onAnswer, ...(context ? { context } : {}) };
+      const pending: Pending = { type, isAbortAcknowledged: false, lost, onAnswer, ...(context ? { context } : {}) };
       this.#pending.set(id, pending);
       const off = onAbort("the abort of a drop-in call", signal, abort);
       this.#send(message(id), () => {
@@ -214,13 +221,13 @@ export class HostProcess {
         return this.#pending.get(message.id)?.onAnswer(message);
       case "aborting": {
         const pending = this.#pending.get(message.id);
-        if (pending) pending.heard = true;
+        if (pending) pending.isAbortAcknowledged = true;
         return;
       }
       case "ask":
         return void this.#serve(message);
       case "unask":
-        return this.#asked.get(message.id)?.abort(new DOMException("the call was aborted", "AbortError"));
+        return this.#requests.get(message.id)?.abort(new DOMException("the call was aborted", "AbortError"));
       case "log":
         return this.#log(message);
       case "ran": {
@@ -228,26 +235,28 @@ export class HostProcess {
         return this.#pending.get(call)?.context?.ran?.(String(program), { status, lastLines: lines.map(String) });
       }
       case "fell":
-        return this.fall(plainText(String(message.reason), MAX_LINE), message.type);
+        return this.fail(plainText(String(message.reason), MAX_LINE_LENGTH), message.type);
     }
   }
 
   /** Logs a line, unless there were too many in this second, to protect the disk and the readers of the log. */
   #log({ call, level, text }: Extract<FromHost, { t: "log" }>): void {
     if (!this.#lines.take(1)) {
-      this.#lostLines += 1;
+      this.#droppedLines += 1;
       return;
     }
     const log = this.#pending.get(call)?.context?.log ?? this.listener.log;
-    if (this.#lostLines > 0) {
-      log.warn(`dropped ${this.#lostLines} log lines from drop-in plugins: the limit is ${MAX_LINES} lines per second`);
+    if (this.#droppedLines > 0) {
+      log.warn(
+        `dropped ${this.#droppedLines} log lines from drop-in plugins: the limit is ${MAX_LINES} lines per second`,
+      );
     }
-    this.#lostLines = 0;
-    log[level === "info" || level === "warn" ? level : "debug"](plainText(String(text), MAX_LINE));
+    this.#droppedLines = 0;
+    log[level === "info" || level === "warn" ? level : "debug"](plainText(String(text), MAX_LINE_LENGTH));
   }
 
-  async #serve(ask: Ask): Promise<void> {
-    const context = this.#pending.get(ask.call)?.context;
+  async #serve(request: PluginRequest): Promise<void> {
+    const context = this.#pending.get(request.call)?.context;
     const abort = new AbortController();
     try {
       if (!context) {
@@ -256,18 +265,20 @@ export class HostProcess {
             "check the function for a missing `await`",
         );
       }
-      if (this.#asked.size >= MAX_ASKED) {
-        throw new Error(`too many concurrent requests from drop-in plugins: ${MAX_ASKED} are still pending`);
+      if (this.#requests.size >= MAX_CONCURRENT_REQUESTS) {
+        throw new Error(
+          `too many concurrent requests from drop-in plugins: ${MAX_CONCURRENT_REQUESTS} are still pending`,
+        );
       }
-      this.#asked.set(ask.id, abort);
+      this.#requests.set(request.id, abort);
       const signal = AbortSignal.any([context.signal, abort.signal]);
-      if (startsPrograms(ask)) await this.listener.turns.next(this, signal);
-      const value = await serve(ask, context, signal);
-      this.#send({ t: "reply", id: ask.id, value });
+      if (startsPrograms(request)) await this.listener.spawnQueue.next(this, signal);
+      const value = await serve(request, context, signal);
+      this.#send({ t: "reply", id: request.id, value });
     } catch (error) {
-      this.#send({ t: "reply", id: ask.id, failure: failureOf(error) });
+      this.#send({ t: "reply", id: request.id, failure: failureOf(error) });
     } finally {
-      this.#asked.delete(ask.id);
+      this.#requests.delete(request.id);
     }
   }
 
@@ -281,7 +292,7 @@ export class HostProcess {
           failure: failureOf("the agent's response to a request from the drop-in plugin is too large to deliver"),
         });
       } else tooLong();
-    } else if (problem === "unread") this.fall("it stopped reading messages from the agent");
+    } else if (problem === "unread") this.fail("it stopped reading messages from the agent");
   }
 }
 
@@ -323,12 +334,12 @@ const OS_CHANGES: readonly string[] = ["addAddress", "removeAddress", "announceA
 const IMDS_CALLS = ["instanceId", "region", "availabilityZone"];
 
 /** Returns true if the agent has to start a program to serve the request. */
-function startsPrograms({ what }: Ask): boolean {
+function startsPrograms({ what }: PluginRequest): boolean {
   return what.startsWith("os.");
 }
 
 /** Executes a request of a drop-in. `context` is the agent's context of the call. */
-async function serve({ what, args }: Ask, context: PluginContext, signal: AbortSignal): Promise<unknown> {
+async function serve({ what, args }: PluginRequest, context: PluginContext, signal: AbortSignal): Promise<unknown> {
   const [namespace, name = ""] = what.split(".", 2);
   if (namespace === "os" && Object.hasOwn(OS_CALLS, name)) {
     const kinds = OS_CALLS[name]!;

@@ -13,14 +13,14 @@ const FIRST_RESTART_DELAY_MS = 250;
 const MAX_RESTART_DELAY_MS = 60_000;
 
 /** Starts a host for a supervisor's drop-ins. */
-export type StartHost = (cell: HostSupervisor) => Promise<HostProcess>;
+export type StartHost = (supervisor: HostSupervisor) => Promise<HostProcess>;
 
 /** A set of drop-ins that share a host, and the life cycle of that host. */
 export class HostSupervisor {
   readonly types = new Set<string>();
   #host: HostProcess | null = null;
   #starting: Promise<HostProcess> | null = null;
-  #fails = 0;
+  #failures = 0;
   #notBeforeMs = -Infinity;
   #reason = "";
 
@@ -63,7 +63,7 @@ export class HostSupervisor {
   replace(host: HostProcess): HostProcess | null {
     const before = this.#host;
     this.#host = host;
-    this.#fails = 0;
+    this.#failures = 0;
     this.#notBeforeMs = -Infinity;
     return before;
   }
@@ -75,15 +75,15 @@ export class HostSupervisor {
 
   /** Records that a host had to be killed. The first restart is immediate; later ones back off. */
   failed(reason: string): void {
-    const restartDelayMs = this.#fails === 0 ? 0 : FIRST_RESTART_DELAY_MS * 2 ** (this.#fails - 1);
-    this.#fails = Math.min(this.#fails + 1, 20);
+    const restartDelayMs = this.#failures === 0 ? 0 : FIRST_RESTART_DELAY_MS * 2 ** (this.#failures - 1);
+    this.#failures = Math.min(this.#failures + 1, 20);
     this.#notBeforeMs = performance.now() + Math.min(restartDelayMs, this.maxRestartDelayMs);
     this.#reason = reason;
   }
 
   /** Records that a call succeeded, which resets the backoff. */
-  went(): void {
-    this.#fails = 0;
+  succeeded(): void {
+    this.#failures = 0;
   }
 
   /** Shuts down the host and prevents further starts. */

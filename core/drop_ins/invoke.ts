@@ -18,7 +18,7 @@ import { parseOption } from "../plugin/option_values.ts";
 import type { OptionSpec } from "../plugin/options.ts";
 import { EC2_CALLS, INSPECTIONS } from "./ec2_calls.ts";
 import type { CallFacts, ToHost } from "./protocol.ts";
-import type { AskFor } from "./requests.ts";
+import type { SendRequest } from "./requests.ts";
 import { withLastGoodAddresses } from "../base/resolver.ts";
 
 type Log = (level: "debug" | "info" | "warn", text: string) => void;
@@ -36,14 +36,15 @@ export async function invoke(
   { method, facts, args }: Extract<ToHost, { t: "call" }>,
   machine: Machine,
   signal: AbortSignal,
-  ask: AskFor,
+  request: SendRequest,
   log: Log,
 ): Promise<unknown> {
-  if (method === "validate") return await brokenRules(plugin, args[0] as Record<string, unknown>);
+  if (method === "validate") return await validateOptions(plugin, args[0] as Record<string, unknown>);
   const own = (plugin as unknown as Record<string, PluginFunction>)[method];
   if (typeof own !== "function") throw new Error(`the drop-in plugin does not define the function \`${method}\``);
   if (facts === undefined) return await own.call(plugin, ...args);
-  const call = () => own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, ask, log)), ...args);
+  const call = () =>
+    own.call(plugin, withPreviewNames(contextOf(facts, method, machine, signal, request, log)), ...args);
   return await (plugin.kind === "quorum" || plugin.kind === "fence" ? withLastGoodAddresses(call) : call());
 }
 
@@ -55,7 +56,7 @@ function contextOf(
   method: string,
   machine: Machine,
   signal: AbortSignal,
-  ask: AskFor,
+  request: SendRequest,
   log: Log,
 ): PluginContext {
   const {
@@ -89,12 +90,12 @@ function contextOf(
       info: (text) => log("info", String(text)),
       warn: (text) => log("warn", String(text)),
     },
-    os: askedOs(machine, signal, ask),
-    ec2: () => Promise.resolve(askedEc2(ask)),
+    os: remoteOs(machine, signal, request),
+    ec2: () => Promise.resolve(remoteEc2(request)),
     imds: {
-      instanceId: (given) => ask("imds.instanceId", [], given.signal) as Promise<string>,
-      region: (given) => ask("imds.region", [], given.signal) as Promise<string>,
-      availabilityZone: (given) => ask("imds.availabilityZone", [], given.signal) as Promise<string>,
+      instanceId: (given) => request("imds.instanceId", [], given.signal) as Promise<string>,
+      region: (given) => request("imds.region", [], given.signal) as Promise<string>,
+      availabilityZone: (given) => request("imds.availabilityZone", [], given.signal) as Promise<string>,
     },
   });
   if (target !== undefined) return fenceContext(context, target, targetOptions ?? {});
@@ -102,9 +103,9 @@ function contextOf(
   if (method === "deactivate") return deactivateContext(context, reason as DeactivationReason);
   if (method === "preflight") {
     const everywhere = new Map(facts.everywhere ?? []);
-    const inspection = asked(
+    const inspection = rpcStub(
       Object.keys(INSPECTIONS),
-      (called, args, within) => ask(`inspect.${called}`, args, within),
+      (called, args, within) => request(`inspect.${called}`, args, within),
     );
     const more = { everywhere, thorough: facts.thorough ?? false, inspect: () => Promise.resolve(inspection) };
     return { ...context, ...more } as PluginContext;
@@ -113,24 +114,30 @@ function contextOf(
 }
 
 /** Returns an RPC stub with one method for each name. The last argument of each method contains its signal. */
-function asked(names: string[], ask: (name: string, args: unknown[], signal: AbortSignal) => Promise<unknown>): object {
+function rpcStub(
+  names: string[],
+  request: (name: string, args: unknown[], signal: AbortSignal) => Promise<unknown>,
+): object {
   return Object.fromEntries(names.map((name) => [
     name,
     (...args: unknown[]) => {
       const { signal } = args.pop() as { signal: AbortSignal };
-      return ask(name, args, signal);
+      return request(name, args, signal);
     },
   ]));
 }
 
 /** Returns an EC2 client that forwards to the agent, with the permissions of `role` or else those of the agent. */
-function askedEc2(ask: AskFor, role: string | null = null): Ec2 {
-  const calls = asked(Object.keys(EC2_CALLS), (name, args, signal) => ask(`ec2.${name}`, [role, ...args], signal));
-  return { ...calls, assuming: (roleArn: string) => askedEc2(ask, roleArn) } as Ec2;
+function remoteEc2(request: SendRequest, role: string | null = null): Ec2 {
+  const calls = rpcStub(
+    Object.keys(EC2_CALLS),
+    (name, args, signal) => request(`ec2.${name}`, [role, ...args], signal),
+  );
+  return { ...calls, assuming: (roleArn: string) => remoteEc2(request, roleArn) } as Ec2;
 }
 
 /** Returns an `Os` that builds command lines locally and forwards everything else. */
-function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: AskFor): Os {
+function remoteOs({ local, hostname }: Machine, callSignal: AbortSignal, request: SendRequest): Os {
   const refused = (what: string) => {
     throw new Fault(FAULT_CODES.internal, `a drop-in plugin can't use ${what}`, {
       symptom: "not-allowed",
@@ -143,17 +150,18 @@ function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: Ask
     removeAddressCommand: (nic, ip) => local.removeAddressCommand(nic, ip),
     stopServiceCommand: (service) => local.stopServiceCommand(service),
     killServiceCommand: (service) => local.killServiceCommand(service),
-    nics: (signal) => ask("os.nics", [], signal) as Promise<Nic[]>,
-    addAddress: (nic, ip, signal) => ask("os.addAddress", [nic, ip], signal) as Promise<void>,
-    removeAddress: (ip, signal) => ask("os.removeAddress", [ip], signal) as Promise<void>,
-    whoHas: (nic, ip, timeoutMs, signal) => ask("os.whoHas", [nic, ip, timeoutMs], signal) as Promise<string | null>,
-    announceAddress: (nic, ip, signal) => ask("os.announceAddress", [nic, ip], signal) as Promise<boolean>,
-    ping: (ip, timeoutMs, signal) => ask("os.ping", [ip, timeoutMs], signal) as Promise<number | null>,
-    serviceState: (service, signal) => ask("os.serviceState", [service], signal) as Promise<ServiceState>,
-    startService: (service, signal) => ask("os.startService", [service], signal) as Promise<void>,
-    stopService: (service, signal) => ask("os.stopService", [service], signal) as Promise<void>,
+    nics: (signal) => request("os.nics", [], signal) as Promise<Nic[]>,
+    addAddress: (nic, ip, signal) => request("os.addAddress", [nic, ip], signal) as Promise<void>,
+    removeAddress: (ip, signal) => request("os.removeAddress", [ip], signal) as Promise<void>,
+    whoHas: (nic, ip, timeoutMs, signal) =>
+      request("os.whoHas", [nic, ip, timeoutMs], signal) as Promise<string | null>,
+    announceAddress: (nic, ip, signal) => request("os.announceAddress", [nic, ip], signal) as Promise<boolean>,
+    ping: (ip, timeoutMs, signal) => request("os.ping", [ip, timeoutMs], signal) as Promise<number | null>,
+    serviceState: (service, signal) => request("os.serviceState", [service], signal) as Promise<ServiceState>,
+    startService: (service, signal) => request("os.startService", [service], signal) as Promise<void>,
+    stopService: (service, signal) => request("os.stopService", [service], signal) as Promise<void>,
     exec: (command, { signal, ...options }) =>
-      ask("exec", [[...command], options], signal ?? callSignal) as Promise<ExecResult>,
+      request("exec", [[...command], options], signal ?? callSignal) as Promise<ExecResult>,
     killMarked: () => refused("os.killMarked"),
     marked: () => refused("os.marked"),
     watchdog: () => refused("os.watchdog"),
@@ -166,7 +174,7 @@ function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: Ask
 // code, and a bad expression can run for ever just like a bad loop, so they run in its host and never in the agent.
 
 /** Returns a message for each problem with the parsed options. */
-async function brokenRules(plugin: Plugin, options: Record<string, unknown>): Promise<string[]> {
+async function validateOptions(plugin: Plugin, options: Record<string, unknown>): Promise<string[]> {
   const broken = Object.entries(plugin.options).flatMap(([name, spec]) =>
     spec.pattern !== undefined && Object.hasOwn(options, name) ? mismatches(name, spec, options[name]) : []
   );

@@ -36,7 +36,7 @@ export async function main(): Promise<number> {
     return 0;
   } catch (error) {
     // A plugin has closed or read the input that only this thread may read.
-    host?.fell(
+    host?.reportFailure(
       "it can no longer receive the agent's requests, probably because plugin code closed or read standard input " +
         `(${error instanceof Error ? error.message : String(error)})`,
     );

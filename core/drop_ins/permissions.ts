@@ -41,18 +41,18 @@ export function mayRun(run: HostPermissions["run"], program: string): boolean {
 }
 
 /** Variables that determine which program runs, or which code runs first in it. */
-const DECISIVE = /^(?:PATH|BASH_ENV|(?:LD|DYLD)_.*)$/i;
+const UNSAFE_VARIABLES = /^(?:PATH|BASH_ENV|(?:LD|DYLD)_.*)$/i;
 
 /**
  * Returns a variable that the plugin may not set for its programs, or undefined. Otherwise a plugin that may start only
  * some programs could turn them into any other: with a file of the same name in its own directory, or with a library of
  * its own.
  */
-export function decisiveVariable(
+export function unsafeVariable(
   run: HostPermissions["run"],
   env: Readonly<Record<string, string>>,
 ): string | undefined {
-  return run === true ? undefined : Object.keys(env).find((name) => DECISIVE.test(name));
+  return run === true ? undefined : Object.keys(env).find((name) => UNSAFE_VARIABLES.test(name));
 }
 
 function list(value: boolean | readonly string[]): boolean | string[] {
@@ -61,7 +61,7 @@ function list(value: boolean | readonly string[]): boolean | string[] {
 }
 
 /** Matches Deno's permission error, including its advice about flags, which does not apply to Baton's users. */
-const REFUSAL =
+const PERMISSION_ERROR =
   /Requires (\w+) access(?: to "([^"]*)"| to [^,]*)?, (?:run again with the --allow-\w+ flag|specify the required permissions during compilation using `[^`]*`)/g;
 
 /** Deno's name of a permission -> a verb, and the object to use if the error names none. */
@@ -73,24 +73,24 @@ const ACTIONS: Readonly<Record<string, readonly [string, string]>> = {
 };
 
 /** Describes in plain words the action that Deno refused. */
-function actionOf(right: string, subject: string | undefined): string {
-  if (right === "env") {
+function actionOf(permission: string, subject: string | undefined): string {
+  if (permission === "env") {
     return `access ${subject === undefined ? "environment variables" : `the environment variable ${subject}`}`;
   }
   const detail = subject === undefined ? "" : ` (${subject})`;
-  if (right === "sys") return `query system information${detail}`;
-  if (right === "ffi") return `load native libraries${detail}`;
-  const [verb, anything] = ACTIONS[right] ?? [];
-  return verb === undefined ? `use the runtime's ${right} permission${detail}` : `${verb} ${subject ?? anything}`;
+  if (permission === "sys") return `query system information${detail}`;
+  if (permission === "ffi") return `load native libraries${detail}`;
+  const [verb, anything] = ACTIONS[permission] ?? [];
+  return verb === undefined ? `use the runtime's ${permission} permission${detail}` : `${verb} ${subject ?? anything}`;
 }
 
 /** Rewrites each permission error in a message of the drop-in `type`, so that it names the `allow` line to add. */
 export function withAllowLines(text: string, type: string): string {
-  return text.replace(REFUSAL, (_, right: string, subject: string | undefined) => {
-    const refused = `the drop-in plugin is not allowed to ${actionOf(right, subject)}`;
-    if (right === "write") return `${refused}; it can write only to its own data directory (context.folder)`;
-    if (!["net", "run", "read", "env"].includes(right)) return `${refused}; this permission can't be granted`;
+  return text.replace(PERMISSION_ERROR, (_, permission: string, subject: string | undefined) => {
+    const refused = `the drop-in plugin is not allowed to ${actionOf(permission, subject)}`;
+    if (permission === "write") return `${refused}; it can write only to its own data directory (context.folder)`;
+    if (!["net", "run", "read", "env"].includes(permission)) return `${refused}; this permission can't be granted`;
     const value = subject === undefined ? "all" : `[${JSON.stringify(subject)}]`;
-    return `${refused}; allow it in cluster.yaml: plugins: { ${type}: { allow: { ${right}: ${value} } } }`;
+    return `${refused}; allow it in cluster.yaml: plugins: { ${type}: { allow: { ${permission}: ${value} } } }`;
   }).replaceAll("plugins: { TYPE:", `plugins: { ${type}:`);
 }

@@ -14,11 +14,18 @@ import { declarationOf } from "./declaration.ts";
 import { errorOf, type Failure, failureOf } from "./failure.ts";
 import { withAllowLines } from "./permissions.ts";
 import { invoke, type Machine } from "./invoke.ts";
-import { type FromThread, MAX_ANSWER, MAX_LINE, type ThreadStart, type ToHost, type ToThread } from "./protocol.ts";
-import { Asking } from "./requests.ts";
+import {
+  type FromThread,
+  MAX_LINE_LENGTH,
+  MAX_RESULT_LENGTH,
+  type ThreadStart,
+  type ToHost,
+  type ToThread,
+} from "./protocol.ts";
+import { RequestClient } from "./requests.ts";
 
 /** The built-in objects that all code in a thread shares. */
-const SHARED = {
+const SHARED_BUILT_INS = {
   "Object.prototype": Object.prototype,
   "Array.prototype": Array.prototype,
   "Function.prototype": Function.prototype,
@@ -63,7 +70,9 @@ function lockMessages(port: MessagePort): void {
 
 /** Detects whether a plugin has changed objects that all plugins of its host share. */
 class Primordials {
-  readonly #before = Object.entries(SHARED).map(([name, object]) => [name, object, membersOf(object)] as const);
+  readonly #before = Object.entries(SHARED_BUILT_INS).map(([name, object]) =>
+    [name, object, membersOf(object)] as const
+  );
 
   /** Returns the name of a changed object, or undefined. */
   changed(): string | undefined {
@@ -100,7 +109,7 @@ export class PluginThread {
   readonly #running: Int32Array;
   readonly #plugins = new Map<string, Loaded>();
   readonly #calls = new Map<number, { type: string; controller: AbortController }>();
-  readonly #asking: Asking;
+  readonly #requests: RequestClient;
   readonly #primordials = new Primordials();
   /** Saved before any plugin is loaded, because a plugin could replace it. */
   readonly #stringify = JSON.stringify;
@@ -111,21 +120,23 @@ export class PluginThread {
   constructor(private readonly start: ThreadStart, private readonly machine: Machine) {
     this.#running = new Int32Array(start.running);
     this.#post = start.port.postMessage.bind(start.port);
-    this.#asking = new Asking(this.#post);
+    this.#requests = new RequestClient(this.#post);
   }
 
   begin(): void {
     // A plugin that exits the process would end this thread silently, so that is reported instead.
     const exit = (code?: number | string | null): never => {
       const error = new Error(`it called exit(${code ?? 0})`);
-      this.fell("the plugin tried to exit the process", error);
+      this.reportFailure("the plugin tried to exit the process", error);
       throw error;
     };
     Object.assign(Deno, { exit });
     Object.assign(process, { exit, reallyExit: exit, abort: exit });
     Object.assign(globalThis, { close: exit });
     lockMessages(this.start.port);
-    catchConsole((level, text) => this.#post({ t: "log", call: this.#latest, level, text: text.slice(0, MAX_LINE) }));
+    captureConsole((level, text) =>
+      this.#post({ t: "log", call: this.#latest, level, text: text.slice(0, MAX_LINE_LENGTH) })
+    );
     this.start.port.onmessage = ({ data }: MessageEvent<ToThread>) => this.#receive(data);
     this.#post({ t: "ready" });
   }
@@ -133,7 +144,7 @@ export class PluginThread {
   /**
    * Reports that this thread can't be trusted any more. The stack of the error identifies the drop-in that caused it.
    */
-  fell(what: string, error: unknown): void {
+  reportFailure(what: string, error: unknown): void {
     const { message } = failureOf(error);
     const stack = stackOf(error);
     const owner = [...this.#plugins].find(([, { path }]) => stack.includes(path))?.[0];
@@ -153,7 +164,7 @@ export class PluginThread {
         this.#calls.get(message.id)?.controller.abort(errorOf(message.failure));
         return;
       case "reply":
-        return this.#asking.answer(message);
+        return this.#requests.onReply(message);
     }
   }
 
@@ -177,14 +188,14 @@ export class PluginThread {
         );
       }
       const declaration = declarationOf(plugin, baseDir);
-      if (this.#stringify(declaration).length > MAX_ANSWER) {
+      if (this.#stringify(declaration).length > MAX_RESULT_LENGTH) {
         throw new Error(`the plugin declaration in ${file} exceeds 64 KiB`);
       }
       // Converted to text and back, so that no getter or function in it survives.
       const data = JSON.parse(this.#stringify(declaration));
       this.#post({ t: "loaded", id, declaration: data, files: await importedFiles(file) });
     } catch (error) {
-      this.#post({ t: "loaded", id, failure: advised(error, type) });
+      this.#post({ t: "loaded", id, failure: failureWithRemedy(error, type) });
     }
   }
 
@@ -193,13 +204,13 @@ export class PluginThread {
     const controller = new AbortController();
     this.#calls.set(id, { type, controller });
     this.#latest = id;
-    const ask = this.#asking.of(id);
+    const request = this.#requests.senderFor(id);
     try {
       const loaded = this.#plugins.get(type);
       if (!loaded) throw new Error(`the type ${type} is not loaded`);
       this.#enter(id);
-      const value = await invoke(loaded.plugin, call, this.machine, controller.signal, ask, (level, text) => {
-        this.#post({ t: "log", call: id, level, text: text.slice(0, MAX_LINE) });
+      const value = await invoke(loaded.plugin, call, this.machine, controller.signal, request, (level, text) => {
+        this.#post({ t: "log", call: id, level, text: text.slice(0, MAX_LINE_LENGTH) });
       });
       const changed = this.#primordials.changed();
       if (changed !== undefined) {
@@ -213,12 +224,14 @@ export class PluginThread {
         return;
       }
       const json = value === undefined ? undefined : this.#stringify(value);
-      if (json !== undefined && json.length > MAX_ANSWER) {
-        throw new Error(`the drop-in plugin returned ${json.length} characters of JSON; the limit is ${MAX_ANSWER}`);
+      if (json !== undefined && json.length > MAX_RESULT_LENGTH) {
+        throw new Error(
+          `the drop-in plugin returned ${json.length} characters of JSON; the limit is ${MAX_RESULT_LENGTH}`,
+        );
       }
       this.#post({ t: "done", id, ...(json === undefined ? {} : { json }) });
     } catch (error) {
-      this.#post({ t: "done", id, failure: advised(error, type) });
+      this.#post({ t: "done", id, failure: failureWithRemedy(error, type) });
     } finally {
       this.#calls.delete(id);
     }
@@ -260,7 +273,7 @@ const MAX_LINES = 20;
 const LEVELS = { debug: "debug", trace: "debug", log: "info", info: "info", warn: "warn", error: "warn" } as const;
 
 /** Redirects the console output of plugins to the log, at most {@linkcode MAX_LINES} lines per second. */
-function catchConsole(log: (level: Level, text: string) => void): void {
+function captureConsole(log: (level: Level, text: string) => void): void {
   let second = 0;
   let lines = 0;
   let lost = 0;
@@ -284,7 +297,7 @@ function catchConsole(log: (level: Level, text: string) => void): void {
 }
 
 /** Converts what a drop-in has thrown to data, with the remedy for a missing permission. */
-function advised(error: unknown, type: string): Failure {
+function failureWithRemedy(error: unknown, type: string): Failure {
   const { message, remedy, ...failure } = failureOf(error);
   return { ...failure, message: withAllowLines(message, type), ...remedy && { remedy: withAllowLines(remedy, type) } };
 }

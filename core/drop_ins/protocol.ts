@@ -12,9 +12,9 @@ import type { Failure } from "./failure.ts";
 export const HOST_COMMAND = "__plugin-host";
 
 /** The maximum number of JSON characters in a plugin's result. */
-export const MAX_ANSWER = 64 * 1024;
+export const MAX_RESULT_LENGTH = 64 * 1024;
 /** The maximum number of characters in a plugin's log line. */
-export const MAX_LINE = 1_000;
+export const MAX_LINE_LENGTH = 1_000;
 
 /**
  * The permissions of the plugins of one host, named as in `Deno.permissions`. True allows everything, a list only its
@@ -73,7 +73,7 @@ export type ToHost =
 export type Reply = { t: "reply"; id: number; value?: unknown; failure?: Failure };
 
 /** A request of a plugin to the agent, or to the main thread of its host. */
-export interface Ask {
+export interface PluginRequest {
   t: "ask";
   id: number;
   /** The call that it belongs to. */
@@ -90,7 +90,7 @@ export type FromHost =
   | { t: "done"; id: number; json?: string; failure?: Failure }
   /** Acknowledges an abort, so that the thread does not count as stuck. */
   | { t: "aborting"; id: number }
-  | Ask
+  | PluginRequest
   | { t: "unask"; id: number }
   | { t: "log"; call: number; level: "debug" | "info" | "warn"; text: string }
   /** The result of a program that ran for a call, with its last output. */

@@ -15,8 +15,8 @@ import type {
 import type { Finding } from "../plugin/finding.ts";
 import { defined } from "../base/defined.ts";
 import { plainText } from "../base/plain_text.ts";
-import { soundSymptom } from "../base/symptom.ts";
-import { soundVerdict } from "../plugin/verdict.ts";
+import { validSymptom } from "../base/symptom.ts";
+import { sanitizeVerdict } from "../plugin/verdict.ts";
 import { type Declaration, hasOwnRules, optionSpecs } from "./declaration.ts";
 import { withAllowLines } from "./permissions.ts";
 
@@ -26,35 +26,35 @@ export type CallDropIn = (method: string, context: PluginContext | undefined, ar
 /** The maximum number of commands for the dead man's switch per resource, and of preflight findings. */
 const MAX_COMMANDS = 64;
 /** The maximum length of a text from a drop-in. */
-const MAX_MESSAGE = 2_000;
+const MAX_MESSAGE_LENGTH = 2_000;
 
 /** Returns the plugin for a declaration. */
 export function proxyOf(type: string, declaration: Declaration, call: CallDropIn): Plugin {
   const { kind, description, defaults, observes, address, claims, vote, functions } = declaration;
   const has = (name: string) => functions.includes(name);
-  const only = <T>(name: string, member: T): T | undefined => has(name) ? member : undefined;
-  const ask = (method: string, context?: PluginContext, ...args: unknown[]) => call(method, context, args);
+  const ifDefined = <T>(name: string, member: T): T | undefined => has(name) ? member : undefined;
+  const invoke = (method: string, context?: PluginContext, ...args: unknown[]) => call(method, context, args);
   const remote: RemoteQuestions = {
     ...(hasOwnRules(declaration)
       ? { validate: async (options) => parseValidationMessages(type, await call("validate", undefined, [options])) }
       : {}),
-    companion: only(
+    companion: ifDefined(
       "companion",
-      async (options, name) => companion(type, await call("companion", undefined, [options, name])),
+      async (options, name) => parseCompanion(type, await call("companion", undefined, [options, name])),
     )!,
   };
-  const nothing = (method: string) => async (context: PluginContext) => {
-    await ask(method, context);
+  const voidMethod = (method: string) => async (context: PluginContext) => {
+    await invoke(method, context);
   };
-  const judge = (method: string) => async (context: PluginContext) => {
-    const verdict = soundVerdict(type, await ask(method, context));
+  const verdictMethod = (method: string) => async (context: PluginContext) => {
+    const verdict = sanitizeVerdict(type, await invoke(method, context));
     return { ...verdict, message: withAllowLines(verdict.message, type) };
   };
-  const commands = (method: string) => async (context: PluginContext) =>
-    commandLines(type, method, await ask(method, context));
+  const commandsMethod = (method: string) => async (context: PluginContext) =>
+    parseCommands(type, method, await invoke(method, context));
   const members = {
     kind,
-    description: plainText(description, MAX_MESSAGE),
+    description: plainText(description, MAX_MESSAGE_LENGTH),
     options: optionSpecs(declaration),
     defaults,
     observes,
@@ -62,29 +62,35 @@ export function proxyOf(type: string, declaration: Declaration, call: CallDropIn
     claims: claims?.map((claim) => ({ ...claim, what: plainText(claim.what, 64) })),
     vote,
     remote,
-    prepare: only("prepare", nothing("prepare")),
-    check: only("check", judge("check")),
-    look: only("look", judge("look")),
-    probe: only("probe", judge("probe")),
-    ready: only("ready", judge("ready")),
-    activate: only("activate", nothing("activate")),
-    deactivate: only("deactivate", nothing("deactivate")),
-    preflight: only("preflight", async (context: PluginContext) => findings(type, await ask("preflight", context))),
-    guard: only("guard", commands("guard")),
-    kill: only("kill", commands("kill")),
-    stop: only("stop", async (context: PluginContext) => proof(type, await ask("stop", context))),
-    read: only("read", async (context: PluginContext, key: string) => record(type, await ask("read", context, key))),
-    write: only(
+    prepare: ifDefined("prepare", voidMethod("prepare")),
+    check: ifDefined("check", verdictMethod("check")),
+    look: ifDefined("look", verdictMethod("look")),
+    probe: ifDefined("probe", verdictMethod("probe")),
+    ready: ifDefined("ready", verdictMethod("ready")),
+    activate: ifDefined("activate", voidMethod("activate")),
+    deactivate: ifDefined("deactivate", voidMethod("deactivate")),
+    preflight: ifDefined(
+      "preflight",
+      async (context: PluginContext) => parseFindings(type, await invoke("preflight", context)),
+    ),
+    guard: ifDefined("guard", commandsMethod("guard")),
+    kill: ifDefined("kill", commandsMethod("kill")),
+    stop: ifDefined("stop", async (context: PluginContext) => parseFenceEvidence(type, await invoke("stop", context))),
+    read: ifDefined(
+      "read",
+      async (context: PluginContext, key: string) => parseWitnessRecord(type, await invoke("read", context, key)),
+    ),
+    write: ifDefined(
       "write",
       async (context: PluginContext, key: string, expected: string | null, text: string) =>
-        written(type, await ask("write", context, key, expected, text)),
+        parseWriteResult(type, await invoke("write", context, key, expected, text)),
     ),
   };
   const present = Object.entries(members).filter(([, value]) => value !== undefined);
   return Object.fromEntries(present) as unknown as Plugin;
 }
 
-function findings(type: string, value: unknown): Finding[] {
+function parseFindings(type: string, value: unknown): Finding[] {
   if (!Array.isArray(value)) {
     throw new TypeError(`preflight() in the plugin "${type}" must return an array of findings`);
   }
@@ -96,20 +102,20 @@ function findings(type: string, value: unknown): Finding[] {
     return {
       status: status as Finding["status"],
       code: Number.isSafeInteger(code) ? code as number : null,
-      ...defined({ symptom: soundSymptom(symptom) }),
-      subject: typeof subject === "string" ? plainText(subject, MAX_MESSAGE) : type,
-      message: plainText(message, MAX_MESSAGE),
-      remedy: typeof remedy === "string" ? plainText(remedy, MAX_MESSAGE) : "",
+      ...defined({ symptom: validSymptom(symptom) }),
+      subject: typeof subject === "string" ? plainText(subject, MAX_MESSAGE_LENGTH) : type,
+      message: plainText(message, MAX_MESSAGE_LENGTH),
+      remedy: typeof remedy === "string" ? plainText(remedy, MAX_MESSAGE_LENGTH) : "",
     };
   });
 }
 
-function commandLines(type: string, method: string, value: unknown): GuardCommands {
-  const sound = Array.isArray(value) && value.length <= MAX_COMMANDS &&
+function parseCommands(type: string, method: string, value: unknown): GuardCommands {
+  const isValid = Array.isArray(value) && value.length <= MAX_COMMANDS &&
     value.every((line) =>
       Array.isArray(line) && line.length > 0 && line.every((each) => typeof each === "string" && !each.includes("\0"))
     );
-  if (!sound) {
+  if (!isValid) {
     throw new TypeError(
       `${method}() in the plugin "${type}" must return an array of at most ${MAX_COMMANDS} commands, ` +
         "each an array of strings",
@@ -119,14 +125,14 @@ function commandLines(type: string, method: string, value: unknown): GuardComman
 }
 
 /** Validates a fence's evidence that its target is off. The agent refuses an empty string. */
-function proof(type: string, value: unknown): string {
+function parseFenceEvidence(type: string, value: unknown): string {
   if (typeof value !== "string") {
     throw new TypeError(`stop() in the plugin "${type}" must return a string with evidence that the server is off`);
   }
-  return plainText(value, MAX_MESSAGE);
+  return plainText(value, MAX_MESSAGE_LENGTH);
 }
 
-function record(type: string, value: unknown): WitnessRecordText | null {
+function parseWitnessRecord(type: string, value: unknown): WitnessRecordText | null {
   if (value === null) return null;
   const { version, text } = fields(value);
   if (typeof version !== "string" || typeof text !== "string") {
@@ -135,7 +141,7 @@ function record(type: string, value: unknown): WitnessRecordText | null {
   return { version, text };
 }
 
-function written(type: string, value: unknown): { version: string } | "conflict" {
+function parseWriteResult(type: string, value: unknown): { version: string } | "conflict" {
   if (value === "conflict") return value;
   const { version } = fields(value);
   if (typeof version !== "string") {
@@ -146,10 +152,10 @@ function written(type: string, value: unknown): { version: string } | "conflict"
 
 function parseValidationMessages(type: string, value: unknown): string[] {
   if (!Array.isArray(value)) throw new TypeError(`validate() in the plugin "${type}" must return an array of strings`);
-  return value.slice(0, 32).map((each) => plainText(String(each), MAX_MESSAGE));
+  return value.slice(0, 32).map((each) => plainText(String(each), MAX_MESSAGE_LENGTH));
 }
 
-function companion(type: string, value: unknown): CompanionMonitor {
+function parseCompanion(type: string, value: unknown): CompanionMonitor {
   const { type: monitor, options, everywhere, reactivations, grace, yieldsBy } = fields(value);
   if (typeof monitor !== "string") {
     throw new TypeError(

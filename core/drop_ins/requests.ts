@@ -2,20 +2,20 @@ import { errorOf } from "./failure.ts";
 import type { FromThread, Reply } from "./protocol.ts";
 
 /** Sends a request out of the plugin thread. Rejects with the reason of `signal` as soon as it aborts. */
-export type AskFor = (what: string, args: unknown[], signal: AbortSignal) => Promise<unknown>;
+export type SendRequest = (what: string, args: unknown[], signal: AbortSignal) => Promise<unknown>;
 
 /** The maximum number of pending requests per thread. */
 const MAX_WAITING = 64;
 
 /** Tracks the plugin thread's requests to the host's main thread and to the agent, and matches their replies. */
-export class Asking {
+export class RequestClient {
   #next = 1;
   readonly #waiting = new Map<number, (reply: Reply) => void>();
 
   constructor(private readonly post: (message: FromThread) => void) {}
 
   /** Returns the function that sends the requests of one plugin call. */
-  of(call: number): AskFor {
+  senderFor(call: number): SendRequest {
     return (what, args, signal) => {
       signal.throwIfAborted();
       if (this.#waiting.size >= MAX_WAITING) {
@@ -43,7 +43,7 @@ export class Asking {
     };
   }
 
-  answer(reply: Reply): void {
+  onReply(reply: Reply): void {
     this.#waiting.get(reply.id)?.(reply);
   }
 }

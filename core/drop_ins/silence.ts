@@ -22,7 +22,7 @@ function runQueueTimes(): Map<string, number> {
   }
 }
 
-export class Silence {
+export class PingTracker {
   #unanswered = 0;
   #waitedBefore = new Map<string, number>();
 

@@ -7,14 +7,14 @@
 import { later } from "../base/callbacks.ts";
 
 /** The delay after a start, as a multiple of the time that the start took. */
-const REST = 3;
-const LONGEST_REST_MS = 100;
+const DELAY_FACTOR = 3;
+const MAX_DELAY_MS = 100;
 
 /** Admits requests one at a time, with a delay after each. Lanes (one per host) are served round-robin. */
 export class SpawnQueue {
   /** The waiting requests; the next lane is first. */
   readonly #lanes = new Map<object, (() => void)[]>();
-  #taken = false;
+  #isBusy = false;
   #idle: (() => void)[] = [];
 
   /**
@@ -22,36 +22,36 @@ export class SpawnQueue {
    * aborts first. The caller limits the number of waiting requests.
    */
   async next(lane: object, signal: AbortSignal): Promise<void> {
-    if (this.#taken) {
+    if (this.#isBusy) {
       await new Promise<void>((resolve) => {
         const waiting = this.#lanes.get(lane);
         if (waiting) waiting.push(resolve);
         else this.#lanes.set(lane, [resolve]);
       });
     }
-    this.#taken = true;
+    this.#isBusy = true;
     // An aborted request takes no time.
     if (signal.aborted) {
-      this.#pass();
+      this.#admitNext();
       throw signal.reason;
     }
     const startedMs = performance.now();
     // The start has ended, and its duration is known, only when the event loop continues.
     later("the start of a drop-in request", 0, () => {
-      const restMs = Math.min(LONGEST_REST_MS, REST * (performance.now() - startedMs));
-      later("the pause between drop-in requests", restMs, () => this.#pass());
+      const delayMs = Math.min(MAX_DELAY_MS, DELAY_FACTOR * (performance.now() - startedMs));
+      later("the pause between drop-in requests", delayMs, () => this.#admitNext());
     });
   }
 
   /** Resolves when no request is waiting or starting. */
   async idle(): Promise<void> {
-    if (this.#taken) await new Promise<void>((resolve) => this.#idle.push(resolve));
+    if (this.#isBusy) await new Promise<void>((resolve) => this.#idle.push(resolve));
   }
 
-  #pass(): void {
+  #admitNext(): void {
     const [first] = this.#lanes;
     if (first === undefined) {
-      this.#taken = false;
+      this.#isBusy = false;
       for (const resolve of this.#idle.splice(0)) resolve();
       return;
     }

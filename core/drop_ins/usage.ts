@@ -8,7 +8,7 @@ export interface Usage {
 }
 
 /** Clock ticks per second in `/proc`: a constant for Linux user space. */
-const TICKS = 100;
+const TICKS_PER_SECOND = 100;
 
 /** Returns the current usage of a process, or undefined when it has ended or can't be measured. */
 export async function usageOf(pid: number, proc = "/proc"): Promise<Usage | undefined> {
@@ -22,7 +22,7 @@ export async function usageOf(pid: number, proc = "/proc"): Promise<Usage | unde
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const ticks = Number(fields[11]) + Number(fields[12]);
     if (!Number.isFinite(kb) || !Number.isFinite(ticks)) return undefined;
-    return { memoryMb: Math.round(kb / 1024), cpuMs: Math.round(ticks * 1_000 / TICKS) };
+    return { memoryMb: Math.round(kb / 1024), cpuMs: Math.round(ticks * 1_000 / TICKS_PER_SECOND) };
   } catch {
     return undefined;
   }

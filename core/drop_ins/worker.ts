@@ -17,11 +17,11 @@ self.addEventListener("message", async ({ data: start }: MessageEvent<ThreadStar
   // An uncaught error would end the thread without a hint about its cause.
   self.addEventListener("error", (raised) => {
     raised.preventDefault();
-    thread.fell("an uncaught error", raised.error ?? raised.message);
+    thread.reportFailure("an uncaught error", raised.error ?? raised.message);
   });
   self.addEventListener("unhandledrejection", (raised) => {
     raised.preventDefault();
-    thread.fell("an unhandled rejection", raised.reason);
+    thread.reportFailure("an unhandled rejection", raised.reason);
   });
   thread.begin();
 }, { once: true });

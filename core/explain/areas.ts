@@ -57,7 +57,7 @@ export function inArea(area: Area, causes: readonly Cause[]): Cause[] {
  * Returns whether a cause can apply to a type. A cause without an area applies to every type, and without a type, every
  * cause applies.
  */
-export function canMeet(type: string | undefined, { area }: Cause): boolean {
+export function appliesTo(type: string | undefined, { area }: Cause): boolean {
   if (type === undefined || area === undefined) return true;
   return !Object.hasOwn(AREAS_OF_TYPES, type) || (AREAS_OF_TYPES[type]?.includes(area) ?? true);
 }

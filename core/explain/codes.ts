@@ -6,13 +6,21 @@
  */
 import { symptomIn } from "../base/outside_text.ts";
 import { WARNING_OFFSET } from "../cluster/numbers.ts";
-import { canMeet } from "./areas.ts";
+import { appliesTo } from "./areas.ts";
 import { ADDRESS, NIC, ROUTE, SOURCE_DEST_CHECK } from "./codes/addresses.ts";
-import { BOOT, CLOCK, DIFFERS, FILTER, FOREIGN, PATH } from "./codes/between.ts";
-import { UNCLEAR } from "./codes/unclear.ts";
+import { BOOT, CLOCK, FOREIGN_OWNER, PACKET_FILTER, PATH, SERVERS_DIFFER } from "./codes/between.ts";
+import { UNREADABLE_PACKETS } from "./codes/unclear.ts";
 import { ARGUMENTS, NO_AGENT, OUTPUT, REFUSED } from "./codes/command.ts";
-import { FILE_NAME, FILE_SENSE, FILE_TEXT, FILE_TIMES, FILE_TYPE, FILE_VALUE } from "./codes/file.ts";
-import { AUTOSTART, CONDITIONS, CREDENTIALS, ROUTE_ROW, UNIT, UNPAUSABLE, WAY_OUT } from "./codes/foundations.ts";
+import { CONFIG_CONFLICT, CONFIG_NAME, CONFIG_SYNTAX, CONFIG_TIMING, CONFIG_TYPE, CONFIG_VALUE } from "./codes/file.ts";
+import {
+  AUTOSTART,
+  AWS_API_PATH,
+  CONDITIONAL_WRITES,
+  CREDENTIALS,
+  ROUTE_MISSING,
+  UNIT,
+  UNPAUSABLE,
+} from "./codes/foundations.ts";
 import { INTERNAL, PROGRAM } from "./codes/machine.ts";
 import { ADDRESS_TAKEN, FILE_SYSTEM, NO_LINK, RECORD_CHANGED } from "./codes/names.ts";
 import { BGP } from "./codes/bgp.ts";
@@ -42,26 +50,26 @@ export const CODES: readonly CodeEntry[] = [
   SERVICE,
   CLOCK,
   PATH,
-  FILTER,
+  PACKET_FILTER,
   BOOT,
-  FOREIGN,
-  DIFFERS,
+  FOREIGN_OWNER,
+  SERVERS_DIFFER,
   CREDENTIALS,
-  WAY_OUT,
-  ROUTE_ROW,
-  CONDITIONS,
+  AWS_API_PATH,
+  ROUTE_MISSING,
+  CONDITIONAL_WRITES,
   AUTOSTART,
-  UNCLEAR,
+  UNREADABLE_PACKETS,
   UNIT,
   NOTIFICATION,
   UNPAUSABLE,
   INTERNAL,
-  FILE_TEXT,
-  FILE_VALUE,
-  FILE_NAME,
-  FILE_TIMES,
-  FILE_TYPE,
-  FILE_SENSE,
+  CONFIG_SYNTAX,
+  CONFIG_VALUE,
+  CONFIG_NAME,
+  CONFIG_TIMING,
+  CONFIG_TYPE,
+  CONFIG_CONFLICT,
   KEY,
   IDENTITY,
   STATE_DIRECTORY,
@@ -98,9 +106,10 @@ export function causesOf(
   entry: CodeEntry,
   { message, symptom, type }: Partial<Failed> = {},
 ): { shown: Cause[]; others: Cause[] } {
-  const met = entry.causes.filter((cause) => canMeet(type, cause));
-  const showing = (seen: string | undefined) => met.filter(({ symptoms = [] }) => symptoms.some((one) => one === seen));
-  const named = showing(symptom);
-  const shown = named.length > 0 || message === undefined ? named : showing(symptomIn(message));
-  return { shown, others: met.filter((cause) => !shown.includes(cause)) };
+  const applicable = entry.causes.filter((cause) => appliesTo(type, cause));
+  const withSymptom = (seen: string | undefined) =>
+    applicable.filter(({ symptoms = [] }) => symptoms.some((one) => one === seen));
+  const named = withSymptom(symptom);
+  const shown = named.length > 0 || message === undefined ? named : withSymptom(symptomIn(message));
+  return { shown, others: applicable.filter((cause) => !shown.includes(cause)) };
 }

@@ -40,7 +40,7 @@ export function reasonsAbout(view: AgentView, about: (line: JournalLine) => bool
 }
 
 /** The problems whose only next step is to run `baton explain`. They are left out to avoid circular advice. */
-const EXPLAINED: readonly ProblemKind[] = [
+const SELF_REFERRING_PROBLEMS: readonly ProblemKind[] = [
   "monitor-error",
   "monitor-unsure",
   "recovery-loop",
@@ -51,7 +51,9 @@ const EXPLAINED: readonly ProblemKind[] = [
 
 /** Returns the next steps of the current problems for which `about` returns true. */
 export function problemTodo(view: AgentView, about: (problem: Problem) => boolean): string[] {
-  const problems = problemsOf(view).filter((problem) => !EXPLAINED.includes(problem.kind) && about(problem));
+  const problems = problemsOf(view).filter((problem) =>
+    !SELF_REFERRING_PROBLEMS.includes(problem.kind) && about(problem)
+  );
   return [...new Set(problems.flatMap((problem) => describeProblem(problem).todo))];
 }
 

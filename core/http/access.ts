@@ -19,14 +19,14 @@ import { authorized, rightOf, type TokenHashes } from "./tokens.ts";
 import { type RefusalStatus, Refused } from "./refusal.ts";
 
 /** The number of invalid tokens that an address may send in a burst, and per minute. */
-export const MAX_WRONG = 10;
+export const MAX_INVALID_TOKENS = 10;
 /** How long an address is blocked, in milliseconds. */
 const BLOCK_MS = 60_000;
 /** The maximum number of addresses that are tracked. */
 const MAX_ADDRESSES = 1_024;
 
 /** Counts invalid tokens by source address. After too many, all tokens from that address are rejected for a minute. */
-export class WrongTokens {
+export class InvalidTokenLimiter {
   /** Ordered by the time of the latest invalid token, oldest first. */
   readonly #addresses = new Map<string, { allowance: TokenBucket; blockedUntilMs: number }>();
 
@@ -39,7 +39,7 @@ export class WrongTokens {
   add(address: string, nowMs: number): boolean {
     const key = keyOf(address);
     const known = this.#addresses.get(key) ?? {
-      allowance: new TokenBucket(MAX_WRONG / 60, MAX_WRONG),
+      allowance: new TokenBucket(MAX_INVALID_TOKENS / 60, MAX_INVALID_TOKENS),
       blockedUntilMs: 0,
     };
     this.#addresses.delete(key);
@@ -75,29 +75,31 @@ export type CallerOf = (authorization: string | undefined, from: string) => Call
 export class Access {
   /** The hashes of the tokens that were created with `baton token`. */
   hashes: TokenHashes = {};
-  readonly #wrong = new WrongTokens();
+  readonly #invalidTokens = new InvalidTokenLimiter();
 
   constructor(private readonly parts: AccessParts) {}
 
   /** Identifies a caller on this machine. */
   readonly local: CallerOf = (authorization, from) => {
-    if (authorization === undefined) return caller(from, this.parts.open ? "view" : "none", "none", 401, MISSING);
-    if (authorized(authorization, this.parts.token)) return caller(from, "operate", "own", 401, MISSING);
-    return this.#withToken(authorization, from) ?? caller(from, "none", "wrong", 401, WRONG);
+    if (authorization === undefined) {
+      return caller(from, this.parts.open ? "view" : "none", "none", 401, MISSING_TOKEN_MESSAGE);
+    }
+    if (authorized(authorization, this.parts.token)) return caller(from, "operate", "own", 401, MISSING_TOKEN_MESSAGE);
+    return this.#withToken(authorization, from) ?? caller(from, "none", "wrong", 401, INVALID_TOKEN_MESSAGE);
   };
 
   /** Identifies a caller on another machine. */
   readonly remote: CallerOf = (authorization, from) => {
-    if (authorization === undefined) return caller(from, "none", "none", 401, MISSING);
+    if (authorization === undefined) return caller(from, "none", "none", 401, MISSING_TOKEN_MESSAGE);
     const nowMs = performance.now();
-    if (this.#wrong.blocks(from, nowMs)) return caller(from, "none", "blocked", 429, BLOCKED);
+    if (this.#invalidTokens.blocks(from, nowMs)) return caller(from, "none", "blocked", 429, BLOCKED);
     const known = this.#withToken(authorization, from);
     if (known) return known;
-    if (this.#wrong.add(from, nowMs)) {
-      const facts = { kind: "tokens-refused", from, count: MAX_WRONG, forMs: BLOCK_MS } as const;
+    if (this.#invalidTokens.add(from, nowMs)) {
+      const facts = { kind: "tokens-refused", from, count: MAX_INVALID_TOKENS, forMs: BLOCK_MS } as const;
       this.parts.record([{ code: "access", level: "warning", ...facts }]);
     }
-    return caller(from, "none", "wrong", 401, WRONG);
+    return caller(from, "none", "wrong", 401, INVALID_TOKEN_MESSAGE);
   };
 
   /**
@@ -129,8 +131,8 @@ export class Access {
   }
 }
 
-const MISSING = "an API token is required; create one by running `baton token` on the server";
-const WRONG = "the API token is invalid; create a new one by running `baton token` on the server";
+const MISSING_TOKEN_MESSAGE = "an API token is required; create one by running `baton token` on the server";
+const INVALID_TOKEN_MESSAGE = "the API token is invalid; create a new one by running `baton token` on the server";
 const UNENCRYPTED =
   "this request came from another machine, so it requires TLS: set `https` in cluster.yaml, and send the " +
   "request to that address with a token";
@@ -164,6 +166,6 @@ export interface Caller {
 const RANK: Readonly<Record<Right, number>> = { none: 0, view: 1, operate: 2 };
 
 /** Returns true when the caller has this right, or a higher one. */
-export function may({ right }: Pick<Caller, "right">, needed: Right): boolean {
+export function hasRight({ right }: Pick<Caller, "right">, needed: Right): boolean {
   return RANK[right] >= RANK[needed];
 }

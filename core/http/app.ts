@@ -8,7 +8,7 @@ import { type Context, Hono } from "hono";
 import * as z from "zod/mini";
 import { plainValue } from "../base/plain_text.ts";
 import { TokenBucket } from "../base/token_bucket.ts";
-import { type Caller, may } from "./access.ts";
+import { type Caller, hasRight } from "./access.ts";
 import { audited, authorOf } from "./audit.ts";
 import { consoleRoutes } from "./console/routes.ts";
 import { Sessions } from "./console/sessions.ts";
@@ -16,15 +16,15 @@ import type { EventFeed } from "./event_feed.ts";
 import type { HttpFeature } from "./feature.ts";
 import { addPreviewRoutes } from "./preview_routes.ts";
 import { refusal, Refused } from "./refusal.ts";
-import { type Answers, bodyOf, type Fields, type Reply, type Route, type ValuesOf } from "./route.ts";
+import { bodyOf, type Fields, type Reply, type ResponseSpecs, type Route, type ValuesOf } from "./route.ts";
 import { allRoutes } from "./routes.ts";
 import type { StatusSource } from "./source.ts";
 
 /** The context of a request. The caller is the second argument of `fetch`, which Hono calls the bindings. */
-type Asked = Context<{ Bindings: Caller }>;
+type RequestContext = Context<{ Bindings: Caller }>;
 
 /** The values that handlers receive besides the request. */
-type Own = {
+type HandlerDependencies = {
   routes: readonly Route[];
   agent: StatusSource;
   version: string;
@@ -50,31 +50,31 @@ export async function createApp(
   sessions = new Sessions(),
 ): Promise<Hono<{ Bindings: Caller }>> {
   const app = new Hono<{ Bindings: Caller }>();
-  const own: Own = {
+  const dependencies: HandlerDependencies = {
     routes: await allRoutes(features),
     agent,
     version,
     events,
     historyQueryLimit: new TokenBucket(HISTORY_QUERY_RATE.perSecond, HISTORY_QUERY_RATE.atOnce),
   };
-  app.route("/", consoleRoutes({ ...own, sessions, features }));
+  app.route("/", consoleRoutes({ ...dependencies, sessions, features }));
   addPreviewRoutes(app, agent, version);
   const denials = new Denials(agent.journal);
   const allowed = new Map<string, string[]>();
-  for (const route of own.routes) {
+  for (const route of dependencies.routes) {
     const path = route.path.replaceAll(/\{(\w+)\}/g, ":$1");
     app.on(route.method, path, async ({ req, env: caller }) => {
-      if (!may(caller, route.right)) {
+      if (!hasRight(caller, route.right)) {
         if (route.method === "POST") denials.recordDenial(operationOf(route), caller, performance.now());
         throw caller.denial();
       }
-      return written(route, await handled(req, caller, route, own));
+      return toResponse(route, await handleRequest(req, caller, route, dependencies));
     });
     allowed.set(path, [...allowed.get(path) ?? [], ...route.method === "GET" ? ["GET", "HEAD"] : [route.method]]);
   }
   for (const [path, methods] of allowed) {
-    app.all(path, ({ req: { path: asked, method } }) => {
-      throw new Refused(405, `${asked} accepts only ${methods.join(" and ")}, not ${method}`, {
+    app.all(path, ({ req: { path: requestedPath, method } }) => {
+      throw new Refused(405, `${requestedPath} accepts only ${methods.join(" and ")}, not ${method}`, {
         headers: { Allow: methods.join(", ") },
       });
     });
@@ -84,36 +84,41 @@ export async function createApp(
   return app;
 }
 
-async function handled(req: Asked["req"], caller: Caller, route: Route, own: Own) {
+async function handleRequest(
+  req: RequestContext["req"],
+  caller: Caller,
+  route: Route,
+  dependencies: HandlerDependencies,
+) {
   const fields = bodyOf(route);
   const operation = operationOf(route);
   let body: ValuesOf<Fields> = {};
   try {
     if (fields) body = readBody(fields, await req.arrayBuffer());
   } catch (thrown) {
-    return await audited(own.agent, { operation, by: authorOf(undefined), caller, fields: {} }, () => {
+    return await audited(dependencies.agent, { operation, by: authorOf(undefined), caller, fields: {} }, () => {
       throw thrown;
     });
   }
   const by = authorOf(body["by"]);
   const call = {
-    ...own,
+    ...dependencies,
     caller,
     by,
-    path: readTexts(route.in ?? {}, (name) => req.param(name)),
-    query: readTexts(route.query ?? {}, (name) => req.query(name)),
+    path: readParameters(route.in ?? {}, (name) => req.param(name)),
+    query: readParameters(route.query ?? {}, (name) => req.query(name)),
     latestEvent: req.header("Last-Event-ID"),
     body,
   };
   if (!fields) return await route.handle(call);
-  return await audited(own.agent, { operation, by, caller, fields: body }, () => route.handle(call));
+  return await audited(dependencies.agent, { operation, by, caller, fields: body }, () => route.handle(call));
 }
 
 function operationOf({ path }: Route): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }
 
-function written({ answers }: Route, { status, body }: Reply<Answers>): Response {
+function toResponse({ answers }: Route, { status, body }: Reply<ResponseSpecs>): Response {
   const { type } = answers[status]!;
   // Strip control characters, because some texts come from programs, plugins and other servers.
   const sent = type === "application/json" ? JSON.stringify(plainValue(body)) : body as string | ReadableStream;
@@ -149,7 +154,7 @@ export class Denials {
 // Validates a request against the declaration of its route.
 
 /** Parses the path or query parameters, whose text `given` returns. Throws a {@linkcode Refused}. */
-function readTexts<Some extends Fields>(
+function readParameters<Some extends Fields>(
   fields: Some,
   given: (name: string) => string | undefined,
 ): ValuesOf<Some> {

@@ -29,7 +29,7 @@ export async function audited<Result>(
   { operation, by, caller: { from, token }, fields }: Requested,
   work: () => Result | Promise<Result>,
 ): Promise<Result> {
-  const note = (refused: string | null) => {
+  const record = (refused: string | null) => {
     const asked = shortened(fields);
     const { group, monitor } = asked;
     const subject = { ...(group === undefined ? {} : { group }), ...(monitor === undefined ? {} : { monitor }) };
@@ -48,10 +48,10 @@ export async function audited<Result>(
   };
   try {
     const result = await work();
-    note(null);
+    record(null);
     return result;
   } catch (thrown) {
-    note(thrown instanceof Error ? thrown.message : String(thrown));
+    record(thrown instanceof Error ? thrown.message : String(thrown));
     throw thrown;
   }
 }

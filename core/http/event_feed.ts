@@ -13,15 +13,15 @@ import type { Journal, JournalLine } from "../agent/journal.ts";
 import { every, later } from "../base/callbacks.ts";
 
 /** The number of entries that are kept for clients. */
-const KEPT = 1_000;
+const MAX_KEPT_ENTRIES = 1_000;
 /** How long new entries are collected before they are sent. */
-const COLLECT_MS = 100;
+const BATCH_DELAY_MS = 100;
 /** The number of clients that are served before yielding to the event loop. */
-const AT_ONCE = 50;
+const CLIENTS_PER_BATCH = 50;
 /** The interval between keep-alive comments. Proxies close a connection that is idle for longer. */
-const ALIVE_MS = 15_000;
+const KEEP_ALIVE_INTERVAL_MS = 15_000;
 
-const ALIVE = new TextEncoder().encode(":\n\n");
+const KEEP_ALIVE = new TextEncoder().encode(":\n\n");
 /** Tells clients to reconnect two seconds after losing the connection. */
 const OPENING = new TextEncoder().encode("retry: 2000\n\n");
 /** Tells a client that entries are missing: it was disconnected for too long, or the agent has restarted. */
@@ -32,7 +32,7 @@ interface Client {
   /** The number of the latest entry that it has received; -1 if it has missed entries that are not available. */
   latest: number;
   /** True when it has read everything that was sent to it. */
-  waits: boolean;
+  isReady: boolean;
 }
 
 /** The events of one agent. */
@@ -45,8 +45,8 @@ export class EventFeed {
   readonly #clients = new Set<Client>();
   /** The number of calls to `endAll`. */
   #ends = 0;
-  #alive: ReturnType<typeof setInterval> | undefined;
-  #collecting: ReturnType<typeof setTimeout> | undefined;
+  #keepAliveTimer: ReturnType<typeof setInterval> | undefined;
+  #batchTimer: ReturnType<typeof setTimeout> | undefined;
   /** The cached result of `#encodeAfter`, which most clients share. */
   #shared = { latest: 0, count: 0, bytes: new Uint8Array() };
 
@@ -54,10 +54,10 @@ export class EventFeed {
     journal.recent().forEach((line) => this.#keep(line));
     journal.onLine((line) => {
       this.#keep(line);
-      if (this.#collecting !== undefined || this.#clients.size === 0) return;
-      this.#collecting = later("new events", COLLECT_MS, () => {
-        this.#collecting = undefined;
-        void this.#toAll((client) => this.#send(client));
+      if (this.#batchTimer !== undefined || this.#clients.size === 0) return;
+      this.#batchTimer = later("new events", BATCH_DELAY_MS, () => {
+        this.#batchTimer = undefined;
+        void this.#forEachClient((client) => this.#send(client));
       });
     });
   }
@@ -73,24 +73,24 @@ export class EventFeed {
     return new ReadableStream<Uint8Array>({
       pull: (controller) => {
         if (client) {
-          client.waits = true;
-          if (this.#collecting === undefined) this.#send(client);
+          client.isReady = true;
+          if (this.#batchTimer === undefined) this.#send(client);
           return;
         }
         if (ends !== this.#ends) return controller.close();
         // The response to a HEAD request is never read, so a client is registered only on its first read.
-        client = { controller, latest, waits: false };
+        client = { controller, latest, isReady: false };
         this.#clients.add(client);
-        this.#alive ??= every(
+        this.#keepAliveTimer ??= every(
           "the signs of life for event clients",
-          ALIVE_MS,
-          () => void this.#toAll((client) => give(client, ALIVE)),
+          KEEP_ALIVE_INTERVAL_MS,
+          () => void this.#forEachClient((client) => sendIfReady(client, KEEP_ALIVE)),
         );
         controller.enqueue(OPENING);
       },
       cancel: () => {
         if (client) this.#clients.delete(client);
-        if (this.#clients.size === 0) this.#rest();
+        if (this.#clients.size === 0) this.#stopTimers();
       },
     }, { highWaterMark: 0 });
   }
@@ -101,20 +101,20 @@ export class EventFeed {
     for (const { controller } of this.#clients) controller.close();
     // A closed stream can't be cancelled any more.
     this.#clients.clear();
-    this.#rest();
+    this.#stopTimers();
   }
 
   /** Stops the timers, which are needed only while there are clients. */
-  #rest(): void {
-    clearInterval(this.#alive);
-    clearTimeout(this.#collecting);
-    this.#alive = this.#collecting = undefined;
+  #stopTimers(): void {
+    clearInterval(this.#keepAliveTimer);
+    clearTimeout(this.#batchTimer);
+    this.#keepAliveTimer = this.#batchTimer = undefined;
   }
 
   #keep(line: JournalLine): void {
     this.#count += 1;
     this.#kept.push(`id: ${this.#run}.${this.#count}\ndata: ${JSON.stringify(line)}\n\n`);
-    if (this.#kept.length > KEPT) this.#kept.shift();
+    if (this.#kept.length > MAX_KEPT_ENTRIES) this.#kept.shift();
   }
 
   #numberOf(id: string): number {
@@ -124,12 +124,12 @@ export class EventFeed {
 
   /** Sends a client the entries that it lacks, unless it is still reading. */
   #send(client: Client): void {
-    if (client.latest === this.#count || !client.waits) return;
-    give(client, this.#after(client.latest));
+    if (client.latest === this.#count || !client.isReady) return;
+    sendIfReady(client, this.#encodeAfter(client.latest));
     client.latest = this.#count;
   }
 
-  #after(latest: number): Uint8Array {
+  #encodeAfter(latest: number): Uint8Array {
     if (this.#shared.latest === latest && this.#shared.count === this.#count) return this.#shared.bytes;
     const missing = this.#count - latest;
     const whole = latest >= 0 && missing <= this.#kept.length;
@@ -138,17 +138,17 @@ export class EventFeed {
     return this.#shared.bytes;
   }
 
-  async #toAll(send: (client: Client) => void): Promise<void> {
+  async #forEachClient(send: (client: Client) => void): Promise<void> {
     let count = 0;
     for (const client of this.#clients) {
       send(client);
-      if (++count % AT_ONCE === 0) await new Promise<void>((resolve) => void setImmediate(resolve));
+      if (++count % CLIENTS_PER_BATCH === 0) await new Promise<void>((resolve) => void setImmediate(resolve));
     }
   }
 }
 
-function give(client: Client, bytes: Uint8Array): void {
-  if (!client.waits) return;
-  client.waits = false;
+function sendIfReady(client: Client, bytes: Uint8Array): void {
+  if (!client.isReady) return;
+  client.isReady = false;
   client.controller.enqueue(bytes);
 }

@@ -7,11 +7,11 @@
  */
 import { isIP } from "node:net";
 import type { HttpRequest } from "../base/http_connection.ts";
-import { type Caller, may } from "./access.ts";
+import { type Caller, hasRight } from "./access.ts";
 import { refusal, Refused } from "./refusal.ts";
 
 /** The application behind a listener. */
-export interface Exchanger {
+export interface RequestHandler {
   answer(request: Request, caller: Caller): Response | Promise<Response>;
   /** Identifies the caller from a request's headers, source address and path. */
   callerOf(headers: Headers, from: string, path: string): Caller;
@@ -29,17 +29,17 @@ export const MAX_BODY_BYTES = 520 * 1024;
 const HEALTH_CHECK = /^\/(?:healthz?|readyz|groups\/\w[\w.-]*\/active)(?:\?|$)/;
 
 /** Methods that a `Request` can't have. */
-const IMPOSSIBLE: readonly string[] = ["CONNECT", "TRACE", "TRACK"];
+const FORBIDDEN_METHODS: readonly string[] = ["CONNECT", "TRACE", "TRACK"];
 
 /** Returns the response to one request. Calls `onRequestRead` once the request has been read. */
 export async function exchange(
   request: HttpRequest,
   from: string,
-  to: Exchanger,
-  work: () => void,
+  to: RequestHandler,
+  onRequestRead: () => void,
 ): Promise<Response> {
   try {
-    return await respond(request, from, to, work);
+    return await respond(request, from, to, onRequestRead);
   } catch (thrown) {
     return refusal(thrown);
   }
@@ -48,31 +48,31 @@ export async function exchange(
 async function respond(
   request: HttpRequest,
   from: string,
-  { answer, callerOf, names }: Exchanger,
-  work: () => void,
+  { answer, callerOf, names }: RequestHandler,
+  onRequestRead: () => void,
 ): Promise<Response> {
-  const { method, target, headers, old } = request;
+  const { method, target, headers, isHttp10 } = request;
   const host = headers.get("Host");
-  if (host === null && !old) throw new Refused(400, "an HTTP/1.1 request must have a Host header");
-  const named = allowedHost(host ?? undefined, names);
-  if (!named && !(HEALTH_CHECK.test(target) && (method === "GET" || method === "HEAD"))) throw misdirected();
-  if (IMPOSSIBLE.includes(method)) {
+  if (host === null && !isHttp10) throw new Refused(400, "an HTTP/1.1 request must have a Host header");
+  const isHostAllowed = allowedHost(host ?? undefined, names);
+  if (!isHostAllowed && !(HEALTH_CHECK.test(target) && (method === "GET" || method === "HEAD"))) throw misdirected();
+  if (FORBIDDEN_METHODS.includes(method)) {
     throw new Refused(405, `the method ${method} is not supported`, { headers: { Allow: "GET, HEAD, POST" } });
   }
   const url = target.startsWith("/") ? URL.parse(`http://localhost${target}`) : null;
   if (url === null) throw new Refused(400, "the request target is not a path");
-  let caller: Caller = named
+  let caller: Caller = isHostAllowed
     ? callerOf(headers, from, url.pathname)
     : { from, right: "none", token: "none", denial: misdirected };
   let body: Uint8Array<ArrayBuffer> | ReadableStream | null = null;
-  if (request.hasBody && may(caller, "operate")) {
+  if (request.hasBody && hasRight(caller, "operate")) {
     body = await request.body(MAX_BODY_BYTES) ?? tooLarge();
     // The token may have been revoked while the body was read.
     caller = callerOf(headers, from, url.pathname);
   }
-  work();
-  const bodied = method !== "GET" && method !== "HEAD" ? { body } : {};
-  return await answer(new Request(url, { method, headers, ...bodied }), caller);
+  onRequestRead();
+  const bodyInit = method !== "GET" && method !== "HEAD" ? { body } : {};
+  return await answer(new Request(url, { method, headers, ...bodyInit }), caller);
 }
 
 function misdirected(): Refused {
@@ -100,7 +100,7 @@ const MAX_HOST = 255;
 
 /** Returns the accepted host names besides IP addresses, normalized. */
 export function hostNames(names: readonly string[]): ReadonlySet<string> {
-  return new Set(["localhost", ...names.map(plain)]);
+  return new Set(["localhost", ...names.map(normalizeHost)]);
 }
 
 /**
@@ -112,9 +112,9 @@ export function allowedHost(header: string | undefined, names: ReadonlySet<strin
   if (header.length > MAX_HOST) return false;
   const [, address, name] = /^(?:\[([^\]]*)\]|([^:]*))(?::\d{1,5})?$/.exec(header) ?? [];
   if (address !== undefined) return isIP(address) === 6;
-  return name !== undefined && (isIP(name) === 4 || names.has(plain(name)));
+  return name !== undefined && (isIP(name) === 4 || names.has(normalizeHost(name)));
 }
 
-function plain(name: string): string {
+function normalizeHost(name: string): string {
   return name.toLowerCase().replace(/\.$/, "");
 }

@@ -90,7 +90,7 @@ export function metrics(agent: AgentView, version: string): string {
       view.votes.visible.length,
     ]]),
     family("baton_votes_majority", "Number of votes required for quorum.", [[{}, view.votes.majority]]),
-    times("baton_disk_write_seconds", "Time taken to write the agent's state to disk.", agent.writes),
+    durationHistogram("baton_disk_write_seconds", "Time taken to write the agent's state to disk.", agent.writes),
     family("baton_disk_write_waiting_seconds", "Elapsed time of the current write of the agent's state; 0 if none.", [
       [{}, seconds(view.disk.waitingMs ?? 0)],
     ]),
@@ -102,8 +102,12 @@ export function metrics(agent: AgentView, version: string): string {
         view.disk.slow !== null,
       ]],
     ),
-    times("baton_loop_lateness_seconds", "Delay with which the agent's event loop handles its timers.", agent.lateness),
-    times(
+    durationHistogram(
+      "baton_loop_lateness_seconds",
+      "Delay with which the agent's event loop handles its timers.",
+      agent.lateness,
+    ),
+    durationHistogram(
       "baton_loop_delay_seconds",
       "Timer delays of more than 5 ms in the agent's event loop, by cause.",
       ...agent.lateBy ?? [],
@@ -234,7 +238,7 @@ export function metrics(agent: AgentView, version: string): string {
         ({ monitor, check }) =>
           Object.entries(check.verdict.measurements ?? {}).flatMap((
             [name, value],
-          ) => [measured(monitor, name, value), ...previewMeasurement(monitor, name, value)]),
+          ) => [measurementSample(monitor, name, value), ...previewMeasurement(monitor, name, value)]),
       ),
     ),
     family(
@@ -263,7 +267,11 @@ export function metrics(agent: AgentView, version: string): string {
   ].join("");
 }
 
-function times(name: string, help: string, ...all: ((HistogramView & { source?: string }) | undefined)[]): string {
+function durationHistogram(
+  name: string,
+  help: string,
+  ...all: ((HistogramView & { source?: string }) | undefined)[]
+): string {
   const series = all.filter((counted) => counted !== undefined).map(({ source, count, sumMs, within }) => ({
     labels: Object.fromEntries(source === undefined ? [] : [["source", source]]),
     within: within.map(({ ms, count }) => ({ upTo: ms / 1_000, count })),
@@ -287,7 +295,7 @@ function problems(agent: AgentView): Sample[] {
 }
 
 /** Plugins measure times in milliseconds, with `Ms` at the end of the name. */
-function measured(monitor: string, name: string, value: number): Sample {
+function measurementSample(monitor: string, name: string, value: number): Sample {
   return name.endsWith("Ms")
     ? [{ monitor, name: `${name.slice(0, -2)}_seconds` }, value / 1_000]
     : [{ monitor, name }, value];

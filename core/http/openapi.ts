@@ -8,7 +8,7 @@ import * as z from "zod/mini";
 import type { Right } from "./access.ts";
 import { REFUSAL } from "./refusal.ts";
 import { text } from "./fields.ts";
-import { type Answer, bodyOf, type Fields, type Route } from "./route.ts";
+import { bodyOf, type Fields, type ResponseSpec, type Route } from "./route.ts";
 import SHAPES from "./shapes.json" with { type: "json" };
 
 /** The version of the API, which is also in its paths. */
@@ -107,7 +107,7 @@ export function openApi(routes: readonly Route[]): Json {
   };
 }
 
-function answersOf(answers: Readonly<Record<number, Answer>>, schemas: Json): Json {
+function answersOf(answers: Readonly<Record<number, ResponseSpec>>, schemas: Json): Json {
   const described: Json = {};
   for (const [status, { description, type, schema }] of Object.entries(answers)) {
     described[status] = { description, content: content(type, schema, schemas) };

@@ -17,7 +17,7 @@ export interface Present {
 }
 
 /** Returns the current state of `group`, or of all groups. */
-export function presentOf(status: AgentView, group: string | undefined): Present {
+export function currentStateOf(status: AgentView, group: string | undefined): Present {
   const groups = status.view.groups.filter(({ name }) => group === undefined || name === group);
   const problems = problemsOf(status);
   return {

@@ -10,7 +10,7 @@ import { plainValue } from "../base/plain_text.ts";
 import { OPERATIONS } from "../compat/routes.ts";
 import { previewHealth, previewStatus } from "../status/compat/status.ts";
 import { problemsOf, verdictOf } from "../problems/problems.ts";
-import { type Caller, may } from "./access.ts";
+import { type Caller, hasRight } from "./access.ts";
 import { Refused } from "./refusal.ts";
 import type { StatusSource } from "./source.ts";
 
@@ -20,7 +20,7 @@ import type { StatusSource } from "./source.ts";
  */
 export function addPreviewRoutes(app: Hono<{ Bindings: Caller }>, agent: StatusSource, version: string): void {
   app.get("/status", ({ env: caller }) => {
-    if (!may(caller, "view")) throw caller.denial();
+    if (!hasRight(caller, "view")) throw caller.denial();
     const status = agent.view();
     return json({ verdict: verdictOf(problemsOf(status)), ...previewStatus({ version, ...status }) });
   });
@@ -31,19 +31,19 @@ export function addPreviewRoutes(app: Hono<{ Bindings: Caller }>, agent: StatusS
     const healthy = status === 200;
     // Otherwise Hono keeps the headers of the response that is replaced.
     context.res = undefined;
-    context.res = json(may(caller, "view") ? previewHealth(agent.view(), healthy) : { healthy }, status);
+    context.res = json(hasRight(caller, "view") ? previewHealth(agent.view(), healthy) : { healthy }, status);
   });
   for (const [path, { operation, fields, answer }] of Object.entries(OPERATIONS)) {
     app.post(path, async ({ req, env: caller }) => {
       const query = req.query();
       const text = async () => textOf(await req.arrayBuffer());
       // The current route rejects a caller without the right, and records that in the journal.
-      const body = may(caller, "operate")
+      const body = hasRight(caller, "operate")
         ? { ...await fields({ name: req.param("name"), query, server: agent.view().server, text }), by: query["by"] }
         : {};
       const url = new URL(`/api/v1/operations/${operation}`, req.url);
-      const today = await app.fetch(new Request(url, { method: "POST", body: JSON.stringify(body) }), caller);
-      return today.ok && answer ? json(answer(await today.json() as never)) : today;
+      const response = await app.fetch(new Request(url, { method: "POST", body: JSON.stringify(body) }), caller);
+      return response.ok && answer ? json(answer(await response.json() as never)) : response;
     });
   }
 }

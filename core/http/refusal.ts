@@ -11,7 +11,7 @@ import { text } from "./fields.ts";
 import { type ReasonBody, shape } from "./shapes.ts";
 
 /** The error code for each HTTP status of a refusal. */
-const NUMBERS = {
+const CODES_BY_STATUS = {
   400: FAULT_CODES.arguments,
   401: FAULT_CODES.noAgent,
   403: FAULT_CODES.noAgent,
@@ -31,7 +31,7 @@ export const REFUSAL = z.object({
 }).check(z.meta({ id: "Refusal", description: "A refused request." }));
 
 /** The HTTP status of a refusal. */
-export type RefusalStatus = keyof typeof NUMBERS;
+export type RefusalStatus = keyof typeof CODES_BY_STATUS;
 
 /** Thrown to refuse a request. If the engine refused it, `why` holds the reason as data. */
 export class Refused extends Error {
@@ -50,7 +50,7 @@ export function refusal(thrown: unknown): Response {
   const { status, details } = thrown instanceof Refused ? thrown : { status: 500 as const, details: {} };
   const message = thrown instanceof Error ? thrown.message : String(thrown);
   const body = {
-    error: explained(message, NUMBERS[status]),
+    error: explained(message, CODES_BY_STATUS[status]),
     ...(details.why === undefined ? {} : { why: details.why }),
   };
   return Response.json(body, { status, headers: { "Cache-Control": "no-store", ...details.headers } });

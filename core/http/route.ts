@@ -19,7 +19,7 @@ export type Fields = Readonly<Record<string, z.ZodMiniType>>;
 export type ValuesOf<Some extends Fields> = { [Name in keyof Some]: z.output<Some[Name]> };
 
 /** A possible response. */
-export interface Answer<Body = unknown> {
+export interface ResponseSpec<Body = unknown> {
   description: string;
   /** The content type. A JSON body is serialized for the handler; other bodies are sent as they are. */
   type: string;
@@ -29,11 +29,14 @@ export interface Answer<Body = unknown> {
 
 /** The possible responses, by HTTP status. Refusals need no declaration. */
 // deno-lint-ignore no-explicit-any -- each answer has a body of its own type.
-export type Answers = Readonly<Record<number, Answer<any>>>;
+export type ResponseSpecs = Readonly<Record<number, ResponseSpec<any>>>;
 
 /** One of the declared responses. */
-export type Reply<Some extends Answers> = {
-  [Status in keyof Some & number]: { status: Status; body: Some[Status] extends Answer<infer Body> ? Body : never };
+export type Reply<Some extends ResponseSpecs> = {
+  [Status in keyof Some & number]: {
+    status: Status;
+    body: Some[Status] extends ResponseSpec<infer Body> ? Body : never;
+  };
 }[keyof Some & number];
 
 /** A validated request, with the dependencies of its handler. */
@@ -61,7 +64,7 @@ export interface Declaration<
   Path extends Fields = Fields,
   Query extends Fields = Fields,
   Body extends Fields = Fields,
-  Some extends Answers = Answers,
+  Some extends ResponseSpecs = ResponseSpecs,
 > {
   /** The name of the operation in the OpenAPI document. */
   id: string;
@@ -88,7 +91,7 @@ export interface Declaration<
 
 /** A route with its type parameters erased. */
 export type Route = Omit<Declaration, "handle"> & {
-  handle(call: unknown): Reply<Answers> | Promise<Reply<Answers>>;
+  handle(call: unknown): Reply<ResponseSpecs> | Promise<Reply<ResponseSpecs>>;
 };
 
 /** The field with the author, which every operation has. */
@@ -110,7 +113,7 @@ export function bodyOf({ method, body }: Pick<Route, "method" | "body">): Fields
 
 /** Declares a route. */
 export function route<
-  Some extends Answers,
+  Some extends ResponseSpecs,
   Path extends Fields = Record<never, never>,
   Query extends Fields = Record<never, never>,
   Body extends Fields = Record<never, never>,
@@ -119,12 +122,12 @@ export function route<
 }
 
 /** Declares a JSON response. */
-export function json<Body>(description: string, schema: Answer<Body>["schema"]): Answer<Body> {
+export function json<Body>(description: string, schema: ResponseSpec<Body>["schema"]): ResponseSpec<Body> {
   return { description, type: "application/json", schema };
 }
 
 /** Declares a response that is a stream of server-sent events. */
-export function eventStream(description: string): Answer<ReadableStream<Uint8Array>> {
+export function eventStream(description: string): ResponseSpec<ReadableStream<Uint8Array>> {
   // The OpenAPI document describes it as text.
   const schema = z.string() as unknown as z.ZodMiniType<ReadableStream<Uint8Array>>;
   return { description, type: EVENTS_TYPE, schema };

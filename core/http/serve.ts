@@ -10,7 +10,7 @@ import { isLoopback } from "../base/ip_address.ts";
 import { exposed } from "../base/ownership.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { Access, type CallerOf } from "./access.ts";
-import { exchange, type Exchanger, hostNames } from "./exchange.ts";
+import { exchange, hostNames, type RequestHandler } from "./exchange.ts";
 import { createApp } from "./app.ts";
 import { Sessions } from "./console/sessions.ts";
 import { EventFeed } from "./event_feed.ts";
@@ -31,7 +31,7 @@ export interface StatusServer {
 }
 
 /** The address for other machines, and the paths of the PEM files with the certificate and its private key. */
-export interface Secured {
+export interface HttpsSettings {
   at: Endpoint;
   certificate: string;
   key: string;
@@ -40,7 +40,7 @@ export interface Secured {
 /** The settings and dependencies of the endpoint. */
 export interface StatusParts {
   at: Endpoint;
-  https?: Secured | undefined;
+  https?: HttpsSettings | undefined;
   agent: StatusSource;
   features: readonly HttpFeature[];
   /** The operator's token. */
@@ -90,7 +90,7 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     read: () => Promise<Value>,
     onChange: (value: Value) => void | Promise<void>,
   ) => {
-    watching.push(watch(latest, { read, onChange, trouble: (message) => reportUnusable(parts, message) }, stop.signal));
+    watching.push(watch(latest, { read, onChange, onError: (message) => reportUnusable(parts, message) }, stop.signal));
   };
   try {
     const access = new Access({ token: parts.token, open: !parts.needsToken, record: parts.agent.journal.record });
@@ -110,17 +110,17 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     const joined = Promise.resolve(parts.joined).then(() => hasJoined = true);
     let { host } = at;
     // Stays true after a move back to loopback, because connections from other machines may outlive that move.
-    let wasOpen = !isLoopback(host);
+    let wasExposed = !isLoopback(host);
     const unencrypted = (from: string, path: string) =>
-      wasOpen ? access.unencrypted(from, isLoopback(host) ? undefined : path) : undefined;
-    const open = async (key: "status" | "https", at: Endpoint, callerOf: CallerOf, own?: Certificate) => {
-      const server = await listen(parts, key, at, own, {
+      wasExposed ? access.unencrypted(from, isLoopback(host) ? undefined : path) : undefined;
+    const open = async (key: "status" | "https", at: Endpoint, callerOf: CallerOf, tls?: Certificate) => {
+      const server = await listen(parts, key, at, tls, {
         answer: async (request, caller) => {
           if (!hasJoined) await until(joined, stop.signal);
           return await app.fetch(request, caller);
         },
         callerOf: (headers, from, path) =>
-          (own ? undefined : unencrypted(from, path)) ?? sessions.callerOf(headers, from, callerOf),
+          (tls ? undefined : unencrypted(from, path)) ?? sessions.callerOf(headers, from, callerOf),
         names: hostNames([at.host, ...parts.names]),
       });
       servers.push(server);
@@ -130,7 +130,7 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     const url = urlOf("http", at, plain);
     const move = async (to: string): Promise<void> => {
       if (to === host) return;
-      wasOpen = true;
+      wasExposed = true;
       try {
         await plain.move(to);
         host = to;
@@ -141,9 +141,9 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     };
     if (!https) return { url, httpsUrl: null, move, close };
     const certificate = () => readCertificate(https);
-    const own = await certificate();
-    const server = await open("https", https.at, access.remote, own);
-    follow(own, certificate, (renewed) => server.renew(renewed));
+    const tls = await certificate();
+    const server = await open("https", https.at, access.remote, tls);
+    follow(tls, certificate, (renewed) => server.renew(renewed));
     return { url, httpsUrl: urlOf("https", https.at, server), move, close };
   } catch (error) {
     await close();
@@ -156,7 +156,7 @@ async function listen(
   key: "status" | "https",
   at: Endpoint,
   certificate: Certificate | undefined,
-  to: Exchanger,
+  to: RequestHandler,
 ): Promise<HttpServer> {
   try {
     return await HttpServer.open({
@@ -175,7 +175,7 @@ async function listen(
   }
 }
 
-async function readCertificate({ certificate, key }: Secured): Promise<Certificate> {
+async function readCertificate({ certificate, key }: HttpsSettings): Promise<Certificate> {
   const read = async (path: string) => {
     try {
       return await Deno.readTextFile(path);
@@ -185,16 +185,16 @@ async function readCertificate({ certificate, key }: Secured): Promise<Certifica
       );
     }
   };
-  const own = { cert: await read(certificate), key: await read(key) };
-  await refuseOpenKey(key);
-  return own;
+  const tls = { cert: await read(certificate), key: await read(key) };
+  await assertKeyProtected(key);
+  return tls;
 }
 
 /**
  * Rejects a private key that other users can access: with it they could impersonate this server and collect operators'
  * tokens.
  */
-async function refuseOpenKey(path: string): Promise<void> {
+async function assertKeyProtected(path: string): Promise<void> {
   const refuse = (problem: string, remedy: string) => {
     throw new StatusError(`the TLS private key ${problem}; ${remedy}`);
   };
@@ -221,13 +221,13 @@ interface Watched<Value> {
   /** Called with the new value when it has changed. */
   onChange(value: Value): void | Promise<void>;
   /** Called once for each problem. The previous value stays in use. */
-  trouble(message: string): void;
+  onError(message: string): void;
 }
 
 /** Watches files until `signal` aborts. `latest` is the value in use. */
 export async function watch<Value>(
   latest: Value,
-  { read, onChange, trouble }: Watched<Value>,
+  { read, onChange, onError }: Watched<Value>,
   signal: AbortSignal,
   intervalMs = POLL_INTERVAL_MS,
 ): Promise<void> {
@@ -244,7 +244,7 @@ export async function watch<Value>(
       const why = error instanceof Error ? error.message : String(error);
       if (signal.aborted || why === problem) continue;
       problem = why;
-      trouble(why);
+      onError(why);
     }
   }
 }

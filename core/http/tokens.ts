@@ -8,7 +8,7 @@
 import { Buffer } from "node:buffer";
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { join } from "node:path";
-import { whenFree } from "../base/held_files.ts";
+import { retryWhileInUse } from "../base/held_files.ts";
 import { writePrivate } from "../base/private_files.ts";
 
 /** The right that a token gives. */
@@ -52,8 +52,8 @@ export async function readHashes(stateDir: string): Promise<TokenHashes> {
   }
   try {
     const { view, operate } = JSON.parse(text);
-    const sound = (hash: unknown) => hash === undefined || (typeof hash === "string" && HASH.test(hash));
-    if (sound(view) && sound(operate)) return { view, operate };
+    const isValid = (hash: unknown) => hash === undefined || (typeof hash === "string" && HASH.test(hash));
+    if (isValid(view) && isValid(operate)) return { view, operate };
   } catch {
     // Not a JSON object.
   }
@@ -80,7 +80,7 @@ export function tokenPath(stateDir: string): string {
 export async function writeToken(stateDir: string): Promise<string> {
   const token = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString("hex");
   const path = tokenPath(stateDir);
-  await whenFree(() => Deno.remove(path)).catch(() => {});
+  await retryWhileInUse(() => Deno.remove(path)).catch(() => {});
   await writePrivate(path, token, { createNew: true, synced: false });
   return token;
 }

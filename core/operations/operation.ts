@@ -9,7 +9,7 @@ import type { JournalEvents, OperatorKind } from "../cluster/reasons/happening.t
 import type { View } from "../cluster/view.ts";
 
 /** A request that may be forwarded to another server. `leave` (shut the agent down) is always local. */
-export type PassedRequest = Exclude<OperatorRequest, { op: "leave" }>;
+export type ForwardableRequest = Exclude<OperatorRequest, { op: "leave" }>;
 
 /**
  * An argument of an operation; `about` describes it in the API. A `name` is required, and is the command's positional
@@ -45,10 +45,10 @@ export interface Operation<Some extends Fields = Fields> {
   /** Whether it supports a dry run. True only if every server would give the same result. */
   dryRun: boolean;
   /** Returns the request for the engine. */
-  request(values: Values<Some>, by: string): PassedRequest;
+  request(values: Values<Some>, by: string): ForwardableRequest;
   /** Returns whether a server's view shows that it has received the request. Absent if views don't show that. */
-  isHeard?(values: Values<Some>, view: View): boolean;
-  command?: CommandWords<Some>;
+  isReceived?(values: Values<Some>, view: View): boolean;
+  command?: CommandSpec<Some>;
   /** Returns the console's buttons that apply in the current state. */
   buttons?: {
     group?(group: GroupSummary): Button<GroupSummary>[];
@@ -56,14 +56,14 @@ export interface Operation<Some extends Fields = Fields> {
     monitor?(monitor: MonitorSummary): Button<MonitorSummary>[];
   };
   /** The messages for the journal entries that the engine writes for this operation. */
-  journal?: Partial<OperatorWording>;
+  journal?: Partial<OperatorMessages>;
 }
 
 /** The message for each kind of journal entry about an operator's request. */
-export type OperatorWording = { [Kind in OperatorKind]: (facts: JournalEvents[Kind]) => string };
+export type OperatorMessages = { [Kind in OperatorKind]: (facts: JournalEvents[Kind]) => string };
 
 /** The CLI command of an operation. Its texts have lines of at most 80 characters. */
-export interface CommandWords<Some extends Fields = Fields> {
+export interface CommandSpec<Some extends Fields = Fields> {
   /** Defaults to the operation's summary. */
   summary?: string;
   help: string;

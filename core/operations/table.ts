@@ -41,7 +41,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     },
     dryRun: true,
     request: ({ group, to, force }, by) => ({ op: "move", group, to, by, ...force && { force } }),
-    isHeard({ group, to }, { groups }) {
+    isReceived({ group, to }, { groups }) {
       const intent = named(groups, group)?.intent;
       return intent?.run === true && intent.to === to;
     },
@@ -76,7 +76,7 @@ the group again.`,
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "start", group, by }),
-    isHeard: ({ group }, { groups }) => named(groups, group)?.intent.run === true,
+    isReceived: ({ group }, { groups }) => named(groups, group)?.intent.run === true,
     command: {
       summary: "start a group on the server that its policy selects",
       help: `Starts a group, even one that was stopped after failures. Clears the group's
@@ -101,7 +101,7 @@ recorded failures on all its servers.`,
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "stop", group, by }),
-    isHeard: ({ group }, { groups }) => named(groups, group)?.intent.run === false,
+    isReceived: ({ group }, { groups }) => named(groups, group)?.intent.run === false,
     command: {
       help: `Stops a group on its active server. No server runs the group until you run
 \`baton start\`. The agents keep running.`,
@@ -129,7 +129,7 @@ recorded failures on all its servers.`,
     fields: { target: { kind: "name", about: "the name of a group or a resource", arg: "TARGET" } },
     dryRun: false,
     request: ({ target }, by) => ({ op: "restart", target, by }),
-    isHeard: ({ target }, { groups }) =>
+    isReceived: ({ target }, { groups }) =>
       groups.some(({ name, resources, servers }) =>
         (name === target || named(resources, target)) && !servers.some(({ status }) => status === "online")
       ),
@@ -155,7 +155,7 @@ until you thaw it. To change the time, freeze it again.`,
     },
     dryRun: true,
     request: ({ group, forMs, reason }, by) => ({ op: "freeze", group, note: defined({ forMs, reason }), by }),
-    isHeard: ({ group }, view) => isFrozen(view, group),
+    isReceived: ({ group }, view) => isFrozen(view, group),
     command: {
       help: `Freezes a group for maintenance. The group stays on its active server, without
 recovery or failover, until \`baton thaw\`. Meanwhile you can stop, upgrade and
@@ -191,7 +191,7 @@ votes must record the freeze first.`,
     fields: { group },
     dryRun: true,
     request: ({ group }, by) => ({ op: "thaw", group, by }),
-    isHeard: ({ group }, view) => !isFrozen(view, group),
+    isReceived: ({ group }, view) => !isFrozen(view, group),
     command: {
       summary: "end a freeze and re-enable recovery and failover",
       help: `Ends a freeze: Baton resumes monitoring, recovery and failover of the group. The
@@ -278,7 +278,7 @@ start, stop or move the group.`,
     },
     dryRun: true,
     request: ({ server, force = false, reason }, by) => ({ op: "drain", server, force, by, ...defined({ reason }) }),
-    isHeard: ({ server }, view) => isDrained(view, server),
+    isReceived: ({ server }, view) => isDrained(view, server),
     command: {
       summary: "move all groups off a server and keep them off",
       help: `Moves a server's groups to other servers, one at a time. The server accepts no
@@ -317,7 +317,7 @@ any other obstacle, such as a frozen group, until its time is up.`,
     fields: { server: server() },
     dryRun: true,
     request: ({ server }, by) => ({ op: "undrain", server, by }),
-    isHeard: ({ server }, view) => !isDrained(view, server),
+    isReceived: ({ server }, view) => !isDrained(view, server),
     command: {
       summary: "allow a drained server to run groups again",
       help: "Reverses `baton drain`. Groups with `failback: auto` may fail back to the\n" +
@@ -347,7 +347,7 @@ any other obstacle, such as a frozen group, until its time is up.`,
     },
     dryRun: true,
     request: ({ monitor, forMs, reason }, by) => ({ op: "suspend", monitor, by, ...defined({ forMs, reason }) }),
-    isHeard: ({ monitor }, view) => isSuspended(view, monitor),
+    isReceived: ({ monitor }, view) => isSuspended(view, monitor),
     command: {
       summary: "suspend a monitor, or all monitors of a resource/group",
       help: `Suspends a monitor, or all monitors of a resource or group, so that you can
@@ -375,7 +375,7 @@ Time during which no agent is running does not count towards --for.`,
     fields: { monitor: monitors },
     dryRun: true,
     request: ({ monitor }, by) => ({ op: "resume", monitor, by }),
-    isHeard: ({ monitor }, view) => !isSuspended(view, monitor),
+    isReceived: ({ monitor }, view) => !isSuspended(view, monitor),
     command: {
       summary: "resume a suspended monitor",
       help: "Resumes a monitor, or all monitors of a resource or group, after\n`baton suspend`.",

@@ -14,7 +14,7 @@ import { constants } from "node:fs";
 import { access, cp, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { FORM, useScriptsIn } from "../base/own_command.ts";
+import { DISTRIBUTION, useScriptsIn } from "../base/own_command.ts";
 import { copyExecutable } from "./windows/second_name.ts";
 
 /** The prefix of the names; a fingerprint of the file follows. */
@@ -47,7 +47,7 @@ export async function keepOwnProgram(
   { exe = EXE, needed = Deno.build.standalone, hostname = Deno.hostname() } = {},
 ): Promise<string | undefined> {
   try {
-    if (FORM === "package") await keepScripts(join(directory, SCRIPTS));
+    if (DISTRIBUTION === "package") await keepScripts(join(directory, SCRIPTS));
     if (kept !== undefined || !needed) return undefined;
     if (Deno.build.os === "windows") return void (kept = await copyExecutable(directory, "running"));
     const { dev, ino } = await Deno.stat(exe);

@@ -23,15 +23,15 @@ export function filesOf(signal: AbortSignal): FilesHelper {
 
 /** Replaces a file atomically, by writing a temporary file next to it and renaming that. */
 export async function replaceFile(path: string, text: string, signal?: AbortSignal): Promise<null> {
-  const beside = `${path}.${crypto.randomUUID().slice(0, 8)}.new`;
+  const temporary = `${path}.${crypto.randomUUID().slice(0, 8)}.new`;
   try {
     // A drop-in may not call the Windows API. It writes only to the state directory, whose ACL its files inherit.
     const restricts = Deno.build.os === "windows" && Deno.permissions.querySync({ name: "ffi" }).state === "granted";
-    if (restricts) await writePrivate(beside, text, { synced: false });
-    else await Deno.writeTextFile(beside, text, { mode: 0o600, ...defined({ signal }) });
-    await rename(beside, path, signal);
+    if (restricts) await writePrivate(temporary, text, { synced: false });
+    else await Deno.writeTextFile(temporary, text, { mode: 0o600, ...defined({ signal }) });
+    await rename(temporary, path, signal);
   } catch (error) {
-    await Deno.remove(beside).catch(() => {});
+    await Deno.remove(temporary).catch(() => {});
     throw error;
   }
   return null;

@@ -43,12 +43,12 @@ export interface VolumeSize {
 }
 
 /** Returns an `ok` finding. */
-export function fine(subject: string, message: string): Finding {
+export function okFinding(subject: string, message: string): Finding {
   return { status: "ok", code: null, subject, message, remedy: "" };
 }
 
 /** Returns an `error` finding, for an item that will fail. */
-export function broken(
+export function errorFinding(
   subject: string,
   code: number,
   message: string,
@@ -59,7 +59,7 @@ export function broken(
 }
 
 /** Returns a `warning` finding, for an item that works now but may cause trouble later. */
-export function doubtful(
+export function warningFinding(
   subject: string,
   code: number,
   message: string,
@@ -70,7 +70,7 @@ export function doubtful(
 }
 
 /** Returns an `unknown` finding, for an item that could not be checked. */
-export function unclear(
+export function unknownFinding(
   subject: string,
   code: number,
   message: string,
@@ -95,6 +95,6 @@ export function findingOfThrown(subject: string, thrown: unknown, denied = false
 
 /** Returns the finding for a verdict. Its message already contains the remedy, if there is one. */
 export function findingOfVerdict(subject: string, { status, code, symptom, message }: Verdict): Finding {
-  if (status === "normal") return fine(subject, message);
+  if (status === "normal") return okFinding(subject, message);
   return { status, code: code ?? FAULT_CODES.internal, ...defined({ symptom }), subject, message, remedy: "" };
 }

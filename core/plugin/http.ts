@@ -83,7 +83,7 @@ function flat(headers: IncomingMessage["headers"]): Record<string, string> {
   );
 }
 
-const SILENT: Readonly<Record<string, readonly [Symptom, string]>> = {
+const CONNECTION_ERRORS: Readonly<Record<string, readonly [Symptom, string]>> = {
   ECONNREFUSED: ["connection-refused", "refuses connections"],
   ECONNRESET: ["connection-refused", "closed the connection without a response"],
   EPIPE: ["connection-refused", "closed the connection without a response"],
@@ -103,38 +103,38 @@ export function httpFault(url: string, error: unknown): Fault {
 }
 
 /** Like {@linkcode httpFault}, for any client on `node:net` or `node:tls`. `endpoint` names the remote end. */
-export function socketFault(place: string, error: unknown): Fault {
+export function socketFault(endpoint: string, error: unknown): Fault {
   const { code = "", message } = error as { code?: string; message: string };
   const cause = { cause: error };
   if (code === "ETIMEDOUT") {
-    return new Fault(FAULT_CODES.timeout, `${place} did not respond`, { symptom: "silent", ...cause });
+    return new Fault(FAULT_CODES.timeout, `${endpoint} did not respond`, { symptom: "silent", ...cause });
   }
-  const silent = SILENT[code];
-  if (silent !== undefined) {
-    const [symptom, description] = silent;
-    return new Fault(FAULT_CODES.requestFailed, `${place} ${description}`, { symptom, ...cause });
+  const known = CONNECTION_ERRORS[code];
+  if (known !== undefined) {
+    const [symptom, description] = known;
+    return new Fault(FAULT_CODES.requestFailed, `${endpoint} ${description}`, { symptom, ...cause });
   }
   if (/^(CERT|UNABLE_TO|DEPTH_ZERO|SELF_SIGNED|HOSTNAME|ERR_(TLS|SSL)_.*(CERT|UNKNOWN_CA))/.test(code)) {
-    return new Fault(FAULT_CODES.requestFailed, `the TLS certificate of ${place} can't be verified: ${message}`, {
+    return new Fault(FAULT_CODES.requestFailed, `the TLS certificate of ${endpoint} can't be verified: ${message}`, {
       symptom: "certificate-invalid",
       remedy: "check the certificate, and set caFile if it is signed by a private CA",
       ...cause,
     });
   }
   if (/^ERR_(TLS|SSL)/.test(code)) {
-    return new Fault(FAULT_CODES.requestFailed, `TLS with ${place} failed: ${message}`, {
+    return new Fault(FAULT_CODES.requestFailed, `TLS with ${endpoint} failed: ${message}`, {
       symptom: "answer-wrong",
       ...cause,
     });
   }
   if (code.startsWith("HPE_")) {
-    return new Fault(FAULT_CODES.requestFailed, `${place} sent an invalid HTTP response: ${message}`, {
+    return new Fault(FAULT_CODES.requestFailed, `${endpoint} sent an invalid HTTP response: ${message}`, {
       symptom: "answer-wrong",
       ...cause,
     });
   }
   // Name resolution, file descriptors, permissions: the remote end was never contacted.
-  return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${message}`, {
+  return new Fault(FAULT_CODES.requestFailed, `no connection to ${endpoint} could be attempted: ${message}`, {
     symptom: "unreachable",
     uncertain: true,
     ...cause,

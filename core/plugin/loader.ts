@@ -109,7 +109,7 @@ async function packageError(type: string, file: string, error: unknown): Promise
 function importError(type: string, file: string, href: string, error: unknown): PluginError {
   const text = stripVTControlCharacters(error instanceof Error ? error.message : String(error));
   const stack = stripVTControlCharacters(error instanceof Error ? error.stack ?? "" : "");
-  const where = placeIn(`${text}\n${stack}`, href);
+  const where = locationIn(`${text}\n${stack}`, href);
   const shown = where === undefined ? file : `${file}:${where.line}:${where.column}`;
   // A syntax error arrives as a TypeError whose text begins with the real name.
   const syntax = error instanceof SyntaxError || text.startsWith("SyntaxError: ");
@@ -125,7 +125,7 @@ function importError(type: string, file: string, href: string, error: unknown): 
   );
 }
 
-function placeIn(text: string, href: string): { line: number; column: number } | undefined {
+function locationIn(text: string, href: string): { line: number; column: number } | undefined {
   for (let at = text.indexOf(href); at >= 0; at = text.indexOf(href, at + 1)) {
     const match = /^:(\d+):(\d+)/.exec(text.slice(at + href.length));
     if (match !== null) return { line: Number(match[1]), column: Number(match[2]) };

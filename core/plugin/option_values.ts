@@ -4,7 +4,7 @@
  * @module
  */
 import { resolve } from "node:path";
-import { writtenMs } from "../base/durations.ts";
+import { parseDurationMs } from "../base/durations.ts";
 import { canonicalIp } from "../base/ip_address.ts";
 import { nearest } from "../base/nearest.ts";
 import type { Endpoint, OptionSpec, OptionSpecs, ParsedOption, ParseOptionContext } from "./options.ts";
@@ -149,7 +149,7 @@ function parseDuration(spec: OptionSpec, value: unknown): ParsedOption {
   const example = "use a number with a unit, such as 500ms, 5s or 2m";
   if (value === 0 && spec.min === 0) return ok(0);
   if (typeof value === "number") return wrong(spec, value, `has no unit: ${example}`);
-  const ms = typeof value === "string" ? writtenMs(value.trim()) : undefined;
+  const ms = typeof value === "string" ? parseDurationMs(value.trim()) : undefined;
   return ms === undefined ? wrong(spec, value, `is not a duration: ${example}`) : ok(ms);
 }
 

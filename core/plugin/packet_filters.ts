@@ -5,7 +5,7 @@
  */
 import type { GroupRule, InspectedInterface, NetworkAcl, SecurityGroup } from "../aws/inspection.ts";
 import { FAULT_CODES } from "../base/fault.ts";
-import { broken, type Finding, fine, unclear } from "./finding.ts";
+import { errorFinding, type Finding, okFinding, unknownFinding } from "./finding.ts";
 import { cidrContains, hostBlock } from "../base/ip_address.ts";
 
 /** One end of a path. */
@@ -25,8 +25,8 @@ export interface Filters {
 }
 
 /** Heartbeats use UDP, and the requests between agents TCP. Network ACLs have numbers for the protocols. */
-const NUMBERS = { UDP: "17", TCP: "6" } as const;
-type Protocol = keyof typeof NUMBERS;
+const PROTOCOL_NUMBERS = { UDP: "17", TCP: "6" } as const;
+type Protocol = keyof typeof PROTOCOL_NUMBERS;
 /** The ephemeral ports of Linux. Network ACLs are stateless, so the responses to these ports need a rule too. */
 const CLIENT_PORTS = { fromPort: 32_768, toPort: 60_999 };
 
@@ -50,20 +50,20 @@ export function pathFindings(
   protocols: readonly Protocol[] = ["UDP", "TCP"],
 ): Finding[] {
   const subject = `${from.server} -> ${to.server}`;
-  const there = protocols.map((protocol) => ({ protocol, fromPort: to.port, toPort: to.port }));
-  const groups = there.flatMap((traffic) =>
+  const forwardTraffic = protocols.map((protocol) => ({ protocol, fromPort: to.port, toPort: to.port }));
+  const groups = forwardTraffic.flatMap((traffic) =>
     [true, false].map((egress) => groupFinding(subject, from, to, traffic, filters.groups, egress))
   );
   // Network ACLs do not apply within a subnet.
   const acls = from.eni.subnetId === to.eni.subnetId ? [] : [true, false].flatMap((egress) => [
-    ...there.map((traffic) => aclFinding(subject, from, to, traffic, filters.acls, egress)),
+    ...forwardTraffic.map((traffic) => aclFinding(subject, from, to, traffic, filters.acls, egress)),
     protocols.includes("TCP")
       ? aclFinding(subject, to, from, { protocol: "TCP", ...CLIENT_PORTS }, filters.acls, egress)
       : undefined,
   ]);
   const found = [...groups, ...acls].filter((finding) => finding !== undefined);
   if (found.length > 0) return found;
-  return [fine(subject, `security groups and network ACLs allow ${protocols.join(" and ")} ${to.port}`)];
+  return [okFinding(subject, `security groups and network ACLs allow ${protocols.join(" and ")} ${to.port}`)];
 }
 
 function groupFinding(
@@ -85,7 +85,7 @@ function groupFinding(
     return name === undefined || name === "" ? id : `${id} (${name})`;
   }).join(", ") || "none attached";
   if (answers.includes("unknown")) {
-    return unclear(
+    return unknownFinding(
       subject,
       FAULT_CODES.filter,
       `can't determine whether the security groups of ${own.server} (${names}) allow ${shown(traffic)}, because they ` +
@@ -95,7 +95,7 @@ function groupFinding(
   const [direction, towards] = egress ? ["outbound", "to"] : ["inbound", "from"];
   const other = peer.eni.securityGroupIds[0];
   const block = hostBlock(peer.ip);
-  return broken(
+  return errorFinding(
     subject,
     FAULT_CODES.filter,
     `the security groups of ${own.server} (${names}) have no ${direction} rule that allows ${shown(traffic)} ` +
@@ -106,7 +106,7 @@ function groupFinding(
 }
 
 function groupAnswer(rule: GroupRule, { protocol, fromPort }: Traffic, peer: PathEnd): Answer {
-  if (!["-1", protocol.toLowerCase(), NUMBERS[protocol]].includes(rule.protocol)) return "no";
+  if (!["-1", protocol.toLowerCase(), PROTOCOL_NUMBERS[protocol]].includes(rule.protocol)) return "no";
   if (rule.protocol !== "-1" && !portFits(rule, fromPort)) return "no";
   if (rule.blocks.some((block) => cidrContains(block, peer.ip))) return "yes";
   if (rule.groupIds.some((id) => peer.eni.securityGroupIds.includes(id))) return "yes";
@@ -125,19 +125,19 @@ function aclFinding(
   const acl = acls.find(({ subnetIds }) => subnetIds.includes(own.eni.subnetId));
   if (acl === undefined) {
     const message = `EC2 reports no network ACL for ${own.eni.subnetId} (${own.server})`;
-    return unclear(subject, FAULT_CODES.filter, message);
+    return unknownFinding(subject, FAULT_CODES.filter, message);
   }
   const entries = acl.entries.filter((one) =>
-    one.egress === egress && ["-1", NUMBERS[traffic.protocol]].includes(one.protocol) &&
+    one.egress === egress && ["-1", PROTOCOL_NUMBERS[traffic.protocol]].includes(one.protocol) &&
     cidrContains(one.block, peer.ip)
   );
   const entryFor = (port: number) => entries.find((one) => one.protocol === "-1" || portFits(one, port));
-  const denied = turns(traffic, entries).find((port) => entryFor(port)?.allow !== true);
+  const denied = rangeStarts(traffic, entries).find((port) => entryFor(port)?.allow !== true);
   if (denied === undefined) return undefined;
   const entry = entryFor(denied);
   const [direction, towards] = egress ? ["outbound", "to"] : ["inbound", "from"];
   const why = entry === undefined ? "no rule allows it" : `rule ${entry.number} denies it`;
-  return broken(
+  return errorFinding(
     subject,
     FAULT_CODES.filter,
     `the network ACL ${acl.id} of ${own.eni.subnetId} (${own.server}) blocks ${shown(traffic)} ${towards} ${peer.ip} ` +
@@ -148,7 +148,10 @@ function aclFinding(
 }
 
 /** Splits the port range where the deciding ACL entry may change, and returns the first port of each part. */
-function turns({ fromPort, toPort }: Traffic, entries: readonly { fromPort: number; toPort: number }[]): number[] {
+function rangeStarts(
+  { fromPort, toPort }: Traffic,
+  entries: readonly { fromPort: number; toPort: number }[],
+): number[] {
   const starts = [fromPort, ...entries.flatMap((one) => [one.fromPort, one.toPort + 1])];
   return starts.filter((port) => fromPort <= port && port <= toPort).sort((a, b) => a - b);
 }

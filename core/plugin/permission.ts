@@ -20,7 +20,7 @@ export interface Permission {
 }
 
 /** Returns the permission for an action that AWS allows only for all resources. */
-export function everywhere(action: string, purpose: string): Permission {
+export function onAllResources(action: string, purpose: string): Permission {
   return { action, resources: ["*"], purpose };
 }
 

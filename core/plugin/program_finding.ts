@@ -7,7 +7,7 @@ import { delimiter, isAbsolute, join } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
 import { type InterpreterProblem, interpreterProblem } from "../base/interpreter.ts";
 import { exposed } from "../base/ownership.ts";
-import { broken, doubtful, type Finding, fine } from "./finding.ts";
+import { errorFinding, type Finding, okFinding, warningFinding } from "./finding.ts";
 import { commandLine, findProgram } from "../win32/command_line.ts";
 
 /** Programs that run the file in their first argument that is not an option. */
@@ -28,32 +28,37 @@ export async function programFinding(
   command: readonly string[],
 ): Promise<Finding> {
   const [program = "", ...args] = command;
-  const places = await placesOf(program);
+  const candidates = await candidatePaths(program);
   const states: Awaited<ReturnType<typeof stateOf>>[] = [];
   // One at a time, because each `stat` occupies a thread.
-  for (const place of places) if (!states.includes("executable")) states.push(await stateOf(place));
+  for (const candidate of candidates) if (!states.includes("executable")) states.push(await stateOf(candidate));
   if (!states.includes("executable")) {
-    const there = states.includes("file");
-    const finding = broken(
+    const exists = states.includes("file");
+    const finding = errorFinding(
       subject,
       FAULT_CODES.internal,
-      there
+      exists
         ? `the program ${program}, set in \`${option}\`, is not executable`
         : `the program ${program}, set in \`${option}\`, does not exist${isAbsolute(program) ? "" : " in PATH"}`,
-      there ? `chmod +x ${program}` : "install it on this server too, or correct its path",
+      exists ? `chmod +x ${program}` : "install it on this server too, or correct its path",
     );
-    return there ? finding : { ...finding, missing: program };
+    return exists ? finding : { ...finding, missing: program };
   }
-  const started = places[states.indexOf("executable")]!;
+  const started = candidates[states.indexOf("executable")]!;
   const problem = interpreterProblem(started) ?? lineProblem(started, args);
   if (problem !== undefined) {
     const { description, remedy, missing } = problem;
-    const finding = broken(subject, FAULT_CODES.internal, `${option}: ${started} exists, but ${description}`, remedy);
+    const finding = errorFinding(
+      subject,
+      FAULT_CODES.internal,
+      `${option}: ${started} exists, but ${description}`,
+      remedy,
+    );
     return missing === undefined ? finding : { ...finding, missing };
   }
   const script = scriptOf(command);
   if (script !== undefined && await stateOf(script) === "missing") {
-    const finding = broken(
+    const finding = errorFinding(
       subject,
       FAULT_CODES.internal,
       `${option}: the script ${script}, which ${program} is configured to run, does not exist`,
@@ -68,17 +73,25 @@ export async function programFinding(
     if (lines?.description.includes("carriage return")) {
       const message = `${option}: ${script} has Windows line endings (CRLF), which ${program} reads as part of the ` +
         "commands";
-      return broken(subject, FAULT_CODES.internal, message, lines.remedy);
+      return errorFinding(subject, FAULT_CODES.internal, message, lines.remedy);
     }
   }
   const files = script === undefined ? [started] : [started, script];
   for (const file of files) {
-    const open = await exposed(file).catch(() => undefined);
+    const exposure = await exposed(file).catch(() => undefined);
     // Only a warning, because the program works, and an error would keep every server from taking over the group.
-    if (open) return doubtful(subject, FAULT_CODES.internal, `${option}: ${open.message}`, open.remedy, "file-exposed");
+    if (exposure) {
+      return warningFinding(
+        subject,
+        FAULT_CODES.internal,
+        `${option}: ${exposure.message}`,
+        exposure.remedy,
+        "file-exposed",
+      );
+    }
   }
   if (await neverFails(started)) {
-    return doubtful(
+    return warningFinding(
       subject,
       FAULT_CODES.internal,
       `${option}: ${started} exits with status 0 even if its commands fail`,
@@ -87,14 +100,14 @@ export async function programFinding(
   }
   const calls = await vendorCommandsIn(script ?? started);
   if (calls.length > 0) {
-    return doubtful(
+    return warningFinding(
       subject,
       FAULT_CODES.internal,
       `${option}: ${script ?? started} calls ${calls.join(", ")}, which only EXPRESSCLUSTER provides`,
       "remove or replace these calls; see docs/migrating.md",
     );
   }
-  return fine(subject, `${option}: ${program} exists`);
+  return okFinding(subject, `${option}: ${program} exists`);
 }
 
 /** Returns the absolute path of the file that an interpreter runs; undefined for any other command. */
@@ -131,7 +144,7 @@ async function neverFails(file: string): Promise<boolean> {
   return text !== undefined && !/\b(?:exit|throw)\b|(?:ErrorAction(?:Preference)?|-EA)\W+Stop/i.test(text);
 }
 
-async function placesOf(program: string): Promise<string[]> {
+async function candidatePaths(program: string): Promise<string[]> {
   if (Deno.build.os === "windows") return [await findProgram(program) ?? []].flat();
   return isAbsolute(program) ? [program] : searchPath().map((directory) => join(directory, program));
 }

@@ -129,10 +129,10 @@ function voteProblem(plugin: Record<string, unknown>): string | undefined {
       return `the property \`${name}\` is ${show(plugin[name])}: it must be a function`;
     }
   }
-  const strange = others.find((name) => plugin[name] !== undefined);
-  return strange === undefined ? undefined : `the plugin declares \`vote: "${plugin.vote}"\`, which means that ` +
+  const unexpected = others.find((name) => plugin[name] !== undefined);
+  return unexpected === undefined ? undefined : `the plugin declares \`vote: "${plugin.vote}"\`, which means that ` +
     `it ${plugin.vote === "weak" ? "only checks reachability" : "stores votes"}. Such a plugin must not have the ` +
-    `property \`${strange}\``;
+    `property \`${unexpected}\``;
 }
 
 function optionsProblem(options: unknown): string | undefined {
@@ -149,9 +149,9 @@ function optionsProblem(options: unknown): string | undefined {
       return `${at}.description is missing: describe the option in one sentence`;
     }
     if (spec.pattern !== undefined) {
-      const sound = isRecord(spec.pattern) && spec.pattern.test instanceof RegExp &&
+      const isValid = isRecord(spec.pattern) && spec.pattern.test instanceof RegExp &&
         typeof spec.pattern.expected === "string";
-      if (!sound) return `${at}.pattern must have \`test\` (a regular expression) and \`expected\` (its description)`;
+      if (!isValid) return `${at}.pattern must have \`test\` (a regular expression) and \`expected\` (its description)`;
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
       return `${at}.distinct is ${show(spec.distinct)}: it must be a boolean or a string. Use \`true\` if each ` +
@@ -188,9 +188,11 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
       return `\`${at}.options\` is ${show(claim.options)}: it must list at least one option name. ` +
         'For example, ["ip"] means that no two resources may have the same value for the option `ip`';
     }
-    const strange = claim.options.find((name) => typeof name !== "string" || !Object.hasOwn(options as object, name));
-    if (strange !== undefined) {
-      return `\`${at}.options\` contains ${show(strange)}, but the plugin has no such option. Its options are: ` +
+    const unexpected = claim.options.find((name) =>
+      typeof name !== "string" || !Object.hasOwn(options as object, name)
+    );
+    if (unexpected !== undefined) {
+      return `\`${at}.options\` contains ${show(unexpected)}, but the plugin has no such option. Its options are: ` +
         `${Object.keys(options as object).map(show).join(", ")}. ${CLAIMS}`;
     }
     if (claim.within !== "cluster" && claim.within !== "server") {
@@ -205,10 +207,10 @@ function defaultsProblem(defaults: unknown): string | undefined {
   if (defaults === undefined) return undefined;
   if (!isRecord(defaults)) return `the property \`defaults\` is ${show(defaults)}: it must be an object`;
   for (const [name, value] of Object.entries(defaults)) {
-    const sound = name === "timing"
+    const isValid = name === "timing"
       ? value === "always" || value === "active"
       : typeof value === "number" && Number.isInteger(value) && value >= 0;
-    if (!sound) {
+    if (!isValid) {
       return `\`defaults.${name}\` is ${show(value)}: it must be ` +
         (name === "timing" ? '"always" or "active"' : "a non-negative integer (times are in milliseconds)");
     }

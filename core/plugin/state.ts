@@ -15,7 +15,7 @@ export function memoryState(): PluginState {
   let text = "null";
   return {
     get: () => Promise.resolve(JSON.parse(text)),
-    set: (value) => Promise.resolve(void (text = written(value))),
+    set: (value) => Promise.resolve(void (text = serialize(value))),
   };
 }
 
@@ -34,12 +34,12 @@ export function fileState(directory: string, name: string): PluginState {
       }
     },
     async set(value) {
-      await replaceFile(path, written(value));
+      await replaceFile(path, serialize(value));
     },
   };
 }
 
-function written(value: Json): string {
+function serialize(value: Json): string {
   const text = JSON.stringify(value);
   if (text === undefined) throw new TypeError("state.set accepts only values that JSON can represent");
   if (text.length > MAX_STATE) {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { FORM } from "../base/own_command.ts";
+import { DISTRIBUTION } from "../base/own_command.ts";
 
 /** The first version of Deno whose compiled programs import TypeScript from disk. */
 const IMPORTS_TYPESCRIPT = [2, 8, 2] as const;
@@ -15,7 +15,7 @@ export function importsTypeScript(
   version: string = Deno.version.deno,
 ): boolean {
   // The runtime of the npm package would keep the result in a cache, which may belong to another account.
-  if (!standalone) return FORM !== "package";
+  if (!standalone) return DISTRIBUTION !== "package";
   const parts = version.split(/[.+-]/).map(Number);
   for (const [index, least] of IMPORTS_TYPESCRIPT.entries()) {
     const part = parts[index] ?? 0;
@@ -25,7 +25,7 @@ export function importsTypeScript(
 }
 
 /** An error of the library, which is not an `Error`. Lines count from 1; columns from 0, in terminal cells. */
-interface Refusal {
+interface StripError {
   code: "InvalidSyntax" | "UnsupportedSyntax";
   message: string;
   startLine: number;
@@ -44,11 +44,11 @@ export async function stripTypes(source: string, href: string): Promise<string> 
     try {
       return transform("strip-only");
     } catch (error) {
-      if ((error as Refusal).code !== "UnsupportedSyntax") throw error;
+      if ((error as StripError).code !== "UnsupportedSyntax") throw error;
       return transform("transform");
     }
   } catch (error) {
-    const { message, startLine, startColumn } = error as Refusal;
+    const { message, startLine, startColumn } = error as StripError;
     if (typeof startLine !== "number") throw error;
     const line = source.split(/\r?\n/)[startLine - 1] ?? "";
     throw new SyntaxError(`${message} at ${href}:${startLine}:${columnAt(line, startColumn)}`, { cause: error });

@@ -54,7 +54,7 @@ export async function importStripped(url: URL, scratch?: string): Promise<Record
     const [first] = copies.keys();
     return await import(first!);
   } catch (error) {
-    throw named(error, copies, pathToFileURL(directory).href);
+    throw withOriginalLocations(error, copies, pathToFileURL(directory).href);
   } finally {
     await Deno.remove(directory, { recursive: true }).catch(() => {});
   }
@@ -113,7 +113,7 @@ async function read(path: string, url: URL): Promise<Copied | undefined> {
 }
 
 /** Returns the error with the files, lines and columns of the originals. */
-function named(error: unknown, copies: ReadonlyMap<string, Copied>, directory: string): unknown {
+function withOriginalLocations(error: unknown, copies: ReadonlyMap<string, Copied>, directory: string): unknown {
   if (!(error instanceof Error)) return error;
   const original = (text: string) => {
     for (const [copy, { href, shift }] of copies) {

@@ -23,28 +23,28 @@ export function hostAndPort(host: string, port: number): string {
 export async function tcpOpen(host: string, port: number, signal: AbortSignal): Promise<Deno.TcpConn> {
   signal.throwIfAborted();
   const startedAt = performance.now();
-  const place = hostAndPort(host, port);
+  const endpoint = hostAndPort(host, port);
   try {
     return await connectTcp(host, port, signal);
   } catch (error) {
     if (signal.aborted && !isTimeout(signal.reason)) throw signal.reason;
-    throw connectFault(place, signal.aborted, performance.now() - startedAt, error);
+    throw connectFault(endpoint, signal.aborted, performance.now() - startedAt, error);
   }
 }
 
 /** Returns the fault for the error of a connection. */
-export function connectFault(place: string, expired: boolean, elapsedMs: number, error: unknown): Fault {
+export function connectFault(endpoint: string, expired: boolean, elapsedMs: number, error: unknown): Fault {
   const message = error instanceof Error ? error.message : String(error);
   if (expired || error instanceof Deno.errors.TimedOut) {
     const remedy = "check that the host is running and that no firewall drops the packets";
-    return new Fault(FAULT_CODES.timeout, `${place} did not respond within ${measured(elapsedMs)}`, {
+    return new Fault(FAULT_CODES.timeout, `${endpoint} did not respond within ${measured(elapsedMs)}`, {
       symptom: "silent",
       remedy,
       cause: error,
     });
   }
   if (error instanceof Deno.errors.ConnectionRefused || error instanceof Deno.errors.ConnectionReset) {
-    return new Fault(FAULT_CODES.requestFailed, `${place} refuses connections`, {
+    return new Fault(FAULT_CODES.requestFailed, `${endpoint} refuses connections`, {
       symptom: "connection-refused",
       remedy: "check that the service listens on this port",
       cause: error,
@@ -52,14 +52,14 @@ export function connectFault(place: string, expired: boolean, elapsedMs: number,
   }
   // Windows localizes its error texts, so the error numbers are matched too.
   if (/unreachable|no route|os error (?:10051|10065)\b/i.test(message)) {
-    return new Fault(FAULT_CODES.requestFailed, `${place} is unreachable from this server: ${message}`, {
+    return new Fault(FAULT_CODES.requestFailed, `${endpoint} is unreachable from this server: ${message}`, {
       symptom: "unreachable",
       remedy: "check the routes of this server",
       cause: error,
     });
   }
   // Name resolution, file descriptors, permissions: the remote end was never contacted.
-  return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${message}`, {
+  return new Fault(FAULT_CODES.requestFailed, `no connection to ${endpoint} could be attempted: ${message}`, {
     symptom: "unreachable",
     uncertain: true,
     cause: error,

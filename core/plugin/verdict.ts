@@ -8,7 +8,7 @@ import { defined } from "../base/defined.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { symptomIn } from "../base/outside_text.ts";
 import { plainText } from "../base/plain_text.ts";
-import { soundSymptom } from "../base/symptom.ts";
+import { validSymptom } from "../base/symptom.ts";
 
 /**
  * The status of a check. `unknown` means that the check could not determine the state, for example because an API call
@@ -58,7 +58,7 @@ export function faultVerdict(error: unknown): Verdict {
 }
 
 /** The symptoms with which the `tcp` and `http` helpers report a failure of the remote end. */
-const OF_SERVICE: readonly (string | undefined)[] = [
+const REMOTE_SYMPTOMS: readonly (string | undefined)[] = [
   "connection-refused",
   "silent",
   "unreachable",
@@ -71,7 +71,9 @@ const OF_SERVICE: readonly (string | undefined)[] = [
  * connection failure is an error, as it is for the built-in types.
  */
 export function thrownCheckVerdict(error: unknown): Verdict {
-  return error instanceof Fault && OF_SERVICE.includes(error.symptom) ? faultVerdict(error) : unknownVerdict(error);
+  return error instanceof Fault && REMOTE_SYMPTOMS.includes(error.symptom)
+    ? faultVerdict(error)
+    : unknownVerdict(error);
 }
 
 /** Returns the verdict of a check that got no result, for whatever reason. */
@@ -109,37 +111,39 @@ const MAX_REPORTED = 3;
  * measurements without a name or a finite number, and notes that in the message; the status still counts. Also drops a
  * malformed symptom.
  */
-export function soundVerdict(type: string, value: unknown): Verdict {
+export function sanitizeVerdict(type: string, value: unknown): Verdict {
   const { status, code, symptom, stopped, message, measurements } = fields(value);
   if (typeof message !== "string" || !["normal", "warning", "error", "unknown"].includes(status as string)) {
     throw new TypeError(`the result that "${type}" returned must have a valid status and a message`);
   }
-  const { sound, refused } = sifted(fields(measurements));
+  const { valid, refused } = partitionMeasurements(fields(measurements));
   const why = refused.length === 0
     ? ""
     : ` (Baton ignored invalid metrics from this check: ${refused.slice(0, MAX_REPORTED).join(", ")})`;
   return {
     status: status as Verdict["status"],
     ...(Number.isSafeInteger(code) ? { code: code as number } : {}),
-    ...defined({ symptom: soundSymptom(symptom) }),
+    ...defined({ symptom: validSymptom(symptom) }),
     ...(stopped === true && status === "error" ? { stopped } : {}),
     message: plainText(message, MAX_MESSAGE - why.length) + why,
-    ...(sound.length > 0 ? { measurements: Object.fromEntries(sound) } : {}),
+    ...(valid.length > 0 ? { measurements: Object.fromEntries(valid) } : {}),
   };
 }
 
-function sifted(measurements: Record<string, unknown>): { sound: [string, number][]; refused: string[] } {
-  const sound: [string, number][] = [];
+function partitionMeasurements(
+  measurements: Record<string, unknown>,
+): { valid: [string, number][]; refused: string[] } {
+  const valid: [string, number][] = [];
   const refused: string[] = [];
   for (const [given, number] of Object.entries(measurements)) {
     const name = plainText(given, MAX_NAME).trim();
     if (name === "" || given.length > MAX_NAME) refused.push("a name is empty or too long");
     else if (typeof number !== "number" || !Number.isFinite(number)) {
       refused.push(`"${name}" is not a finite number`);
-    } else if (sound.length >= MAX_MEASUREMENTS) refused.push(`only ${MAX_MEASUREMENTS} are allowed`);
-    else sound.push([name, number]);
+    } else if (valid.length >= MAX_MEASUREMENTS) refused.push(`only ${MAX_MEASUREMENTS} are allowed`);
+    else valid.push([name, number]);
   }
-  return { sound, refused: [...new Set(refused)] };
+  return { valid, refused: [...new Set(refused)] };
 }
 
 function fields(value: unknown): Record<string, unknown> {

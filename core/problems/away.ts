@@ -1,32 +1,32 @@
 /** Finds the servers that are not online, and why. Also reports drained servers and suspended monitors. */
-import { type Away, type Problem, problem } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import { type OfflineServer, type Problem, problem } from "./problem.ts";
+import type { ObservedState } from "./seen.ts";
 
 /** Packets count as still arriving if the latest one is newer than this. */
-const ARRIVING_MS = 5_000;
+const RECENT_PACKET_MS = 5_000;
 
 /** Returns what is known about a server that is not online; null if it is online, or is the local server. */
-export function awayServer(seen: Seen, name: string): Away | null {
-  const { view } = seen;
+export function offlineServer(observed: ObservedState, name: string): OfflineServer | null {
+  const { view } = observed;
   const server = view.servers.find((one) => one.name === name);
   if (server === undefined || name === view.me || server.status === "online") return null;
   const { left, silentMs, unclear } = server;
-  return { server: name, left, silentMs, unclear, arriving: left || unclear ? [] : arrivingFrom(seen, name) };
+  return { server: name, left, silentMs, unclear, arriving: left || unclear ? [] : arrivingFrom(observed, name) };
 }
 
 /** Returns the addresses from which packets of a server are arriving. */
-export function arrivingFrom({ paths = [] }: Seen, name: string): string[] {
-  return paths.filter(({ server, silentMs }) => server === name && silentMs !== null && silentMs < ARRIVING_MS)
+export function arrivingFrom({ paths = [] }: ObservedState, name: string): string[] {
+  return paths.filter(({ server, silentMs }) => server === name && silentMs !== null && silentMs < RECENT_PACKET_MS)
     .map(({ address }) => address);
 }
 
 /** Returns all servers that are not online. */
-export function awayServers(seen: Seen): Away[] {
-  return seen.view.servers.flatMap(({ name }) => awayServer(seen, name) ?? []);
+export function offlineServers(observed: ObservedState): OfflineServer[] {
+  return observed.view.servers.flatMap(({ name }) => offlineServer(observed, name) ?? []);
 }
 
 /** Returns a notice for each drain and suspension that is in force, so that operators don't forget them. */
-export function maintenanceProblems({ view: { servers, monitors } }: Seen): Problem[] {
+export function maintenanceProblems({ view: { servers, monitors } }: ObservedState): Problem[] {
   return [
     ...servers.flatMap(({ name, drained }) =>
       drained ? [problem("server-drained", { kind: "server", name }, drained)] : []

@@ -3,12 +3,12 @@
  * and the cluster version. `problem.ts` describes each kind.
  */
 import { type Problem, problem } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 
 /** Returns the problems with the configuration, the key and the version. */
-export function fileProblems({ view, file, keys }: Seen): Problem[] {
+export function configProblems({ view, file, keys }: ObservedState): Problem[] {
   return [
-    ...(file ? differing(view, file) : []),
+    ...(file ? differingConfigs(view, file) : []),
     ...(file ? differingDropIns(view, file) : []),
     ...versionProblems(view),
     ...changeProblems(view),
@@ -18,7 +18,7 @@ export function fileProblems({ view, file, keys }: Seen): Problem[] {
   ];
 }
 
-function versionProblems({ version, servers }: Seen["view"]): Problem[] {
+function versionProblems({ version, servers }: ObservedState["view"]): Problem[] {
   if (version === undefined) return [];
   const { uses, couldUse } = version;
   if (couldUse !== null) {
@@ -29,7 +29,7 @@ function versionProblems({ version, servers }: Seen["view"]): Problem[] {
   );
 }
 
-function changeProblems({ me, files, servers }: Seen["view"]): Problem[] {
+function changeProblems({ me, files, servers }: ObservedState["view"]): Problem[] {
   const waiting = servers.filter(({ replacement }) => replacement).map(({ name }) =>
     problem("replacement-waits", { kind: "server", name }, { asks: name === me ? null : me })
   );
@@ -45,7 +45,7 @@ function changeProblems({ me, files, servers }: Seen["view"]): Problem[] {
   ];
 }
 
-function differing({ me, servers }: Seen["view"], file: NonNullable<Seen["file"]>): Problem[] {
+function differingConfigs({ me, servers }: ObservedState["view"], file: NonNullable<ObservedState["file"]>): Problem[] {
   const { digest, running, generation, waits } = file;
   const online = (server: string) => servers.some(({ name, status }) => name === server && status === "online");
   return [
@@ -68,8 +68,8 @@ function differing({ me, servers }: Seen["view"], file: NonNullable<Seen["file"]
 
 /** Compares the drop-ins of servers that have the same configuration. Earlier releases don't report theirs. */
 function differingDropIns(
-  { servers }: Seen["view"],
-  { digest, dropIns = {}, others }: NonNullable<Seen["file"]>,
+  { servers }: ObservedState["view"],
+  { digest, dropIns = {}, others }: NonNullable<ObservedState["file"]>,
 ): Problem[] {
   return others.flatMap(({ server, digest: theirs, dropIns: has }) => {
     const isOnline = servers.some(({ name, status }) => name === server && status === "online");

@@ -3,51 +3,53 @@
  * describes each kind.
  */
 import { type GroupView, witnessedActiveServer } from "../cluster/view.ts";
-import { awayServer } from "./away.ts";
+import { offlineServer } from "./away.ts";
 import { outageOf } from "./outage.ts";
 import { authorOf } from "./place.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
 import { eligibleStandbysOf, unreadyServers } from "./reserve.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 import { missingVotes } from "./votes.ts";
 
 /** Returns the problems of all groups. */
-export function groupProblems(seen: Seen): Problem[] {
-  return seen.view.groups.flatMap((group) => {
+export function groupProblems(observed: ObservedState): Problem[] {
+  return observed.view.groups.flatMap((group) => {
     const subject: Subject = { kind: "group", name: group.name };
     const online = group.servers.filter(({ status }) => status === "online").map(({ name }) => name);
     const [activeServer] = online;
     if (group.restarting) return [problem("agent-restarting", subject, group.restarting)];
     if (group.blocked && activeServer === undefined) {
-      return [blockedProblem(seen, group, subject, group.blocked.server)];
+      return [blockedProblem(observed, group, subject, group.blocked.server)];
     }
     return [
       ...(online.length > 1 ? [problem("dual-active", subject, { servers: online })] : []),
       ...group.servers.filter(({ status }) => status === "offline-failure").map(({ name }) =>
-        problem("group-stuck", subject, { server: name }, { forMs: name === seen.view.me ? group.forMs : null })
+        problem("group-stuck", subject, { server: name }, { forMs: name === observed.view.me ? group.forMs : null })
       ),
-      ...frozenProblems(seen, group),
+      ...frozenProblems(observed, group),
       ...(group.failback ? [problem("failback-waits", subject, group.failback)] : []),
       ...(group.preexisting ? [problem("service-unmanaged", subject, { servers: group.preexisting })] : []),
-      ...(activeServer === undefined ? mayRunUnheard(seen, group) ? [] : [downProblem(seen, group, subject)] : [
-        ...standbyProblems(seen, group, subject, activeServer),
-        ...resourceProblems(seen, group),
-        ...exclusionProblems(seen, group, subject, activeServer),
-      ]),
+      ...(activeServer === undefined
+        ? mayRunOnOfflineServer(observed, group) ? [] : [downProblem(observed, group, subject)]
+        : [
+          ...standbyProblems(observed, group, subject, activeServer),
+          ...resourceProblems(observed, group),
+          ...exclusionProblems(observed, group, subject, activeServer),
+        ]),
     ];
   });
 }
 
-function blockedProblem(seen: Seen, { servers }: GroupView, subject: Subject, server: string): Problem {
+function blockedProblem(observed: ObservedState, { servers }: GroupView, subject: Subject, server: string): Problem {
   const is = servers.find(({ name }) => name === server)?.why;
   return problem("group-blocked", subject, {
     server,
     why: is?.kind === "stuck" ? is.why : null,
-    away: awayServer(seen, server),
+    away: offlineServer(observed, server),
   });
 }
 
-function downProblem(seen: Seen, group: GroupView, subject: Subject): Problem {
+function downProblem(observed: ObservedState, group: GroupView, subject: Subject): Problem {
   const { intent: { run, version }, carrier: activeServer, known, lastKnown, voteRecord } = group;
   const by = authorOf(group);
   if (!run && typeof by === "string") return problem("group-stopped", subject, { by: version === 0 ? null : by });
@@ -56,21 +58,21 @@ function downProblem(seen: Seen, group: GroupView, subject: Subject): Problem {
     return problem("group-unknown", subject, {
       lastKnown: lastKnown?.server ?? (won && !released ? holder : null),
       agoMs: lastKnown?.agoMs ?? null,
-      votes: missingVotes(seen),
+      votes: missingVotes(observed),
       witnessed: witnessedActiveServer(group.waiting),
     });
   }
-  return problem("group-down", subject, { cause: outageOf(seen, group) });
+  return problem("group-down", subject, { cause: outageOf(observed, group) });
 }
 
 /**
  * Warns if the group has no eligible standby. If it has one, warns about each other server that could not take over.
  */
-function standbyProblems(seen: Seen, group: GroupView, subject: Subject, activeServer: string): Problem[] {
-  const standbys = eligibleStandbysOf(seen, group, activeServer);
+function standbyProblems(observed: ObservedState, group: GroupView, subject: Subject, activeServer: string): Problem[] {
+  const standbys = eligibleStandbysOf(observed, group, activeServer);
   const others = group.servers.filter(({ name }) => name !== activeServer && !standbys.includes(name));
   // A server that an exclusion rule keeps the group off is configured that way, and is no problem.
-  const unready = unreadyServers(seen, group, others.map(({ name }) => name)).filter(({ is }) =>
+  const unready = unreadyServers(observed, group, others.map(({ name }) => name)).filter(({ is }) =>
     is?.kind !== "excluded"
   );
   if (unready.length === 0) return [];
@@ -85,15 +87,15 @@ function standbyProblems(seen: Seen, group: GroupView, subject: Subject, activeS
  * Warns while groups of an exclusion rule share a server. The problem is reported for the last of them in the
  * configuration.
  */
-function exclusionProblems(seen: Seen, group: GroupView, subject: Subject, server: string): Problem[] {
-  const { groups } = seen.view;
+function exclusionProblems(observed: ObservedState, group: GroupView, subject: Subject, server: string): Problem[] {
+  const { groups } = observed.view;
   for (const { rule, groups: names } of group.apartFrom ?? []) {
     const apart = groups.filter(({ name }) => names.includes(name));
     const here = apart.filter(({ servers }) =>
       servers.some(({ name, status }) => name === server && status === "online")
     );
     if (here.length === 0 || groups.indexOf(here.at(-1)!) > groups.indexOf(group)) continue;
-    const free = eligibleStandbysOf(seen, group, server).find((name) =>
+    const free = eligibleStandbysOf(observed, group, server).find((name) =>
       apart.every(({ carrier: activeServer }) =>
         activeServer !== name
       )
@@ -104,7 +106,7 @@ function exclusionProblems(seen: Seen, group: GroupView, subject: Subject, serve
 }
 
 /** Reports the resources that are down although their group is online on this server. */
-function resourceProblems({ view: { me } }: Seen, { name, status, resources }: GroupView): Problem[] {
+function resourceProblems({ view: { me } }: ObservedState, { name, status, resources }: GroupView): Problem[] {
   if (status !== "online") return [];
   return resources.filter((resource) => resource.status !== "online").map((resource) =>
     problem(
@@ -122,18 +124,18 @@ function resourceProblems({ view: { me } }: Seen, { name, status, resources }: G
  * Reports a frozen group (`baton freeze`). This is only a notice if the freeze is confirmed and not ending, the group's
  * agent is online, and the planned duration has not passed.
  */
-function frozenProblems(seen: Seen, group: GroupView): Problem[] {
+function frozenProblems(observed: ObservedState, group: GroupView): Problem[] {
   const { name, frozen, intent } = group;
   if (frozen === undefined) return [];
   const { server, confirmed, ending, missing, leftMs } = frozen;
-  const away = server === null ? null : awayServer(seen, server);
+  const away = server === null ? null : offlineServer(observed, server);
   const facts = { ...frozen, by: authorOf(group), reason: intent.frozen?.reason ?? null, away };
-  const calm = confirmed && !ending && missing.length === 0 && away === null && (leftMs ?? 1) > 0;
-  return [problem("group-frozen", { kind: "group", name }, facts, calm ? { severity: "notice" } : {})];
+  const isNotice = confirmed && !ending && missing.length === 0 && away === null && (leftMs ?? 1) > 0;
+  return [problem("group-frozen", { kind: "group", name }, facts, isNotice ? { severity: "notice" } : {})];
 }
 
 /** Returns whether the group may still be running, because it is frozen on a server that is now offline. */
-function mayRunUnheard(seen: Seen, { frozen }: GroupView): boolean {
+function mayRunOnOfflineServer(observed: ObservedState, { frozen }: GroupView): boolean {
   const server = frozen?.server ?? null;
-  return server !== null && awayServer(seen, server) !== null;
+  return server !== null && offlineServer(observed, server) !== null;
 }

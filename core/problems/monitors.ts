@@ -2,13 +2,13 @@
 import type { KeepReason } from "../cluster/reasons/recovery.ts";
 import type { MonitorView } from "../cluster/view.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 
 /** A recovery that starts this often within an hour is reported as a loop. */
-const LOOPS = 5;
+const RECOVERY_LOOP_THRESHOLD = 5;
 
 /** Returns the problems of all monitors that run on the local server. */
-export function monitorProblems({ view: { me, monitors, groups }, troubles = [] }: Seen): Problem[] {
+export function monitorProblems({ view: { me, monitors, groups }, troubles = [] }: ObservedState): Problem[] {
   return monitors.flatMap((monitor) => {
     const { name, group, begun } = monitor;
     const subject: Subject = { kind: "monitor", name, ...(group ? { group } : {}) };
@@ -17,13 +17,13 @@ export function monitorProblems({ view: { me, monitors, groups }, troubles = [] 
     const isHere = groups.some((one) => one.name === group && one.status !== "offline");
     const kept = troubles.find((one) => one.name === name && one.server === me)?.kept;
     return [
-      ...(unchecked ? [] : foundProblems(monitor, subject, isHere, kept)),
-      ...((begun ?? 0) >= LOOPS ? [problem("recovery-loop", subject, { times: begun })] : []),
+      ...(unchecked ? [] : resultProblems(monitor, subject, isHere, kept)),
+      ...((begun ?? 0) >= RECOVERY_LOOP_THRESHOLD ? [problem("recovery-loop", subject, { times: begun })] : []),
     ];
   });
 }
 
-function foundProblems(
+function resultProblems(
   { status, code, message, failures, forcedBy }: MonitorView,
   subject: Subject,
   isHere: boolean,

@@ -8,17 +8,17 @@ import { lacksData } from "../cluster/copies/copy_fitness.ts";
 import { mayBeActive } from "../cluster/groups/status.ts";
 import type { Condition } from "../cluster/reasons/why.ts";
 import type { GroupView } from "../cluster/view.ts";
-import { awayServers } from "./away.ts";
+import { offlineServers } from "./away.ts";
 import { authorOf } from "./place.ts";
-import type { Discard, Outage, Unready } from "./problem.ts";
+import type { Discard, Outage, UnreadyServer } from "./problem.ts";
 import { unreadyServers } from "./reserve.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 import { failureOf } from "./troubles.ts";
-import { missingVotes, unheardOf } from "./votes.ts";
+import { missingVotes, serversToContact } from "./votes.ts";
 
 /** Returns the cause of a group's outage. */
-export function outageOf(seen: Seen, group: GroupView): Outage {
-  const { view } = seen;
+export function outageOf(observed: ObservedState, group: GroupView): Outage {
+  const { view } = observed;
   const { name, intent: { run }, servers, waiting } = group;
   const by = authorOf(group);
   if (!run && typeof by !== "string") {
@@ -30,10 +30,10 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
   const busy = servers.find(({ name, status }) =>
     name !== paused?.server && status !== "unknown" && mayBeActive(status)
   );
-  if (paused && !busy) return { kind: "paused", ...paused, votes: view.votes.quorum ? null : missingVotes(seen) };
+  if (paused && !busy) return { kind: "paused", ...paused, votes: view.votes.quorum ? null : missingVotes(observed) };
   if (busy !== undefined) {
     const status = busy.status as Exclude<typeof busy.status, "unknown">;
-    const checks = (seen.troubles ?? [])
+    const checks = (observed.troubles ?? [])
       .filter((one) => one.kind === "awaited" && one.group === name && one.server === busy.name)
       .map((one) => ({ monitor: one.name, failure: failureOf(one) }));
     return {
@@ -50,32 +50,32 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
     const alone = servers.every(({ name, status }) => name === view.me || status === "unknown");
     return { kind: "asked-server-leaves", server: view.me, ...(alone ? { alone } : {}) };
   }
-  const mine = servers.find((server) => server.name === view.me);
-  if (!mine) return { kind: "asked-elsewhere", server: view.me, servers: servers.map(({ name }) => name) };
-  const unheard = unheardOf(view, group);
-  if (unheard.length > 0) return { kind: "first-start", votes: { ...missingVotes(seen), unheard } };
-  if (!view.votes.quorum) return { kind: "no-majority", votes: missingVotes(seen) };
+  const local = servers.find((server) => server.name === view.me);
+  if (!local) return { kind: "asked-elsewhere", server: view.me, servers: servers.map(({ name }) => name) };
+  const unheard = serversToContact(view, group);
+  if (unheard.length > 0) return { kind: "first-start", votes: { ...missingVotes(observed), unheard } };
+  if (!view.votes.quorum) return { kind: "no-majority", votes: missingVotes(observed) };
   const unfenced = (view.fence?.required ? view.fence.targets : []).filter(({ server, stopped }) =>
     !stopped && servers.some((one) => one.name === server)
   );
   if (unfenced.length > 0) {
     return { kind: "fence", servers: unfenced.map(({ server, said }) => ({ server, said })) };
   }
-  const groups = group.startAfter.filter((other) => !isOnline(seen, other));
-  if (groups.length > 0 && mine.ready) return { kind: "starts-after", groups };
+  const groups = group.startAfter.filter((other) => !isOnline(observed, other));
+  if (groups.length > 0 && local.ready) return { kind: "starts-after", groups };
   if (!servers.some(({ ready }) => ready)) {
-    const unready = unreadyServers(seen, group, servers.map(({ name }) => name));
+    const unready = unreadyServers(observed, group, servers.map(({ name }) => name));
     return { kind: "no-server-ready", servers: unready, discard: discardsOf(unready) };
   }
   if (group.byHand && group.epoch > 0) return { kind: "failover-by-hand" };
-  const away = awayServers(seen);
+  const away = offlineServers(observed);
   const unclear = away.filter((one) => one.unclear !== null);
   if (waiting?.kind === "too-few-agree" && unclear.length > 0) {
     return { kind: "not-understood", waiting, away: unclear };
   }
   return { kind: "on-its-way", server: null, status: null, waiting, away };
 
-  function isOnline({ view: { groups } }: Seen, other: string): boolean {
+  function isOnline({ view: { groups } }: ObservedState, other: string): boolean {
     if (other === name) return true;
     return groups.find((one) => one.name === other)?.servers.some(({ status }) => status === "online") ?? true;
   }
@@ -88,7 +88,7 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
  * Returns what an operator could discard: one choice if one remaining replica is clearly the best, several if the
  * operator has to compare them, and none if data is not the cause.
  */
-export function discardsOf(servers: readonly Unready[]): Discard[] {
+export function discardsOf(servers: readonly UnreadyServer[]): Discard[] {
   const present = servers.flatMap(({ server, is, away }) => away === null && is !== null ? [{ server, is }] : []);
   // A server that is waiting for something else may have all the data.
   if (!present.every(({ is }) => lacksData(is))) return [];

@@ -3,7 +3,7 @@ import type { Requester } from "../cluster/reasons/why.ts";
 import type { GroupView } from "../cluster/view.ts";
 
 /** The state of a group in the whole cluster, as one server knows it. */
-export interface Place {
+export interface GroupLocation {
   /**
    * `unknown`: the local server can't know. `failed`: part of the group could not be stopped on the server. `stopped`:
    * by an operator. `down`: not running, although no operator has stopped it.
@@ -21,7 +21,7 @@ const STATES = [
 ] as const;
 
 /** Returns the state and location of a group. */
-export function placeOf(group: GroupView): Place {
+export function groupLocationOf(group: GroupView): GroupLocation {
   const { servers, known, intent } = group;
   for (const [status, state] of STATES) {
     const there = servers.filter((server) => server.status === status).map(({ name }) => name);

@@ -44,7 +44,7 @@ export interface Subject {
  * A server whose vote is missing because it is unreachable, has left gracefully, or sends unreadable packets
  * (`unclear`).
  */
-export interface Away {
+export interface OfflineServer {
   server: string;
   left: boolean;
   /** The time since its last heartbeat; null if none was ever received. */
@@ -77,7 +77,7 @@ export interface MissingVotes {
   unheard: readonly string[];
   /** True if an operator's confirmation that they are off also lets it vote. */
   orOff: boolean;
-  away: Away[];
+  away: OfflineServer[];
   /** Reachable servers whose votes do not count here, and (`without`) those that currently have no vote. */
   unconfirmed: string[];
   without: string[];
@@ -89,7 +89,7 @@ export interface MissingVotes {
 }
 
 /** A server that could not take over a group now. */
-export interface Unready {
+export interface UnreadyServer {
   server: string;
   is: Condition | null;
   /** Its preflight finding, if that is the reason and its release is too old to report obstacles (see `reserve.ts`). */
@@ -98,7 +98,7 @@ export interface Unready {
   failed: boolean;
   /** The resource that failed, if the local server knows it. */
   failure: (ReportedFailure & { resource: string }) | null;
-  away: Away | null;
+  away: OfflineServer | null;
 }
 
 /**
@@ -122,7 +122,7 @@ export interface Frozen extends FrozenView {
   by: Requester;
   reason: string | null;
   /** The server on which the group is frozen, if it is not online; else null. */
-  away: Away | null;
+  away: OfflineServer | null;
 }
 
 /** Why a group that should run is not online on any server. In `asked-*`, the "asked" server is the local one. */
@@ -143,20 +143,20 @@ export type Outage =
   | { kind: "frozen"; server: string }
   | { kind: "starts-after"; groups: string[] }
   /** `discard`: whose writes an operator could discard, so that another server can run the group. */
-  | { kind: "no-server-ready"; servers: Unready[]; discard: Discard[] }
+  | { kind: "no-server-ready"; servers: UnreadyServer[]; discard: Discard[] }
   | { kind: "failover-by-hand" }
   /**
    * Too few servers agree, because those in `away` are running but their packets are unreadable. That does not pass by
    * itself.
    */
-  | { kind: "not-understood"; waiting: Why; away: Away[] }
+  | { kind: "not-understood"; waiting: Why; away: OfflineServer[] }
   /** `server`: where the group is starting or stopping, with its status there; null if no server has it yet. */
   | {
     kind: "on-its-way";
     server: string | null;
     status: GroupStatus | null;
     waiting: Why | null;
-    away: Away[];
+    away: OfflineServer[];
     /** The checks that the start is waiting for, each with its latest result. */
     checks?: { monitor: string; failure: ReportedFailure | null }[];
   };
@@ -176,7 +176,7 @@ export interface Problems {
   /**
    * A resource that has never been online has failed to stop. `why` is null if its server has not reported the cause.
    */
-  "group-blocked": { server: string; why: Why | null; away: Away | null };
+  "group-blocked": { server: string; why: Why | null; away: OfflineServer | null };
   "no-majority": { votes: MissingVotes };
   /** The state directory is unusable. The agent exits when it can't persist its next vote. */
   "state-folder": { message: string };
@@ -198,7 +198,7 @@ export interface Problems {
   "not-listening": { server: string; address: string; port: number };
   /** Baton is waiting for a restart or upgrade of a service that was started outside Baton. */
   "maintenance-wait": { server: string; work: string | null };
-  "no-reserve": { carrier: string; servers: Unready[] };
+  "no-reserve": { carrier: string; servers: UnreadyServer[] };
   /** Groups that an exclusion rule should keep apart share a server. `free`: a server that could take over this one. */
   "groups-together": { server: string; rule: string; others: string[]; free: string | null };
   /** `optional`: `cluster.yaml` lets the group continue without it. */
@@ -210,8 +210,8 @@ export interface Problems {
   "fence-failed": { said: Why | string };
   "fence-unready": { fence: string; status: string; found: ReportedFailure };
   "server-unclear": { cause: UnusableCause; message: string };
-  "server-silent": { me: string; away: Away };
-  "server-not-ready": { unready: Unready };
+  "server-silent": { me: string; away: OfflineServer };
+  "server-not-ready": { unready: UnreadyServer };
   "instance-off": Pick<Instance, "id" | "state">;
   "instance-impaired": Pick<Instance, "id" | "impaired">;
   "instance-event": Pick<Instance, "id" | "events">;

@@ -5,12 +5,12 @@
  * @module
  */
 import { fenceProblems, instanceProblems, ownProblems, serverProblems } from "./servers.ts";
-import { fileProblems } from "./files.ts";
+import { configProblems } from "./files.ts";
 import { groupProblems } from "./groups.ts";
 import { maintenanceProblems } from "./away.ts";
 import { monitorProblems } from "./monitors.ts";
 import { type Problem, PROBLEM_KINDS, type Severity } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 import { troubleProblems } from "./troubles.ts";
 import { voteProblems } from "./votes.ts";
 
@@ -20,22 +20,22 @@ export type Verdict = "ok" | "warning" | "critical";
 const SEVERITIES: readonly Severity[] = ["critical", "warning", "notice"];
 
 /** Returns all problems, the most urgent first. */
-export function problemsOf(seen: Seen): Problem[] {
+export function problemsOf(observed: ObservedState): Problem[] {
   const found = [
-    ...groupProblems(seen),
-    ...voteProblems(seen),
-    ...fenceProblems(seen),
-    ...serverProblems(seen),
-    ...instanceProblems(seen),
-    ...ownProblems(seen),
-    ...fileProblems(seen),
-    ...monitorProblems(seen),
-    ...troubleProblems(seen),
-    ...maintenanceProblems(seen),
+    ...groupProblems(observed),
+    ...voteProblems(observed),
+    ...fenceProblems(observed),
+    ...serverProblems(observed),
+    ...instanceProblems(observed),
+    ...ownProblems(observed),
+    ...configProblems(observed),
+    ...monitorProblems(observed),
+    ...troubleProblems(observed),
+    ...maintenanceProblems(observed),
   ];
-  const lasting = seen.lasting?.problems ?? {};
+  const durations = observed.lasting?.problems ?? {};
   return found
-    .map((problem) => ({ ...problem, forMs: problem.forMs ?? lasting[keyOf(problem)] ?? null }))
+    .map((problem) => ({ ...problem, forMs: problem.forMs ?? durations[keyOf(problem)] ?? null }))
     .sort((a, b) => rank(a) - rank(b));
 }
 

@@ -5,9 +5,9 @@
  */
 import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { GroupView, View } from "../cluster/view.ts";
-import { awayServer } from "./away.ts";
-import type { Unready } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import { offlineServer } from "./away.ts";
+import type { UnreadyServer } from "./problem.ts";
+import type { ObservedState } from "./seen.ts";
 
 /** A server that a group can be moved to. `unfit`: only with `--force`. */
 export interface MoveTarget {
@@ -16,10 +16,10 @@ export interface MoveTarget {
 }
 
 /** Returns the servers besides `activeServer` that could take over the group. */
-export function eligibleStandbysOf(seen: Seen, group: GroupView, activeServer: string): string[] {
+export function eligibleStandbysOf(observed: ObservedState, group: GroupView, activeServer: string): string[] {
   return group.servers.filter(({ name, ready, status }) =>
-    name !== activeServer && ready && !isStopping(status) && !obstacleOf(seen.view, group, name) &&
-    legacyFinding(seen, group, name) === null
+    name !== activeServer && ready && !isStopping(status) && !obstacleOf(observed.view, group, name) &&
+    legacyFinding(observed, group, name) === null
   ).map(({ name }) => name);
 }
 
@@ -29,13 +29,13 @@ export function obstacleOf(view: View, group: GroupView, server: string): Obstac
   return blockingObstacle(all, group.name) ??
     all?.find((one) =>
       isAboutVotes(one)
-        ? one.kind !== "write-untested" && needsFurtherVote(view, group)
+        ? one.kind !== "write-untested" && needsExternalVote(view, group)
         : (one.group ?? group.name) === group.name
     );
 }
 
 /** Returns the standbys that an operator can move the group to. */
-export function moveTargets({ view }: Pick<Seen, "view">, group: GroupView): MoveTarget[] {
+export function moveTargets({ view }: Pick<ObservedState, "view">, group: GroupView): MoveTarget[] {
   return group.servers.filter(({ name, ready }) => ready && name !== group.carrier).map(({ name: server }) => ({
     server,
     unfit: blockingObstacle(view.servers.find(({ name }) => name === server)?.obstacles, group.name) !== undefined,
@@ -43,24 +43,28 @@ export function moveTargets({ view }: Pick<Seen, "view">, group: GroupView): Mov
 }
 
 /** Returns the cluster as it applies to a planned move: the active server still votes, so the witness is not needed. */
-export function withoutVoteObstacles(seen: Seen): Seen {
-  const servers = seen.view.servers.map((server) =>
+export function withoutVoteObstacles(observed: ObservedState): ObservedState {
+  const servers = observed.view.servers.map((server) =>
     server.obstacles ? { ...server, obstacles: server.obstacles.filter((one) => !isAboutVotes(one)) } : server
   );
-  return { ...seen, view: { ...seen.view, servers } };
+  return { ...observed, view: { ...observed.view, servers } };
 }
 
 /** Returns why each of these servers could not take over the group. */
-export function unreadyServers(seen: Seen, group: GroupView, servers: readonly string[]): Unready[] {
+export function unreadyServers(observed: ObservedState, group: GroupView, servers: readonly string[]): UnreadyServer[] {
   return group.servers.filter(({ name }) => servers.includes(name)).map(({ name, ready, why, status, errors }) => {
-    const obstacle = ready ? obstacleOf(seen.view, group, name) : undefined;
+    const obstacle = ready ? obstacleOf(observed.view, group, name) : undefined;
     return {
       server: name,
       is: obstacle ? { kind: "unfit", obstacle } : !ready ? why : isStopping(status) ? { kind: "not-ready" } : null,
-      found: ready ? legacyFinding(seen, group, name) : null,
+      found: ready ? legacyFinding(observed, group, name) : null,
       failed: errors > 0 || status.endsWith("failure"),
-      failure: obstacle ? null : name === seen.view.me ? failureOf(group) : failedStartOf(seen.view, group, name),
-      away: awayServer(seen, name),
+      failure: obstacle
+        ? null
+        : name === observed.view.me
+        ? failureOf(group)
+        : failedStartOf(observed.view, group, name),
+      away: offlineServer(observed, name),
     };
   });
 }
@@ -75,24 +79,24 @@ function isAboutVotes({ kind }: Obstacle): boolean {
 }
 
 /** Returns whether the standbys have no quorum by themselves. A fence makes up for a missing vote. */
-function needsFurtherVote({ servers, votes, fence }: View, { carrier: activeServer }: GroupView): boolean {
+function needsExternalVote({ servers, votes, fence }: View, { carrier: activeServer }: GroupView): boolean {
   const left = servers.filter(({ name, status }) => name !== activeServer && status === "online");
   return fence === null && left.flatMap((server) => server.votes).length < votes.majority;
 }
 
-function failureOf({ resources }: GroupView): Unready["failure"] {
+function failureOf({ resources }: GroupView): UnreadyServer["failure"] {
   const failed = resources.find(({ failure }) => failure !== null);
   return failed?.failure ? { resource: failed.name, ...failed.failure } : null;
 }
 
-function failedStartOf({ servers }: View, group: GroupView, server: string): Unready["failure"] {
+function failedStartOf({ servers }: View, group: GroupView, server: string): UnreadyServer["failure"] {
   const all = servers.find(({ name }) => name === server)?.obstacles;
   const { name, code, message } = all?.find((one) => one.kind === "start" && one.group === group.name) ?? {};
   return name && message ? { resource: name, message, ...code !== undefined && { code } } : null;
 }
 
 /** Returns the preflight error of a server whose release is too old to report obstacles; null if it has none. */
-function legacyFinding({ view, preflight }: Seen, { name }: GroupView, server: string): string | null {
+function legacyFinding({ view, preflight }: ObservedState, { name }: GroupView, server: string): string | null {
   if (view.servers.find((one) => one.name === server)?.obstacles) return null;
   return preflight?.readiness.find((one) => one.ready === false && one.group === name && one.server === server)
     ?.message ?? null;

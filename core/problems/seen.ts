@@ -13,7 +13,7 @@ import type { View } from "../cluster/view.ts";
 import type { Instance } from "./problem.ts";
 
 /** The cluster as one server sees it. */
-export interface Seen {
+export interface ObservedState {
   view: View;
   /** Faults of groups that only one server can observe: this server's, and those that the others report. */
   troubles?: readonly (Trouble & { server: string })[];
@@ -35,7 +35,9 @@ export interface Seen {
     readiness: readonly { group: string; server: string; ready: boolean | null; message: string }[];
   };
   /** The configurations of the servers; null if the agent does not accept configuration changes. */
-  file?: (FileSeen & { waits: ReloadWait | null; others: readonly (FileSeen & { server: string })[] }) | null;
+  file?:
+    | (ObservedConfig & { waits: ReloadWait | null; others: readonly (ObservedConfig & { server: string })[] })
+    | null;
   keys?: { accepted: number; waiting: string[] };
   dropIns?: readonly { type: string; outdated: string | null }[];
   noPower?: { withheld: readonly { text: string }[] } | null;
@@ -54,7 +56,7 @@ interface Finding {
   message: string;
 }
 
-interface FileSeen {
+interface ObservedConfig {
   generation: number;
   digest: string;
   running: string;

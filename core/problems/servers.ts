@@ -3,25 +3,25 @@
  * clock), their fencing and EC2 instances, and the local server. `problem.ts` describes each kind.
  */
 import type { Condition } from "../cluster/reasons/why.ts";
-import { arrivingFrom, awayServer } from "./away.ts";
+import { arrivingFrom, offlineServer } from "./away.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 
 /** The code of the preflight finding that wall clocks differ. */
 const CLOCK_CODE = 40;
 
 /** Returns the problems of the other servers. */
-export function serverProblems(seen: Seen): Problem[] {
-  const { me, servers, votes: { visible } } = seen.view;
+export function serverProblems(observed: ObservedState): Problem[] {
+  const { me, servers, votes: { visible } } = observed.view;
   return servers.filter(({ name }) => name !== me).flatMap(
     ({ name, status, unclear, silentMs, late, noPower, votes }) => {
       const subject: Subject = { kind: "server", name };
-      const away = awayServer(seen, name);
+      const away = offlineServer(observed, name);
       if (unclear) return [problem("server-unclear", subject, unclear)];
       if (away?.left) return [problem("server-left", subject, {})];
       if (away) return [problem("server-silent", subject, { me, away }, { forMs: silentMs })];
       if (status !== "online") return [];
-      const arriving = arrivingFrom(seen, name);
+      const arriving = arrivingFrom(observed, name);
       // Its heartbeats arrive, but they acknowledge none of this server's.
       if (!late && arriving.length > 0 && votes.length > 0 && !votes.some((vote) => visible.includes(vote))) {
         return [
@@ -29,7 +29,7 @@ export function serverProblems(seen: Seen): Problem[] {
         ];
       }
       return [
-        ...onlineProblems(seen, subject),
+        ...onlineProblems(observed, subject),
         ...(late ? [problem("answers-late", subject, { me, ...late })] : []),
         ...(noPower ? [problem("no-power", subject, {})] : []),
       ];
@@ -37,8 +37,8 @@ export function serverProblems(seen: Seen): Problem[] {
   );
 }
 
-function onlineProblems(seen: Seen, subject: Subject): Problem[] {
-  const { view: { me }, paths = [], preflight } = seen;
+function onlineProblems(observed: ObservedState, subject: Subject): Problem[] {
+  const { view: { me }, paths = [], preflight } = observed;
   const { name } = subject;
   const here = preflight?.own?.version;
   const version = preflight?.peers[name]?.version;
@@ -46,7 +46,7 @@ function onlineProblems(seen: Seen, subject: Subject): Problem[] {
     finding.code === CLOCK_CODE && finding.subject === name && finding.status !== "ok"
   );
   return [
-    ...lateProblems(seen, subject),
+    ...lateProblems(observed, subject),
     // If all paths were down, the server would not be online.
     ...paths.filter(({ server, down }) => server === name && down).map(({ path, address, silentMs }) =>
       problem("path-down", { ...subject, name }, { path: path + 1, address, silentMs }, { forMs: silentMs })
@@ -59,7 +59,7 @@ function onlineProblems(seen: Seen, subject: Subject): Problem[] {
 }
 
 /** Returns a problem if the server is so slow that placement prefers other servers. */
-export function lateProblems({ view: { groups } }: Seen, subject: Subject): Problem[] {
+export function lateProblems({ view: { groups } }: ObservedState, subject: Subject): Problem[] {
   for (const { servers } of groups) {
     const is = servers.find(({ name }) => name === subject.name)?.why;
     if (is && isLate(is)) return [problem("server-late", subject, { is })];
@@ -79,7 +79,7 @@ function isDisk({ kind }: Condition): boolean {
 // Problems of the fence: servers that it would be unable to stop, or has failed to stop.
 
 /** Returns the problems of the fence. */
-export function fenceProblems({ view, fence }: Seen): Problem[] {
+export function fenceProblems({ view, fence }: ObservedState): Problem[] {
   const off = new Set((view.fence?.targets ?? []).filter(({ stopped }) => stopped).map(({ server }) => server));
   const subject = (name: string): Subject => ({ kind: "server", name });
   return [
@@ -97,16 +97,16 @@ export function fenceProblems({ view, fence }: Seen): Problem[] {
 // Problems that EC2 reports for the instances of the other servers.
 
 /** Returns the problems of the instances. */
-export function instanceProblems({ view, instances }: Seen): Problem[] {
+export function instanceProblems({ view, instances }: ObservedState): Problem[] {
   if (!instances) return [];
   const { failure, servers } = instances;
   if (failure) return [problem("instances-unknown", { kind: "server", name: view.me }, { failure })];
   return servers.flatMap(({ server, id, state, impaired, events }) => {
     const subject: Subject = { kind: "server", name: server };
-    const seen = view.servers.find(({ name }) => name === server);
+    const observed = view.servers.find(({ name }) => name === server);
     // A heartbeat is more recent than any data from EC2.
-    const isOff = state !== "running" && state !== "pending" && seen?.status !== "online";
-    if (isOff) return [problem("instance-off", subject, { id, state }, seen?.left ? { severity: "notice" } : {})];
+    const isOff = state !== "running" && state !== "pending" && observed?.status !== "online";
+    if (isOff) return [problem("instance-off", subject, { id, state }, observed?.left ? { severity: "notice" } : {})];
     return [
       ...impaired.length > 0 ? [problem("instance-impaired", subject, { id, impaired })] : [],
       ...events.length > 0 ? [problem("instance-event", subject, { id, events })] : [],
@@ -117,23 +117,23 @@ export function instanceProblems({ view, instances }: Seen): Problem[] {
 // Problems of the local server itself: its disk, its state directory, its history and drop-ins, and `--no-power`.
 
 /** The maximum number of actions listed that `--no-power` has suppressed. */
-const LATEST = 5;
+const MAX_WITHHELD = 5;
 
 /** Returns the problems of the local server. */
-export function ownProblems(seen: Seen): Problem[] {
-  const { view: { me, leaving, disk }, stateFolder: stateDirectory, history, dropIns = [], noPower } = seen;
+export function ownProblems(observed: ObservedState): Problem[] {
+  const { view: { me, leaving, disk }, stateFolder: stateDirectory, history, dropIns = [], noPower } = observed;
   const subject: Subject = { kind: "server", name: me };
   const withheld = noPower?.withheld ?? [];
   return [
     ...(leaving ? [problem("leaving", subject, {})] : []),
     ...(stateDirectory ? [problem("state-folder", subject, { message: stateDirectory })] : []),
-    ...(disk.slow ? [problem("disk-slow", subject, { is: disk.slow })] : lateProblems(seen, subject)),
+    ...(disk.slow ? [problem("disk-slow", subject, { is: disk.slow })] : lateProblems(observed, subject)),
     ...(noPower ? [problem("no-power", subject, {})] : []),
     ...(withheld.length > 0
       ? [
         problem("power-withheld", subject, {
           count: withheld.length,
-          latest: withheld.slice(-LATEST).map(({ text }) => text),
+          latest: withheld.slice(-MAX_WITHHELD).map(({ text }) => text),
         }),
       ]
       : []),

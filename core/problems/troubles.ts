@@ -5,12 +5,12 @@
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { GroupView } from "../cluster/view.ts";
 import { type Problem, problem } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 
 /**
  * Returns the problems for the troubles of all servers, except those that the local server's own view already yields.
  */
-export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
+export function troubleProblems({ view, troubles = [] }: ObservedState): Problem[] {
   return troubles.flatMap((trouble): Problem[] => {
     const { kind, server, group, name, optional = false } = trouble;
     const failure = failureOf(trouble);
@@ -62,7 +62,7 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
  * Returns whether the group is online on `server`, or on any server, and no check shows that its service is failing
  * there.
  */
-export function serves({ troubles = [] }: Pick<Seen, "troubles">, group: GroupView, server?: string): boolean {
+export function serves({ troubles = [] }: Pick<ObservedState, "troubles">, group: GroupView, server?: string): boolean {
   return group.servers.some(({ name, status }) =>
     status === "online" && name === (server ?? name) &&
     !troubles.some((one) => one.unserved && one.group === group.name && one.server === name)

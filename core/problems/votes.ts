@@ -4,24 +4,24 @@
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import { findReason } from "../cluster/reasons/within.ts";
 import type { GroupView, View } from "../cluster/view.ts";
-import { awayServers } from "./away.ts";
+import { offlineServers } from "./away.ts";
 import { type MissingVotes, type Problem, problem } from "./problem.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./seen.ts";
 
 /** Cached, because without quorum the result is needed for every group, and computing it scans all groups. */
-const answers = new WeakMap<Seen, MissingVotes>();
+const cache = new WeakMap<ObservedState, MissingVotes>();
 
 /** Returns the votes that the local server can reach, and why it can't reach more. */
-export function missingVotes(seen: Seen): MissingVotes {
-  if (!answers.has(seen)) answers.set(seen, findMissingVotes(seen));
-  return answers.get(seen)!;
+export function missingVotes(observed: ObservedState): MissingVotes {
+  if (!cache.has(observed)) cache.set(observed, findMissingVotes(observed));
+  return cache.get(observed)!;
 }
 
-function findMissingVotes(seen: Seen): MissingVotes {
-  const { me, votes: { held, visible, total, majority }, servers, groups, witness, tieBreaker, fence } = seen.view;
-  const away = awayServers(seen);
+function findMissingVotes(observed: ObservedState): MissingVotes {
+  const { me, votes: { held, visible, total, majority }, servers, groups, witness, tieBreaker, fence } = observed.view;
+  const away = offlineServers(observed);
   const missing = servers.filter(({ name, status }) => name !== me && status === "online" && !visible.includes(name));
-  const mine = groups.flatMap((group) => group.servers).find(({ name }) => name === me);
+  const local = groups.flatMap((group) => group.servers).find(({ name }) => name === me);
   return {
     me,
     visible,
@@ -29,8 +29,8 @@ function findMissingVotes(seen: Seen): MissingVotes {
     majority,
     alone: servers.every(({ name, status }) => name === me || status !== "online") &&
       visible.every((vote) => held.includes(vote)),
-    voteless: held.length === 0 && mine?.why?.kind === "has-no-vote" ? mine.why : null,
-    unheard: groups.map((group) => unheardOf(seen.view, group)).find((unheard) => unheard.length > 0) ?? [],
+    voteless: held.length === 0 && local?.why?.kind === "has-no-vote" ? local.why : null,
+    unheard: groups.map((group) => serversToContact(observed.view, group)).find((unheard) => unheard.length > 0) ?? [],
     orOff: tieBreaker !== null,
     away,
     unconfirmed: missing.filter(({ votes }) => votes.length > 0).map(({ name }) => name),
@@ -44,17 +44,17 @@ function findMissingVotes(seen: Seen): MissingVotes {
 }
 
 /** Returns the servers that the local server must contact once before it votes, because it has no saved state. */
-export function unheardOf({ me }: View, { waiting, servers }: GroupView): readonly string[] {
-  const mine = servers.find(({ name }) => name === me);
-  return findReason(waiting, "no-memory")?.unheard ?? findReason(mine?.why, "vote-forgotten")?.unheard ?? [];
+export function serversToContact({ me }: View, { waiting, servers }: GroupView): readonly string[] {
+  const local = servers.find(({ name }) => name === me);
+  return findReason(waiting, "no-memory")?.unheard ?? findReason(local?.why, "vote-forgotten")?.unheard ?? [];
 }
 
 /** Returns the problems with votes. */
-export function voteProblems(seen: Seen): Problem[] {
-  const { view, tieBreakers = [], witness } = seen;
+export function voteProblems(observed: ObservedState): Problem[] {
+  const { view, tieBreakers = [], witness } = observed;
   const subject = { kind: "server", name: view.me } as const;
   const own = [
-    ...(view.votes.quorum || view.leaving ? [] : [problem("no-majority", subject, { votes: missingVotes(seen) })]),
+    ...(view.votes.quorum || view.leaving ? [] : [problem("no-majority", subject, { votes: missingVotes(observed) })]),
     ...(view.witness?.reached === false
       ? [vote("witness", witness?.name ?? "witness", witness?.message ?? view.witness.message)]
       : []),

@@ -2,10 +2,10 @@
 import { measured } from "../base/durations.ts";
 import type { FailedCommand, FailedStopJournalEvents, FailedStopWhys } from "../cluster/reasons/failed_stop.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import { list, type Wording } from "./words.ts";
+import { type Formatters, list } from "./words.ts";
 
 /** The clauses for these reasons; see `why.ts`. */
-export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
+export const FAILED_STOP_CLAUSES: Formatters<FailedStopWhys> = {
   "blocked": ({ group, server }) =>
     `a resource of ${group} failed to start and then failed to stop on ${server}. ` +
     "No server may start the group until that resource is confirmed stopped",
@@ -22,7 +22,7 @@ export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
 /** Returns the messages for these journal entries. */
 export function failedStopMessages(
   clause: (why: Why) => string,
-): Wording<Omit<FailedStopJournalEvents<Why>, "operator-unblocks">> {
+): Formatters<Omit<FailedStopJournalEvents<Why>, "operator-unblocks">> {
   return {
     "blocked": ({ group, me, why }) =>
       `${group} is blocked on ${me}: ${clause(why)}. ` +

@@ -19,9 +19,9 @@ import type {
   StartFailure,
 } from "../cluster/reasons/file.ts";
 import { duration } from "../base/durations.ts";
-import { list, worded, type Wording } from "./words.ts";
+import { formatByKind, type Formatters, list } from "./words.ts";
 
-const DOWN: Readonly<Record<DownWhy, string>> = {
+const MUST_STOP_REASONS: Readonly<Record<DownWhy, string>> = {
   removed: "a group must be stopped before it is removed",
   timing: "while a server runs Baton 0.1.0, the timing settings can change only when no group is active, " +
     "because a mix of old and new settings could cause a split brain",
@@ -33,19 +33,21 @@ const DOWN: Readonly<Record<DownWhy, string>> = {
 };
 
 /** Returns why groups must be stopped before a configuration can take effect. */
-export function downText(why: DownWhy): string {
-  return DOWN[why] ?? why;
+export function mustStopText(why: DownWhy): string {
+  return MUST_STOP_REASONS[why] ?? why;
 }
 
-const BEFORE = {
+const PREDECESSOR_STATES = {
   unheard: "is unreachable",
   behind: "has not switched yet",
   "without-vote": "has not fully rejoined the cluster yet",
 } as const;
 
-const waits = (me: string): Wording<ReloadWaits> => ({
+const waits = (me: string): Formatters<ReloadWaits> => ({
   "comes-before": ({ server, is }) =>
-    `the servers switch to the new configuration one at a time; ${server} comes before ${me}, and ${BEFORE[is]}`,
+    `the servers switch to the new configuration one at a time; ${server} comes before ${me}, and ${
+      PREDECESSOR_STATES[is]
+    }`,
   "no-majority": () => `${me} needs quorum before it can switch to the new configuration`,
   "may-not-move": ({ groups }) =>
     `${me} can't switch to the new configuration while it runs ${list(groups)}, because --allow-restart was ` +
@@ -131,8 +133,8 @@ export function mistakeText({ kind, server, name, message }: ConfigMistake): str
 }
 
 /** Returns what an agent is waiting for before it switches to the configuration on its disk. */
-export function fileWaitText(wait: ReloadWait, server = "the server"): string {
-  return worded(waits(server), wait);
+export function configWaitText(wait: ReloadWait, server = "the server"): string {
+  return formatByKind(waits(server), wait);
 }
 
 /** Returns why an agent could not start with a configuration. */
@@ -188,19 +190,19 @@ function named(kind: string, names: readonly string[]): string {
   return `the ${kind}${names.length === 1 ? "" : "s"} ${list(names)}`;
 }
 
-const OBSTACLES: Wording<ApplyObstacles> = {
+const OBSTACLES: Formatters<ApplyObstacles> = {
   "unheard": ({ server }) =>
     `${server} is unreachable: start its agent, or skip it with --without ${server} if it is down`,
   "frozen": ({ group }) => `${group} is frozen: first run \`baton thaw ${group}\``,
   "up": ({ groups, why, old = [] }) =>
-    `${downText(why)}: first run ${groups.map((group) => `\`baton stop ${group}\``).join(", ")}` +
+    `${mustStopText(why)}: first run ${groups.map((group) => `\`baton stop ${group}\``).join(", ")}` +
     (old.length === 0 ? "" : `, or upgrade Baton on ${list(old)}`),
   "file-behind": ({ generation }) =>
     `the local server has not received the cluster's latest configuration (generation ${generation}) yet. ` +
     "Apply your change on a server that is up to date",
   "later-file": ({ generation, servers }) =>
     `${list(servers)} ${servers.length === 1 ? "is" : "are"} unreachable, and may have a newer configuration ` +
-    `(generation ${generation}) than the local server. ${untilHeard(servers)}`,
+    `(generation ${generation}) than the local server. ${startOrGoneAdvice(servers)}`,
   "not-seen-down": ({ groups }) =>
     `${list(groups)} may still be running on a server that uses the previous configuration: ` +
     `wait until \`baton status\` no longer reports this`,
@@ -226,7 +228,7 @@ const OBSTACLES: Wording<ApplyObstacles> = {
     "then run `baton raise-version` on any server to raise the cluster version",
   "record-lost": ({ servers }) =>
     `the witness has lost a record, so Baton can't tell whether ${list(servers)} committed another ` +
-    `configuration. ${untilHeard(servers)}`,
+    `configuration. ${startOrGoneAdvice(servers)}`,
   "unacquainted": ({ servers }) =>
     `the local server is new, and ${list(servers)} might know none of the servers that remain: ` +
     `first start Baton on ${list(servers)}, or apply the change on an older server that remains`,
@@ -255,7 +257,7 @@ const OBSTACLES: Wording<ApplyObstacles> = {
     return `the change requires ${what}, which would interrupt ${where}. To allow this, add --allow-restart`;
   },
   "returns-with-old-file": ({ absent, why }) =>
-    `${why === "timing" ? "all servers must change their timing settings together" : downText(why)}, ` +
+    `${why === "timing" ? "all servers must change their timing settings together" : mustStopText(why)}, ` +
     `but ${list(absent)} ${absent.length === 1 ? "is" : "are"} down and would return with the old configuration: ` +
     startFirst(absent),
   "no-votes-yet": ({ added, absent, inSight, needed, total }) =>
@@ -269,10 +271,10 @@ const OBSTACLES: Wording<ApplyObstacles> = {
 
 /** Describes an obstacle to a configuration change, which an operator has to remove or override. */
 export function obstacleText(obstacle: ApplyObstacle): string {
-  return worded(OBSTACLES, obstacle);
+  return formatByKind(OBSTACLES, obstacle);
 }
 
-function untilHeard(servers: readonly string[]): string {
+function startOrGoneAdvice(servers: readonly string[]): string {
   return `Start Baton on ${list(servers)}, or add --gone ${servers.join()} if that machine will never return`;
 }
 
@@ -280,7 +282,7 @@ function startFirst(servers: readonly string[]): string {
   return `first start Baton on ${list(servers)}, or remove ${list(servers)} from the cluster in a separate change`;
 }
 
-const REFUSALS: Wording<ApplyRefusals> = {
+const REFUSALS: Formatters<ApplyRefusals> = {
   "applying": ({ by }) =>
     `the agent is already applying a configuration at the request of ${by}; ` +
     "wait until that has finished, and apply again",
@@ -295,7 +297,7 @@ const REFUSALS: Wording<ApplyRefusals> = {
     `nothing was changed, because ${mistakes.map(mistakeText).join("; ")}. To apply the change anyway, add --force`,
   "not-accepted": ({ servers }) =>
     `nothing was changed: ${
-      servers.map(({ server, why }) => `${server} did not accept the change (${fileRefusalText(why)})`).join("; ") ||
+      servers.map(({ server, why }) => `${server} did not accept the change (${configRefusalText(why)})`).join("; ") ||
       "the operation was aborted"
     }`,
   "busy": ({ by }) =>
@@ -319,6 +321,6 @@ const REFUSALS: Wording<ApplyRefusals> = {
 };
 
 /** Returns why a configuration was not applied. */
-export function fileRefusalText(why: ApplyRefusal): string {
-  return worded(REFUSALS, why);
+export function configRefusalText(why: ApplyRefusal): string {
+  return formatByKind(REFUSALS, why);
 }

@@ -5,10 +5,10 @@
 import { measured } from "../base/durations.ts";
 import type { PauseJournalEvents, PauseWhys } from "../cluster/reasons/pause.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import { quoted, type Wording } from "./words.ts";
+import { type Formatters, quoted } from "./words.ts";
 
 /** The clauses for these reasons; see `why.ts`. */
-export const PAUSE_CLAUSES: Wording<PauseWhys> = {
+export const PAUSE_CLAUSES: Formatters<PauseWhys> = {
   "resumed": ({ forMs }) =>
     `Baton paused the group's processes when quorum was lost, and resumed them after ${measured(forMs)}`,
   "pause-expired": ({ limitMs }) => `quorum did not return within ${measured(limitMs)} (\`maxPause\`)`,
@@ -29,7 +29,7 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
 };
 
 /** Returns the messages for these journal entries. */
-export function pauseMessages(clause: (why: Why) => string): Wording<PauseJournalEvents<Why>> {
+export function pauseMessages(clause: (why: Why) => string): Formatters<PauseJournalEvents<Why>> {
   return {
     "paused": ({ group, limitMs }) =>
       `${group} is paused. It resumes if quorum returns within ${measured(limitMs)} and no other server takes it over.`,

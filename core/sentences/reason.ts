@@ -4,27 +4,27 @@
  *
  * @module
  */
-import { duration, exactly, measured } from "../base/durations.ts";
+import { duration, formatPrecise, measured } from "../base/durations.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import type { DrillJournalEvents, DrillMethod, DrillResult } from "../cluster/reasons/drill.ts";
 import type { Credentials, HistoryTrouble, JournalEvents, TrafficRefusals } from "../cluster/reasons/happening.ts";
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import type { NotifyJournalEvents } from "../cluster/reasons/notify.ts";
-import type { OperatorWording } from "../operations/operation.ts";
+import type { OperatorMessages } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { failedStopMessages } from "./failed_stop.ts";
-import { appliedChangesText, failedChangeText, fileWaitText, startFailureText } from "./file.ts";
+import { appliedChangesText, configWaitText, failedChangeText, startFailureText } from "./file.ts";
 import { pauseMessages } from "./pause.ts";
 import { REPAIR_MESSAGES } from "./repair.ts";
 import { RECOVERY_MESSAGES } from "./recovery.ts";
 import { SERVICE_MESSAGES } from "./service.ts";
 import { SWITCH_MESSAGES } from "./switch.ts";
-import { activeServersText, clause, comingText, fenceClause, predicate, STEPS, stepText, voters } from "./why.ts";
-import { capital, joinClauses, list, quoted, withFullStop, worded, type Wording } from "./words.ts";
+import { activeServersText, clause, comingText, conditionText, fenceClause, STEPS, stepText, voters } from "./why.ts";
+import { capitalize, formatByKind, type Formatters, joinClauses, list, quoted, withFullStop } from "./words.ts";
 import { RESTART_MESSAGES } from "./restart.ts";
 
 /** The messages about notifications. */
-const NOTIFY_MESSAGES: Wording<NotifyJournalEvents> = {
+const NOTIFY_MESSAGES: Formatters<NotifyJournalEvents> = {
   "receiver-fails": ({ receiver, message }) =>
     `A notification could not be delivered to ${receiver}; Baton keeps retrying. ${message}`,
   "receiver-works": ({ receiver }) => `Notifications are being delivered to ${receiver} again.`,
@@ -35,12 +35,14 @@ const NOTIFY_MESSAGES: Wording<NotifyJournalEvents> = {
 type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-renewed" | "drop-in-outdated";
 
 /** The messages about the processes of drop-in plugins. */
-const DROP_IN_MESSAGES: Wording<Pick<JournalEvents, Kinds>> = {
+const DROP_IN_MESSAGES: Formatters<Pick<JournalEvents, Kinds>> = {
   "drop-in-killed": ({ dropIn, message }) =>
     withFullStop(`The process of the drop-in plugin "${dropIn}" was killed: ${message}`),
   "drop-ins-killed": ({ count, suspects, message }) =>
     `The process shared by ${count} drop-in plugins was killed: ${message}. The suspected plugins are ` +
-    `${few(suspects.map((name) => `"${name}"`))}. Baton splits them between two processes to find the faulty one.`,
+    `${
+      shortList(suspects.map((name) => `"${name}"`))
+    }. Baton splits them between two processes to find the faulty one.`,
   "drop-in-apart": ({ dropIn, message }) =>
     withFullStop(`The drop-in plugin "${dropIn}" now runs in its own process: ${message}`),
   "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in plugin "${dropIn}" is in use now.`,
@@ -50,12 +52,12 @@ const DROP_IN_MESSAGES: Wording<Pick<JournalEvents, Kinds>> = {
     ),
 };
 
-function few(names: readonly string[]): string {
+function shortList(names: readonly string[]): string {
   return names.length <= 4 ? names.join(", ") : `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`;
 }
 
 /** What each kind of drill does to the active server, as the end of a sentence. */
-const DEEDS: Readonly<Record<DrillMethod, (activeServer: string, forMs: number | null) => string>> = {
+const DRILL_EFFECTS: Readonly<Record<DrillMethod, (activeServer: string, forMs: number | null) => string>> = {
   move: (activeServer) => `the group is moved away from ${activeServer}`,
   agent: (activeServer) => `the agent on ${activeServer} is killed`,
   isolation: (activeServer, forMs) => `${activeServer} is isolated for ${measured(forMs ?? 0)}`,
@@ -63,9 +65,9 @@ const DEEDS: Readonly<Record<DrillMethod, (activeServer: string, forMs: number |
 };
 
 /** The messages about drills. */
-const DRILL_MESSAGES: Wording<DrillJournalEvents> = {
+const DRILL_MESSAGES: Formatters<DrillJournalEvents> = {
   "drill": ({ group, by, how, carrier: activeServer, forMs }) =>
-    `${by} started a failover drill of ${group}: ${DEEDS[how](activeServer, forMs)}.`,
+    `${by} started a failover drill of ${group}: ${DRILL_EFFECTS[how](activeServer, forMs)}.`,
   "drill-ended": (result) => {
     const { group, by, outageMs, promisedMs, limitMs } = result;
     const passed = outageMs !== null && outageMs <= limitMs;
@@ -81,11 +83,13 @@ function outageText({ probed, outageMs }: DrillResult): string {
     return probed ? "the service was still not responding when the drill ended" : "Baton could not measure the outage";
   }
   if (outageMs <= 0) return `${probed ? "the probe" : "clients"} saw no outage`;
-  return probed ? `the probe failed for ${exactly(outageMs)}` : `the service was down for ${exactly(outageMs)}`;
+  return probed
+    ? `the probe failed for ${formatPrecise(outageMs)}`
+    : `the service was down for ${formatPrecise(outageMs)}`;
 }
 
 /** The messages about mirrored data. */
-const REPLICA_MESSAGES: Wording<
+const REPLICA_MESSAGES: Formatters<
   Pick<JournalEvents, "data-current" | "goes-on-without">
 > = {
   "data-current": ({ group, current }) =>
@@ -107,7 +111,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
 };
 
 /** The messages about requests to the API. */
-const ACCESS_MESSAGES: Wording<
+const ACCESS_MESSAGES: Formatters<
   Pick<JournalEvents, "operation" | "operation-denied" | "tokens-refused" | "access-unusable">
 > = {
   "operation": ({ operation, by, from, token, asked, refused }) => {
@@ -128,7 +132,7 @@ const ACCESS_MESSAGES: Wording<
     withFullStop(`The API keeps using its previous tokens and certificate: ${message}`),
 };
 
-const REFUSALS: Wording<TrafficRefusals> = {
+const REFUSALS: Formatters<TrafficRefusals> = {
   "other-version": () => "it comes from an incompatible version of Baton",
   "no-key": () => "its sender does not have this cluster's key, or it is meant for another server",
   "unreadable": ({ message }) => message,
@@ -140,8 +144,8 @@ const REFUSALS: Wording<TrafficRefusals> = {
     `it does not come from the address that cluster.yaml lists for ${peer}, so a second machine is using that name`,
 };
 
-const MESSAGES: Wording<JournalEvents> = {
-  ...Object.assign({}, ...Object.values(OPERATIONS).map(({ journal }) => journal)) as OperatorWording,
+const MESSAGES: Formatters<JournalEvents> = {
+  ...Object.assign({}, ...Object.values(OPERATIONS).map(({ journal }) => journal)) as OperatorMessages,
 
   // Servers.
   "started": ({ me, remembers }) =>
@@ -189,7 +193,7 @@ const MESSAGES: Wording<JournalEvents> = {
   "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
   "witness-lost": ({ failure }) => withFullStop(`Baton can't use the witness: ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
-    `${me} ${predicate(is)} (limit ${measured(limitMs)}). A slow disk delays cluster decisions, ` +
+    `${me} ${conditionText(is)} (limit ${measured(limitMs)}). A slow disk delays cluster decisions, ` +
     "so groups are placed on other servers where possible.",
   "disk-well": ({ me, tookMs }) => `The disk of ${me} is healthy again: a write took ${measured(tookMs)}.`,
   "granted": ({ peer, group, epoch }) => `The local server voted for ${peer} to run ${group} (epoch ${epoch}).`,
@@ -303,7 +307,7 @@ const MESSAGES: Wording<JournalEvents> = {
     `${list(after.map((name) => `"${name}"`))}. That wait timed out after ${measured(withinMs)}, ` +
     `so Baton now stops "${group}" anyway.`,
   "move-waits": ({ group, to, is }) =>
-    `${group} can't move to ${to}, which ${is === null ? "is unable to run it" : predicate(is)}.`,
+    `${group} can't move to ${to}, which ${is === null ? "is unable to run it" : conditionText(is)}.`,
   "intents-ended": (facts) => clause({ kind: "intents-ended", ...facts }),
   "removed-from-file": ({ me, generation }) =>
     `${me} was removed from the cluster in configuration generation ${generation}, and will not start any group. ` +
@@ -334,7 +338,7 @@ const MESSAGES: Wording<JournalEvents> = {
   "emergency-stop-resumed": ({ group, why }) =>
     `Emergency stop (self-fencing) of ${group}: ${clause(why)}. Another server is waiting to take over, ` +
     "so Baton now forces the group's resources to stop.",
-  "group-yielded": ({ group, me, is }) => `Stopping ${group} immediately, because ${me} ${predicate(is)}.`,
+  "group-yielded": ({ group, me, is }) => `Stopping ${group} immediately, because ${me} ${conditionText(is)}.`,
   "drain-moves": ({ group, drained, to }) =>
     to === null
       ? `Stopping ${group} on ${drained}: the drain of that server was forced, and no other server can take over.`
@@ -491,25 +495,25 @@ const MESSAGES: Wording<JournalEvents> = {
   "state-lost": ({ message }) =>
     `The agent can't write its state (${message}). It can't vote without persisting its votes, so it is exiting.`,
   "broken": ({ message, again }) =>
-    `${capital(message)}; the agent is ${again ? "exiting immediately" : "shutting down gracefully"}.`,
+    `${capitalize(message)}; the agent is ${again ? "exiting immediately" : "shutting down gracefully"}.`,
   "check-leftovers": ({ monitor, count, processes }) =>
     `The checks of monitor ${monitor} have left ${count === 1 ? "a process" : `${count} processes`} running: ` +
     `${processes}. Make the check program stop the processes that it starts, or every check will add more.`,
   "file-in-place": ({ digest, generation, by }) =>
-    `Configuration ${short(digest)} (generation ${generation}) is in place. It was applied by ${by}.`,
+    `Configuration ${shortDigest(digest)} (generation ${generation}) is in place. It was applied by ${by}.`,
   "file-fetched": ({ generation, peer }) =>
     `This server had an older cluster.yaml; it has fetched generation ${generation} from ${peer}.`,
   "file-goes-on": ({ digest, changes }) =>
-    `The agent reloaded configuration ${short(digest)} without restarting: ${appliedChangesText(changes)}.`,
-  "file-restarts": ({ digest }) => `The agent is restarting with configuration ${short(digest)}.`,
-  "file-changed-by-hand": (facts) => withFullStop(capital(fileWaitText({ ...facts, kind: "changed-by-hand" }))),
+    `The agent reloaded configuration ${shortDigest(digest)} without restarting: ${appliedChangesText(changes)}.`,
+  "file-restarts": ({ digest }) => `The agent is restarting with configuration ${shortDigest(digest)}.`,
+  "file-changed-by-hand": (facts) => withFullStop(capitalize(configWaitText({ ...facts, kind: "changed-by-hand" }))),
   "file-set-aside": ({ path, kept }) =>
     `${path} had unapplied edits, and was replaced by the cluster's configuration. ` +
     `The edited file is saved as ${kept}.`,
   "file-warning": ({ path, message }) => withFullStop(`${path}: ${message}`),
-  "file-not-taken-up": ({ why }) => withFullStop(`The new cluster.yaml can't be applied: ${fileWaitText(why)}`),
+  "file-not-taken-up": ({ why }) => withFullStop(`The new cluster.yaml can't be applied: ${configWaitText(why)}`),
   "file-rejected": ({ digest, why, before }) =>
-    `Configuration ${short(digest)} failed on this server: ${startFailureText(why)}. ` +
+    `Configuration ${shortDigest(digest)} failed on this server: ${startFailureText(why)}. ` +
     `The agent has fallen back to the previous configuration, from ${before}.`,
   "change-failed": ({ generation, failure }) =>
     `Configuration generation ${generation} does not work: ${failedChangeText(failure)}.`,
@@ -559,7 +563,7 @@ const MESSAGES: Wording<JournalEvents> = {
 
   // Interconnect.
   "traffic-refused": ({ what, why, from, times }) =>
-    `Rejected a ${what === "question" ? "request" : what} on the interconnect: ${worded(REFUSALS, why)}` +
+    `Rejected a ${what === "question" ? "request" : what} on the interconnect: ${formatByKind(REFUSALS, why)}` +
     `${from === undefined ? "" : ` (from ${from})`}${repeated(times)}.`,
   "heartbeat-too-large": ({ maxBytes, times }) =>
     `A heartbeat is larger than ${maxBytes} bytes and can't be sent; use fewer groups${repeated(times)}.`,
@@ -573,7 +577,7 @@ const MESSAGES: Wording<JournalEvents> = {
 
 /** Returns the message for a journal entry. */
 export function messageOf(reason: Reason): string {
-  return worded(MESSAGES, reason);
+  return formatByKind(MESSAGES, reason);
 }
 
 /** Describes why the history can't be written, without the full stop. */
@@ -606,7 +610,7 @@ function foundText(found: ReportedFailure): string {
 }
 
 /** Returns the short form of a configuration's digest. */
-function short(digest: string): string {
+function shortDigest(digest: string): string {
   return digest.slice(0, 12);
 }
 

@@ -1,9 +1,9 @@
 import { measured } from "../base/durations.ts";
 import type { RecoveryJournalEvents } from "../cluster/reasons/recovery.ts";
-import { list, quoted, type Wording } from "./words.ts";
+import { type Formatters, list, quoted } from "./words.ts";
 
 /** The journal messages about a recovery that is cut short or deferred. */
-export const RECOVERY_MESSAGES: Wording<RecoveryJournalEvents> = {
+export const RECOVERY_MESSAGES: Formatters<RecoveryJournalEvents> = {
   "restart-given-up": ({ monitor, afterMs, usualMs }) =>
     `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, although the service normally starts ` +
     `in ${measured(usualMs)}. A standby is ready, so Baton treats the restart as failed and goes on to the next ` +

@@ -1,8 +1,8 @@
 import type { RepairJournalEvents } from "../cluster/reasons/repair.ts";
-import type { Wording } from "./words.ts";
+import type { Formatters } from "./words.ts";
 
 /** The journal messages about repairing a resource in place, without restarting it. */
-export const REPAIR_MESSAGES: Wording<RepairJournalEvents> = {
+export const REPAIR_MESSAGES: Formatters<RepairJournalEvents> = {
   "repaired": ({ resource, monitor, failure: { code, message } }) =>
     `${resource} was repaired in place after ${monitor} detected an error. (${code ? `${code} : ` : ""}${message})`,
   "repair-failed": ({ resource, monitor, failure }) =>

@@ -1,7 +1,7 @@
 /** The messages about restarting an agent while its groups keep running. */
 import { measured } from "../base/durations.ts";
 import type { RestartJournalEvents, RestartObstacle, RestartWhys } from "../cluster/reasons/restart.ts";
-import type { Wording } from "./words.ts";
+import type { Formatters } from "./words.ts";
 
 const INSTEAD = "To keep the groups running, use `baton restart` instead of the service manager";
 
@@ -14,13 +14,13 @@ const OBSTACLES: Readonly<Record<RestartObstacle, string>> = {
 };
 
 /** The clauses for these reasons; see `why.ts`. */
-export const RESTART_CLAUSES: Wording<RestartWhys> = {
+export const RESTART_CLAUSES: Formatters<RestartWhys> = {
   "inherited": () => "the group kept running while the agent restarted",
   "agent-restarts": ({ server }) => `the agent of ${server} is restarting, and the group keeps running there`,
 };
 
 /** The messages for these journal entries. */
-export const RESTART_MESSAGES: Wording<RestartJournalEvents> = {
+export const RESTART_MESSAGES: Formatters<RestartJournalEvents> = {
   "restart-keeps": ({ group, withinMs }) =>
     `${group} keeps running while the agent restarts. If the agent does not return, ` +
     `the group fails over after ${measured(withinMs)}.`,

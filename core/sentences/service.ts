@@ -1,10 +1,10 @@
 import { measured } from "../base/durations.ts";
 import type { Stray } from "../cluster/protocol/trouble.ts";
 import type { ServiceJournalEvents } from "../cluster/reasons/service.ts";
-import type { Wording } from "./words.ts";
+import type { Formatters } from "./words.ts";
 
 /** The journal messages about the state of a service, as its checks and probes report it. */
-export const SERVICE_MESSAGES: Wording<ServiceJournalEvents> = {
+export const SERVICE_MESSAGES: Formatters<ServiceJournalEvents> = {
   "service-fails": ({ group, monitor, passedAgoMs }) =>
     `${group} is not serving: monitor ${monitor} has not passed ${
       passedAgoMs === null ? "since its start" : `for ${measured(passedAgoMs)}`

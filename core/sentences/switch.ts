@@ -1,11 +1,11 @@
 import type { SwitchJournalEvents } from "../cluster/reasons/switch.ts";
 import type { TrackingGap } from "../cluster/stopping/sight.ts";
-import { withFullStop, type Wording } from "./words.ts";
+import { type Formatters, withFullStop } from "./words.ts";
 
 /**
  * The journal messages about dead man's switches: the helper processes that stop a group if its agent dies or hangs.
  */
-export const SWITCH_MESSAGES: Wording<SwitchJournalEvents> = {
+export const SWITCH_MESSAGES: Formatters<SwitchJournalEvents> = {
   "peer-died": ({ peer, group }) =>
     `The agent of ${peer} has died. Its helper process has stopped ${group}, so another server may take over.`,
   "switch-fired": ({ group }) =>

@@ -4,7 +4,7 @@
  * @module
  */
 import { CLOCK_DRIFT, LOST_HEARTBEATS, ROUND_TRIP_MS, type TimingProblem } from "../cluster/timing.ts";
-import { about, duration, noLess, noMore } from "../base/durations.ts";
+import { duration, formatApproximate, formatMaximum, formatMinimum } from "../base/durations.ts";
 
 /** Returns what is wrong with the settings and what would be valid, without the full stop. */
 export function timingText(problem: TimingProblem): string {
@@ -16,15 +16,15 @@ export function timingText(problem: TimingProblem): string {
       return `this timing allows a split brain: a standby may take over after ${duration(detectionMs)} ` +
         `(the detection time), before an isolated server has stopped its groups. That server needs up to ` +
         `${duration(leaseMs)} for its lease to expire, ${duration(pauseMs)} to react (\`timing.pause\`) and ` +
-        `${about(stopMs)} to stop. With ${CLOCK_DRIFT * 100}% drift on each clock, ` +
-        `a detection time of ${noLess(neededMs)} would be safe`;
+        `${formatApproximate(stopMs)} to stop. With ${CLOCK_DRIFT * 100}% drift on each clock, ` +
+        `a detection time of ${formatMinimum(neededMs)} would be safe`;
     }
     case "lease-too-short": {
       const { timing: { intervalMs, leaseMs }, worstMs, enoughMs } = problem;
       return `a healthy server would lose its lease: the lease lasts ${duration(leaseMs)}, but renewing it can take ` +
         `${duration(worstMs)}. A renewal needs 2 heartbeat intervals of ${duration(intervalMs)} each, ` +
         `${LOST_HEARTBEATS} more if heartbeats are lost, and a round trip of ${duration(ROUND_TRIP_MS)}. ` +
-        `An interval of ${noMore(enoughMs)} would be short enough`;
+        `An interval of ${formatMaximum(enoughMs)} would be short enough`;
     }
   }
 }

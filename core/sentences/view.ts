@@ -6,10 +6,10 @@
  */
 import type { Condition, Requester, Why } from "../cluster/reasons/why.ts";
 import type { DrainView, GroupView, ServerView, View } from "../cluster/view.ts";
-import { asker, clause, predicate, reasonText } from "./why.ts";
+import { clause, conditionText, reasonText, requesterText } from "./why.ts";
 
 /** A reason with its text. */
-export type Worded<Reason> = Reason & { text: string };
+export type WithText<Reason> = Reason & { text: string };
 
 /**
  * A group as this server sees it.
@@ -17,8 +17,8 @@ export type Worded<Reason> = Reason & { text: string };
  * @api Group
  */
 export interface DescribedGroup extends GroupView {
-  why: Worded<Why>;
-  waiting: Worded<Why> | null;
+  why: WithText<Why>;
+  waiting: WithText<Why> | null;
   /** The requested state of the group. */
   intent: Omit<GroupView["intent"], "by"> & {
     /** Who requested this state. */
@@ -30,7 +30,7 @@ export interface DescribedGroup extends GroupView {
      */
     because?: Exclude<Requester, string>;
   };
-  servers: (Omit<GroupView["servers"][number], "why"> & { why: Worded<Condition> | null })[];
+  servers: (Omit<GroupView["servers"][number], "why"> & { why: WithText<Condition> | null })[];
 }
 
 /**
@@ -51,7 +51,7 @@ export interface DescribedDrain extends DrainView {
   left: {
     /** A group that has not finished moving off the server. */
     group: string;
-    why: Worded<Why> | null;
+    why: WithText<Why> | null;
   }[];
 }
 
@@ -71,7 +71,7 @@ export interface DescribedView extends View {
       message: string;
     })[];
   } | null;
-  disk: Omit<View["disk"], "slow"> & { slow: Worded<Condition> | null };
+  disk: Omit<View["disk"], "slow"> & { slow: WithText<Condition> | null };
   groups: DescribedGroup[];
 }
 
@@ -102,15 +102,15 @@ function describeServer(server: ServerView): DescribedServer {
 }
 
 /** Adds the text to a reason. */
-export function describeWhy(why: Why): Worded<Why> {
+export function describeWhy(why: Why): WithText<Why> {
   return { ...why, text: clause(why) };
 }
 
-function describeCondition(is: Condition | null): Worded<Condition> | null {
-  return is && { ...is, text: predicate(is) };
+function describeCondition(is: Condition | null): WithText<Condition> | null {
+  return is && { ...is, text: conditionText(is) };
 }
 
 function describeIntent(intent: GroupView["intent"]): DescribedGroup["intent"] {
   const { by } = intent;
-  return { ...intent, by: asker(by), ...(typeof by === "string" ? {} : { because: by }) };
+  return { ...intent, by: requesterText(by), ...(typeof by === "string" ? {} : { because: by }) };
 }

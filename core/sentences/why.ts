@@ -23,10 +23,10 @@ import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { obstacleRemedy, obstacleText } from "./obstacle.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
-import { joinClauses, list, quoted, worded, type Wording } from "./words.ts";
+import { formatByKind, type Formatters, joinClauses, list, quoted } from "./words.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
 
-const CLAUSES: Wording<Whys> = {
+const CLAUSES: Formatters<Whys> = {
   // Why a group is where it is, or is being stopped.
   "agent-started": () => "the agent has just started",
   "never-active": () => "the group has not run here since the agent started",
@@ -50,10 +50,10 @@ const CLAUSES: Wording<Whys> = {
       ? `the group was stopped after a split brain between ${list(by.carriers.map(({ server }) => server))}, ` +
         "and stays down until an operator starts it"
       : by.kind === "final-action" || by.kind === "start-failed" || by.kind === "start-wait"
-      ? `the group stays down until an operator starts it. The cause is ${asker(by)}`
-      : `the group must stay down because of ${asker(by)}`,
-  "moved": ({ by, to }) => `${asker(by)} moved the group to ${to}`,
-  "asked-again": ({ by }) => `${asker(by)} repeated the request`,
+      ? `the group stays down until an operator starts it. The cause is ${requesterText(by)}`
+      : `the group must stay down because of ${requesterText(by)}`,
+  "moved": ({ by, to }) => `${requesterText(by)} moved the group to ${to}`,
+  "asked-again": ({ by }) => `${requesterText(by)} repeated the request`,
   "restart-requested": ({ target, by }) => `${by} requested a restart of ${target}`,
   "asked-to-leave": ({ by }) => `the agent's exit was requested by ${by.replace(/,$/, "")}`,
   "leaves": ({ server }) => `${server} is leaving the cluster`,
@@ -114,7 +114,7 @@ const CLAUSES: Wording<Whys> = {
   "not-agreed": ({ withinMs }) => `a majority did not agree within ${measured(withinMs)}`,
   "not-wanted": () => "a stop of the group has been requested",
   "steps-aside": ({ server, is, better }) =>
-    `a takeover must first be recorded on the local disk, but ${server} ${predicate(is)}. ` +
+    `a takeover must first be recorded on the local disk, but ${server} ${conditionText(is)}. ` +
     `${better} can take over without that delay`,
 
   // Why a server does not claim a group.
@@ -123,7 +123,7 @@ const CLAUSES: Wording<Whys> = {
   "not-its-server": ({ server }) =>
     `another server must start the group, because the local server (${server}) is not configured to run it`,
   "server": ({ server, is }) =>
-    `${server} ${predicate(is.kind === "promised" && is.holder === server ? { ...is, holder: "itself" } : is)}`,
+    `${server} ${conditionText(is.kind === "promised" && is.holder === server ? { ...is, holder: "itself" } : is)}`,
   "carried": ({ server, status }) =>
     `the local server can run the group only after the active server, ${server}, releases it ` +
     `(group status on ${server}: ${status})`,
@@ -166,30 +166,30 @@ const CLAUSES: Wording<Whys> = {
     `${server} starts no more than ${limit === 1 ? "one group" : `${limit} groups`} at a time`,
   "late": ({ server, byMs, leftMs }) =>
     `${server} may be overloaded, because its agent recently stalled for ${measured(byMs)}. ${
-      noFurther(server, leftMs)
+      postponedText(server, leftMs)
     }`,
   "lease-late": ({ server, group, leftMs }) =>
     `${server} may be overloaded: it already runs the group named ${group}, and is slow to get its heartbeats ` +
     "acknowledged. " +
-    noFurther(server, leftMs),
+    postponedText(server, leftMs),
   "cluster-busy": ({ server, leftMs }) =>
     `the servers are slow to acknowledge the heartbeats of ${server}, and may be overloaded. ` +
-    noFurther(server, leftMs),
+    postponedText(server, leftMs),
   "fencing": ({ servers }) => servers.map(fenceWait).join("; "),
   "drains-after": ({ group }) =>
     `groups leave a drained server one at a time, and the group ${group} is not online on its new server yet`,
   "no-other-able": ({ before }) =>
     before.length === 0
       ? "no other server is configured for the group"
-      : `no other server can take over the group (${passedText(before)})`,
+      : `no other server can take over the group (${skippedServersText(before)})`,
 
   // Why placement chooses a server.
   "asked-for": ({ by, server }) =>
     typeof by !== "string" && by.kind === "recovery"
       ? `the group is failing over because monitor ${by.monitor} failed on ${by.server}`
-      : `${asker(by)} requested that the group run on ${server}`,
-  "none-able": ({ before }) => `no server can run the group: ${passedText(before)}`,
-  "next": ({ server, before }) => `${server} is the next candidate, because ${passedText(before)}`,
+      : `${requesterText(by)} requested that the group run on ${server}`,
+  "none-able": ({ before }) => `no server can run the group: ${skippedServersText(before)}`,
+  "next": ({ server, before }) => `${server} is the next candidate, because ${skippedServersText(before)}`,
   "had-it-last": ({ server }) => `${server} ran the group last`,
   "first": ({ server }) => `${server} is first in the group's server list`,
   "never-carried": () => "Baton has not run the group on any server yet",
@@ -305,8 +305,8 @@ const CLAUSES: Wording<Whys> = {
   "target-unfit": ({ server, group, obstacle }) =>
     `${group} can't move to ${server}, which ${obstacleText(obstacle)}. First ${obstacleRemedy(obstacle, server)}. ` +
     `To try anyway: baton move ${group} ${server} --force`,
-  "target-not-ready": ({ server, group, is }) => `${group} can't move to ${server}, which ${predicate(is)}.`,
-  "intents-ended": ({ group, version }) => ended(group, version),
+  "target-not-ready": ({ server, group, is }) => `${group} can't move to ${server}, which ${conditionText(is)}.`,
+  "intents-ended": ({ group, version }) => counterExhaustedText(group, version),
   "not-off": ({ server, heardAgoMs }) => `${server} is not off: its last heartbeat arrived ${ago(heardAgoMs)}.`,
   "off-is-not-enough": ({ server }) =>
     `Confirming that ${server} is off will not let the groups start. The server that received this command has ` +
@@ -332,7 +332,7 @@ const CLAUSES: Wording<Whys> = {
       ...(unheard.length === 0 ? [] : [`Baton can't reach ${list(unheard)} to check. Start the agent there.`]),
     ].join(" "),
   "unknown-server": ({ server, servers }) => `There is no server ${server}; the servers are ${servers.join(", ")}.`,
-  "requests-ended": ({ of, version }) => ended(of, version),
+  "requests-ended": ({ of, version }) => counterExhaustedText(of, version),
   "is-frozen": ({ group, server }) =>
     `${group} is frozen${server === null ? "" : ` on ${server}`}. ` +
     `First run: baton thaw ${group}`,
@@ -367,7 +367,7 @@ const REPLICAS: Readonly<Record<ReplicaState, string>> = {
   "unknown": "does not know the state of its replica",
 };
 
-const CONDITIONS: Wording<Conditions> = {
+const CONDITIONS: Formatters<Conditions> = {
   "left": () => "has left the cluster gracefully",
   "died": () => "has an agent that died",
   "off": () => "is confirmed to be off",
@@ -431,11 +431,11 @@ const CONDITIONS: Wording<Conditions> = {
 };
 
 /** Returns the condition of a server as the end of a sentence that starts with the server's name. */
-export function predicate(is: Condition): string {
-  return worded(CONDITIONS, is);
+export function conditionText(is: Condition): string {
+  return formatByKind(CONDITIONS, is);
 }
 
-const ASKERS: Wording<Requesters> = {
+const REQUESTERS: Formatters<Requesters> = {
   "failback": () => "the failback policy",
   "recovery": ({ monitor, server }) => `the recovery action of monitor ${monitor} on ${server}`,
   "final-action": ({ server }) => `a failure on ${server} that automatic recovery could not fix`,
@@ -450,8 +450,8 @@ const ASKERS: Wording<Requesters> = {
 };
 
 /** Describes who requested that a group run, stop or move: an operator or a part of the cluster. */
-export function asker(by: Requester): string {
-  return typeof by === "string" ? by : worded(ASKERS, by);
+export function requesterText(by: Requester): string {
+  return typeof by === "string" ? by : formatByKind(REQUESTERS, by);
 }
 
 /** Lists the active servers with their epochs. */
@@ -481,15 +481,15 @@ export function unclearText(unclear: UnusablePacket): string {
 
 /** Returns the text of a reason, without its full stop. */
 export function clause(why: Why): string {
-  return worded(CLAUSES, why);
+  return formatByKind(CLAUSES, why);
 }
 
 /** Returns the text of a reason for fencing `target`, without its full stop. */
 export function fenceClause(why: Why, target: string): string {
-  return worded<Whys>({ ...CLAUSES, ...fenceClauses(target) }, why);
+  return formatByKind<Whys>({ ...CLAUSES, ...fenceClauses(target) }, why);
 }
 
-function fenceClauses(target: string): Wording<Pick<Whys, "to-take-over" | "carried-and-silent" | "might-fence">> {
+function fenceClauses(target: string): Formatters<Pick<Whys, "to-take-over" | "carried-and-silent" | "might-fence">> {
   return {
     "to-take-over": ({ group }) => `${group} can't fail over until ${target} is powered off`,
     "carried-and-silent": ({ group }) => `${target} was running ${group} and is unreachable`,
@@ -504,7 +504,7 @@ export function comingText(on: string | null): string {
 }
 
 /** Returns the message for a request counter that has reached its maximum. */
-function ended(of: string, version: number): string {
+function counterExhaustedText(of: string, version: number): string {
   return `No further requests for ${of} can be accepted: the request counter has reached its maximum ` +
     `(${version}), so the saved state must be corrupt. Stop all agents, ` +
     "and remove the state directory on each server.";
@@ -514,7 +514,7 @@ function noVoteWhileUp(server: string): string {
   return `${server} is evidently still up, and the tie-breaker only replaces the vote of a server that is down`;
 }
 
-function noFurther(server: string, leftMs: number): string {
+function postponedText(server: string, leftMs: number): string {
   return `To limit the load, ${server} postpones the start of this group by up to ${measured(leftMs)}`;
 }
 
@@ -539,8 +539,8 @@ export function explainedVoters(votes: readonly string[]): string[] {
   );
 }
 
-function passedText(passed: Extract<Why, { kind: "next" }>["before"]): string {
-  return passed.map(({ server, is }) => `${server} ${predicate(is)}`).join(", and ");
+function skippedServersText(passed: Extract<Why, { kind: "next" }>["before"]): string {
+  return passed.map(({ server, is }) => `${server} ${conditionText(is)}`).join(", and ");
 }
 
 function fenceWait(wait: FenceWait): string {

@@ -7,16 +7,16 @@ import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import { formatWithCode } from "../cluster/numbers.ts";
 
 /** Maps each kind of reason to the function that formats its facts. */
-export type Wording<Kinds> = { readonly [Kind in keyof Kinds]: (facts: Kinds[Kind]) => string };
+export type Formatters<Kinds> = { readonly [Kind in keyof Kinds]: (facts: Kinds[Kind]) => string };
 
 /**
  * Returns the text of a reason. Never throws: a reason from another version of Baton may have an unknown kind or lack
  * facts, and an incomplete status is better than none.
  */
-export function worded<Kinds>(words: Wording<Kinds>, of: { kind: keyof Kinds }): string {
-  const word = Object.hasOwn(words, of.kind) ? words[of.kind] as (facts: unknown) => string : undefined;
+export function formatByKind<Kinds>(formatters: Formatters<Kinds>, of: { kind: keyof Kinds }): string {
+  const format = Object.hasOwn(formatters, of.kind) ? formatters[of.kind] as (facts: unknown) => string : undefined;
   try {
-    return word?.(of) ?? `"${String(of.kind)}" (unknown to this version of Baton)`;
+    return format?.(of) ?? `"${String(of.kind)}" (unknown to this version of Baton)`;
   } catch {
     return `details unavailable (this Baton version can't display another version's "${String(of.kind)}" message)`;
   }
@@ -31,13 +31,13 @@ export function withFullStop(text: string): string {
 }
 
 /** Capitalizes the first letter. */
-export function capital(text: string): string {
+export function capitalize(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
 
 /** Joins clauses as sentences, without the last full stop. A name at the start of a clause keeps its case. */
 export function joinClauses(clauses: readonly string[]): string {
-  return clauses.map((text, index) => index > 0 && /^(the|there) /.test(text) ? capital(text) : text).join(". ");
+  return clauses.map((text, index) => index > 0 && /^(the|there) /.test(text) ? capitalize(text) : text).join(". ");
 }
 
 /** Returns "a, b and c". */

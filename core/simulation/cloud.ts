@@ -7,11 +7,11 @@
  */
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { Random } from "./random.ts";
-import { Reach } from "./network.ts";
-import type { Scene, Server } from "./scene.ts";
+import { ExternalService } from "./network.ts";
+import type { Server, WorldView } from "./scene.ts";
 
 /** The latency and fault rates of cloud requests. The faults are mutually exclusive, and apply in this order. */
-export interface CloudManners {
+export interface CloudConditions {
   latencyMs: [number, number];
   /** Share of requests that are refused at once. */
   throttled: number;
@@ -25,7 +25,7 @@ export interface CloudManners {
 }
 
 /** A healthy cloud. */
-export const PUNCTUAL: CloudManners = {
+export const HEALTHY_CLOUD: CloudConditions = {
   latencyMs: [20, 200],
   throttled: 0,
   replyLost: 0,
@@ -40,15 +40,15 @@ const POLL_INTERVAL_MS = 1_000;
 const ROUTE_CHANGED = 8;
 
 /** The simulated routes of all addresses. */
-export class Cloud extends Reach {
-  manners: CloudManners = { ...PUNCTUAL };
+export class Cloud extends ExternalService {
+  conditions: CloudConditions = { ...HEALTHY_CLOUD };
   /** Address resource -> the server that its route points to. */
   readonly #routes = new Map<string, string>();
   /** The number of route changes that have yet to take effect. */
   pending = 0;
   readonly #randoms = new Map<string, Random>();
 
-  constructor(private readonly world: Scene) {
+  constructor(private readonly world: WorldView) {
     super();
   }
 
@@ -61,14 +61,14 @@ export class Cloud extends Reach {
    * Sends the request that points the route to `machine`. The caller has checked the lease, and from now on the request
    * can't be cancelled. `done` receives the result as the server sees it: undefined for success.
    */
-  point(machine: Server, resource: string, done: (problem?: string) => void): void {
-    const { world, manners } = this;
+  setRoute(machine: Server, resource: string, done: (problem?: string) => void): void {
+    const { world, conditions } = this;
     const random = this.#random(machine.name);
     const kind = random.next();
-    const latencyMs = random.between(...manners.latencyMs);
-    const lateMs = random.between(...manners.lateMs);
-    const { throttled, replyLost, late, deadlineMs } = manners;
-    const land = () => {
+    const latencyMs = random.between(...conditions.latencyMs);
+    const lateMs = random.between(...conditions.lateMs);
+    const { throttled, replyLost, late, deadlineMs } = conditions;
+    const takeEffect = () => {
       this.pending -= 1;
       this.#routes.set(resource, machine.name);
       world.note(machine, `The route of ${resource} points to ${machine.name}.`);
@@ -78,15 +78,15 @@ export class Cloud extends Reach {
     if (kind < throttled) return world.after(latencyMs, () => done("the request rate is limited"));
     this.pending += 1;
     if (kind < throttled + replyLost) {
-      world.after(latencyMs / 2, land);
+      world.after(latencyMs / 2, takeEffect);
       return giveUp();
     }
     if (kind < throttled + replyLost + late) {
-      world.after(deadlineMs + lateMs, land);
+      world.after(deadlineMs + lateMs, takeEffect);
       return giveUp();
     }
     world.after(latencyMs / 2, () => {
-      land();
+      takeEffect();
       world.after(latencyMs / 2, () => done());
     });
   }
@@ -97,13 +97,13 @@ export class Cloud extends Reach {
     // A monitor with a grace period checks the service instead (`services.ts`).
     if (target.kind !== "resource" || monitor.graceMs !== undefined) return;
     const { resource } = target;
-    const { life } = machine;
+    const { runId } = machine;
     const random = this.#random(machine.name);
-    const running = () => machine.life === life && machine.monitors.has(monitor.name);
+    const running = () => machine.runId === runId && machine.monitors.has(monitor.name);
     const poll = () => {
       if (!running()) return;
-      const tookMs = random.between(...this.manners.latencyMs);
-      const refused = random.chance(this.manners.throttled) || !this.reachedBy(machine.name);
+      const tookMs = random.between(...this.conditions.latencyMs);
+      const refused = random.chance(this.conditions.throttled) || !this.reachedBy(machine.name);
       this.world.after(POLL_INTERVAL_MS, poll);
       this.world.after(tookMs, () => {
         if (!running()) return;

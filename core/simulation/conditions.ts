@@ -16,7 +16,7 @@ export type TrackingState = typeof TRACKING_STATES[number];
 /**
  * How long operations on a simulated machine's resources take, and how often they fail. Both are random per command.
  */
-export interface Conditions {
+export interface WorkConditions {
   activateMs: [number, number];
   activateFails: number;
   deactivateMs: [number, number];
@@ -45,7 +45,7 @@ export interface Conditions {
 }
 
 /** Nothing fails, and everything is fast. */
-export const CALM: Conditions = {
+export const HEALTHY_WORK: WorkConditions = {
   activateMs: [1, 20],
   activateFails: 0,
   deactivateMs: [1, 20],

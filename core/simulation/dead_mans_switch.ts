@@ -9,7 +9,7 @@ import { deadlineMs, inheritedDeadlineMs, powerMs, switchBudget } from "../clust
 import { fireSwitch, firingDeadlineMs, type SwitchFiring, type SwitchPort } from "../cluster/stopping/switch_rules.ts";
 import type { GroupTiming } from "../cluster/timing.ts";
 import type { GroupHost } from "./group_host.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 
 /** The machine is off after this share of the time allowed for the last resort (a reboot or shutdown). */
 const POWER_SHARE = 0.95;
@@ -32,7 +32,7 @@ export class DeadMansSwitch {
    */
   state: "calm" | "hurried" | "fenced" = "calm";
   /** True from a confirmed pause until the group resumes. The agent may then stall for one more lease time. */
-  isPatient = false;
+  toleratesLongerStall = false;
   /** When the last resort begins, in true time. */
   #deadlineMs = -Infinity;
   #firing: Firing | null = null;
@@ -43,7 +43,7 @@ export class DeadMansSwitch {
     public timing: GroupTiming,
     private readonly host: GroupHost,
     private readonly machine: Server,
-    private readonly world: Scene,
+    private readonly world: WorldView,
   ) {}
 
   /** Extends the deadline according to the agent's lease. `isOwn`: the running agent armed this switch itself. */
@@ -64,15 +64,15 @@ export class DeadMansSwitch {
   fire(share: number, down: () => void): void {
     if (this.#firing) return;
     const { machine, world, timing, state } = this;
-    this.host.disturb("the dead man's switch has fired");
+    this.host.interruptPause("the dead man's switch has fired");
     const times = {
       ...switchBudget(timing, machine.spec.emergencyStop),
       killsFirst: timing.killsFirst,
       commands: this.host.started.size,
     };
     const reported = { hurried: state !== "calm", fenced: state === "fenced", deadlineMs: this.#deadlineMs };
-    const mayEndMachine = this.#mayEndMachine();
-    this.#deadlineMs = firingDeadlineMs(times, reported, mayEndMachine, world.nowMs);
+    const mayPowerOff = this.#mayPowerOff();
+    this.#deadlineMs = firingDeadlineMs(times, reported, mayPowerOff, world.nowMs);
     const offMs = POWER_SHARE * powerMs(timing.stopMs, timing.stopTimeMs);
     let workMs = Math.min(share * timing.stopMs, WORK_SHARE * Math.max(0, this.#deadlineMs - world.nowMs));
     const firing: Firing = this.#firing = { cancelRun() {}, waiting: [] };
@@ -93,7 +93,7 @@ export class DeadMansSwitch {
       run,
       // No stop of a simulated resource fails unless the service above it still runs.
       cleanUp: (_budgetMs, done) => machine.after(STEP_MS, done),
-      lastResort: mayEndMachine ? () => this.#endMachine(offMs) : undefined,
+      lastResort: mayPowerOff ? () => this.#powerOff(offMs) : undefined,
     };
     firing.rules = fireSwitch(times, { ...reported, deadlineMs: this.#deadlineMs }, port, (isDown) => {
       if (isDown) down();
@@ -102,7 +102,7 @@ export class DeadMansSwitch {
   }
 
   /** Runs `then` as soon as the switch is not firing. */
-  outlive(then: () => void): void {
+  whenIdle(then: () => void): void {
     if (this.#firing) this.#firing.waiting.push(then);
     else then();
   }
@@ -118,7 +118,7 @@ export class DeadMansSwitch {
     for (const then of firing?.waiting ?? []) then();
   }
 
-  #mayEndMachine(): boolean {
+  #mayPowerOff(): boolean {
     const { noPower, spec: { emergencyStop: selfFencing, groups } } = this.machine;
     return !noPower && selfFencing !== "stop-service" &&
       groups.some(({ name, servers }) => name === this.group && servers.length > 1);
@@ -137,7 +137,7 @@ export class DeadMansSwitch {
   }
 
   /** Runs the last resort, which can't be cancelled once it has begun. */
-  #endMachine(offMs: number): void {
+  #powerOff(offMs: number): void {
     const { machine, world } = this;
     const { boots } = machine;
     machine.after(offMs, () => {

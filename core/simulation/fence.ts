@@ -6,11 +6,11 @@
  */
 import type { Command } from "../cluster/events.ts";
 import type { Random } from "./random.ts";
-import { Reach } from "./network.ts";
-import type { Scene, Server } from "./scene.ts";
+import { ExternalService } from "./network.ts";
+import type { Server, WorldView } from "./scene.ts";
 
 /** The latency and fault rates of fence requests. */
-export interface FenceManners {
+export interface FenceConditions {
   /** The time from the engine's command until the request leaves the server, and from then until the target is off. */
   sendMs: [number, number];
   stopMs: [number, number];
@@ -33,7 +33,7 @@ export interface FenceManners {
 }
 
 /** A fence that works. */
-export const SURE: FenceManners = {
+export const HEALTHY_FENCE: FenceConditions = {
   sendMs: [1, 10],
   stopMs: [200, 1_500],
   fails: 0,
@@ -45,8 +45,8 @@ export const SURE: FenceManners = {
 };
 
 /** The simulated fence device of all servers. */
-export class Fence extends Reach {
-  manners: FenceManners = { ...SURE };
+export class Fence extends ExternalService {
+  conditions: FenceConditions = { ...HEALTHY_FENCE };
   /** The number of servers that the fence has really stopped so far. */
   stopped = 0;
   /** The number of requests that have yet to take effect. */
@@ -55,38 +55,38 @@ export class Fence extends Reach {
   readonly #stopping = new Map<string, number>();
   readonly #randoms = new Map<string, Random>();
 
-  constructor(private readonly world: Scene) {
+  constructor(private readonly world: WorldView) {
     super();
   }
 
   /** Executes a fence command of `machine`. */
   fence(machine: Server, { server, request }: Extract<Command, { do: "fence" }>): void {
-    const { world, manners } = this;
+    const { world, conditions } = this;
     let random = this.#randoms.get(machine.name);
     if (!random) this.#randoms.set(machine.name, random = world.streams(`fence ${machine.name}`));
     const kind = random.next();
-    const sendMs = random.between(...manners.sendMs);
-    const stopMs = random.between(...manners.stopMs);
-    const slowMs = random.between(...manners.slowMs);
-    const answerMs = random.between(...manners.answerMs);
-    const { life } = machine;
+    const sendMs = random.between(...conditions.sendMs);
+    const stopMs = random.between(...conditions.stopMs);
+    const slowMs = random.between(...conditions.slowMs);
+    const answerMs = random.between(...conditions.answerMs);
+    const { runId } = machine;
     const answer = (inMs: number, stopped: boolean, message: string) => {
       world.after(inMs, () => {
-        if (machine.life === life) machine.deliver({ type: "fenced", server, request, stopped, message });
+        if (machine.runId === runId) machine.deliver({ type: "fenced", server, request, stopped, message });
       });
     };
-    const giveUp = () => answer(manners.deadlineMs - sendMs, false, `${server} was not off in time`);
+    const giveUp = () => answer(conditions.deadlineMs - sendMs, false, `${server} was not off in time`);
     world.after(sendMs, () => {
       // A server that has been stopped meanwhile does not fence any more.
-      if (machine.life !== life) return;
-      const { fails, slow, answerLost } = manners;
+      if (machine.runId !== runId) return;
+      const { fails, slow, answerLost } = conditions;
       if (!this.reachedBy(machine.name)) return giveUp();
-      if (manners.spares && (this.#stopping.get(machine.name) ?? 0) > 0) {
+      if (conditions.spares && (this.#stopping.get(machine.name) ?? 0) > 0) {
         return answer(0, false, `${machine.name} is itself being stopped: it must not stop others`);
       }
       if (kind < fails) return answer(stopMs, false, "the request was refused");
       if (kind < fails + slow) {
-        this.#stopLater(server, Math.max(manners.deadlineMs, slowMs) - sendMs);
+        this.#stopLater(server, Math.max(conditions.deadlineMs, slowMs) - sendMs);
         return giveUp();
       }
       this.#stopLater(server, stopMs);

@@ -8,13 +8,13 @@
  * @module
  */
 import type { Event, Output } from "../cluster/events.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 import { Violation } from "./trace.ts";
 
 /** The tracked state of one agent run. */
 interface Agent {
-  life: number;
-  leaves: boolean;
+  runId: number;
+  isLeaving: boolean;
   /** The groups whose latest command is to self-fence, and those of them that are fenced. */
   stopping: Set<string>;
   fenced: Set<string>;
@@ -28,16 +28,16 @@ export class FenceInvariants {
   readonly counts = { "paused": 0, "resumed": 0, "pause-ended": 0 };
   readonly #agents = new Map<Server, Agent>();
 
-  constructor(private readonly world: Scene) {}
+  constructor(private readonly world: WorldView) {}
 
   /**
    * Checks the invariants after an engine step. `isBeforeStep`: the event is batched into a step that has not run yet.
    */
-  stepped(machine: Server, event: Event, { reasons, commands }: Output, isBeforeStep = false): void {
-    const { life, name } = machine;
+  afterStep(machine: Server, event: Event, { reasons, commands }: Output, isBeforeStep = false): void {
+    const { runId, name } = machine;
     let agent = this.#agents.get(machine);
-    if (agent?.life !== life) {
-      agent = { life, leaves: false, stopping: new Set(), fenced: new Set(), pausedMs: new Map() };
+    if (agent?.runId !== runId) {
+      agent = { runId, isLeaving: false, stopping: new Set(), fenced: new Set(), pausedMs: new Map() };
       this.#agents.set(machine, agent);
     }
     const { stopping, fenced, pausedMs } = agent;
@@ -45,13 +45,13 @@ export class FenceInvariants {
     if (event.type === "self-fenced" && stopping.has(event.group)) fenced.add(event.group);
     for (const { kind, group = "" } of reasons) {
       if (kind === "paused" || kind === "resumed" || kind === "pause-ended") this.counts[kind] += 1;
-      if (kind === "leaving") agent.leaves = true;
+      if (kind === "leaving") agent.isLeaving = true;
       else if (kind === "paused") pausedMs.set(group, machine.clockMs);
       else if (kind === "pause-ended") pausedMs.delete(group);
       else if (kind === "emergency-stop-failed" || kind === "emergency-stop-relaxed") {
-        if (fenced.has(group)) this.#break(`${name} treats ${group} as able to act, although it is fenced`);
+        if (fenced.has(group)) this.#violate(`${name} treats ${group} as able to act, although it is fenced`);
       } else if (kind === "released" || kind === "emergency-stopped") {
-        if (stopping.has(group) && machine.active(group)) this.#break(`${name} releases ${group} before it is down`);
+        if (stopping.has(group) && machine.active(group)) this.#violate(`${name} releases ${group} before it is down`);
         forget(group);
       }
     }
@@ -61,15 +61,17 @@ export class FenceInvariants {
     }
     for (const [group, sinceMs] of isBeforeStep ? [] : pausedMs) {
       const { maxPauseMs = 0 } = machine.spec.groups.find((one) => one.name === group) ?? {};
-      if (agent.leaves || machine.clockMs - sinceMs > maxPauseMs) this.#break(`${name} keeps ${group} paused too long`);
+      if (agent.isLeaving || machine.clockMs - sinceMs > maxPauseMs) {
+        this.#violate(`${name} keeps ${group} paused too long`);
+      }
       for (const { name: monitor, recovery: { target } } of machine.spec.monitors) {
         if (!("group" in target) || target.group !== group || !machine.monitors.has(monitor)) continue;
-        this.#break(`a monitor of ${group} runs on ${name} during its pause`);
+        this.#violate(`a monitor of ${group} runs on ${name} during its pause`);
       }
     }
   }
 
-  #break(what: string): never {
+  #violate(what: string): never {
     throw new Violation(`${what}, at ${this.world.nowMs.toFixed(1)} ms`);
   }
 }

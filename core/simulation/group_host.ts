@@ -23,18 +23,18 @@ import { type Processes, trackingGapAfter } from "../cluster/stopping/sight.ts";
 import { inStopOrder, type PlannedResource, type StopTraits } from "../cluster/stopping/stop_plan.ts";
 import type { TrackingState } from "./conditions.ts";
 import type { Invariants } from "./invariants.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 
 /** The processes that an agent finds after the start of a service. */
-const SEEN: Processes = { all: ["app (100)"], clients: [], outside: [] };
+const ALL_TRACKED: Processes = { all: ["app (100)"], clients: [], outside: [] };
 const PROCESSES_BY_TRACKING: Readonly<Record<TrackingState, Processes>> = {
-  seen: SEEN,
-  "no-member": { ...SEEN, all: [] },
-  "no-cgroup": { ...SEEN, outside: undefined },
-  client: { ...SEEN, clients: SEEN.all },
-  escaped: { ...SEEN, outside: SEEN.all },
+  seen: ALL_TRACKED,
+  "no-member": { ...ALL_TRACKED, all: [] },
+  "no-cgroup": { ...ALL_TRACKED, outside: undefined },
+  client: { ...ALL_TRACKED, clients: ALL_TRACKED.all },
+  escaped: { ...ALL_TRACKED, outside: ALL_TRACKED.all },
   // A session that has lost its tag.
-  login: { ...SEEN, outside: SEEN.all },
+  login: { ...ALL_TRACKED, outside: ALL_TRACKED.all },
 };
 
 /** The timeout of a stop without a deadline. */
@@ -43,7 +43,7 @@ const STOP_TIMEOUT_MS = 1_800_000;
 const [FREEZE_MS, NOTICE_MS] = [3, 10];
 /** A stop with `isPunctual` uses at most this share of the timeout of its last attempt. */
 const PUNCTUAL_SHARE = 0.9;
-const UNSEEN = "Baton can't see all of its processes";
+const UNTRACKED_MESSAGE = "Baton can't see all of its processes";
 
 /** One run of the executor, with its randomly chosen duration and failures. */
 export interface StopJob extends Omit<StopRequest, "resources"> {
@@ -93,13 +93,13 @@ export class GroupHost {
   /** When killed processes have exited, in true time; undefined if none was killed. */
   #exitsMs: number | undefined;
   /** Why the pause can't be maintained, and the callback that ends the executor's `hold` step. */
-  #disturbed: string | undefined;
+  #pauseEndReason: string | undefined;
   #endHold: (() => void) | undefined;
 
   constructor(
     private readonly spec: GroupSpec,
     private readonly machine: Server,
-    private readonly world: Scene & { readonly invariants: Invariants },
+    private readonly world: WorldView & { readonly invariants: Invariants },
   ) {
     this.#plan = inStopOrder(
       spec.resources.map(({ name, address }, index) => ({
@@ -112,17 +112,17 @@ export class GroupHost {
   }
 
   get isSlow(): boolean {
-    const { stopsMs, slowGroup = this.spec.name } = this.machine.manners;
+    const { stopsMs, slowGroup = this.spec.name } = this.machine.conditions;
     return stopsMs !== undefined && slowGroup === this.spec.name;
   }
 
   /** True if the agent believes that it tracks all processes. */
-  get isVouchedFor(): boolean {
+  get seemsFullyTracked(): boolean {
     return trackingGapAfter(PROCESSES_BY_TRACKING[this.#tracking]) === undefined;
   }
 
   get #tracking(): TrackingState {
-    return this.isSlow ? this.machine.manners.sight ?? "no-member" : "seen";
+    return this.isSlow ? this.machine.conditions.sight ?? "no-member" : "seen";
   }
 
   /** True if a pause has halted some processes, or has tried to. */
@@ -151,7 +151,7 @@ export class GroupHost {
   }
 
   /** Returns for how much longer one of these resources keeps stopping without Baton tracking it. */
-  unseenForMs(resources: readonly { name: string }[]): number {
+  untrackedForMs(resources: readonly { name: string }[]): number {
     const isStopping = this.#tracking !== "seen" &&
       this.acting().some((name) => resources.some((one) => one.name === name));
     return isStopping ? Math.max(0, (this.#downMs ?? 0) - this.world.nowMs) : 0;
@@ -175,15 +175,15 @@ export class GroupHost {
   /** Undoes a pause. Returns the reason if that is not possible. */
   resume(): string | undefined {
     if (this.#exitsMs !== undefined) return "its processes have been killed";
-    if (this.#disturbed !== undefined) return this.#disturbed;
+    if (this.#pauseEndReason !== undefined) return this.#pauseEndReason;
     this.#inert.clear();
     this.#freezing.clear();
     return undefined;
   }
 
   /** Gives the agent a reason to end a pause. */
-  disturb(why: string): void {
-    this.#disturbed ??= why;
+  interruptPause(why: string): void {
+    this.#pauseEndReason ??= why;
     this.#endHold?.();
   }
 
@@ -195,14 +195,14 @@ export class GroupHost {
     for (const [name, state] of this.#inert) {
       if (state !== "frozen") continue;
       this.#inert.set(name, "thawed");
-      this.disturb("somebody has thawed it");
+      this.interruptPause("somebody has thawed it");
       this.machine.after(withinMs, () => this.up.has(name) && this.#inert.get(name) === "thawed" && this.#wake(name));
     }
   }
 
   #wake(name: string): void {
     this.#inert.delete(name);
-    this.world.invariants.runsAgain(this.machine, this.spec.name);
+    this.world.invariants.checkResume(this.machine, this.spec.name);
   }
 
   /** Runs the executor. Returns a function that cancels it and its steps. */
@@ -248,16 +248,16 @@ export class GroupHost {
   #hold(end: (why: string) => void): void {
     this.#endHold = () => {
       this.#endHold = undefined;
-      this.machine.after(NOTICE_MS, () => end(this.#disturbed!));
+      this.machine.after(NOTICE_MS, () => end(this.#pauseEndReason!));
     };
-    if (this.#disturbed !== undefined) this.#endHold();
+    if (this.#pauseEndReason !== undefined) this.#endHold();
   }
 
   #fence(resource: string, how: "remove" | "freeze" | "kill"): string | undefined {
     if (how === "remove") return void this.#inert.set(resource, "removed");
     // Paused or killed processes can no longer leave their cgroup.
     const isInside = this.#inert.has(resource) || this.#freezing.has(resource);
-    if (!isInside && !this.isVouchedFor) return UNSEEN;
+    if (!isInside && !this.seemsFullyTracked) return UNTRACKED_MESSAGE;
     if (!isInside && this.#tracking !== "seen") return undefined;
     if (how === "freeze") return void this.#freezing.add(resource);
     this.#inert.set(resource, "killed");
@@ -266,7 +266,7 @@ export class GroupHost {
   }
 
   #killed(): void {
-    this.#exitsMs ??= this.world.nowMs + (this.machine.manners.exitMs ?? 0);
+    this.#exitsMs ??= this.world.nowMs + (this.machine.conditions.exitMs ?? 0);
     this.#lingersMs = -Infinity;
   }
 
@@ -277,7 +277,7 @@ export class GroupHost {
         return this.#stop(this.#plan.find(({ name }) => name === step.resource)!, run, timeoutMs);
       case "kill":
         run.hasKilled = true;
-        return [0, () => ({ message: UNSEEN })];
+        return [0, () => ({ message: UNTRACKED_MESSAGE })];
       case "await-members":
       case "end-members":
         return [this.#hasProcesses ? this.#lingersMs - nowMs : 0];
@@ -288,7 +288,7 @@ export class GroupHost {
       case "reap-members":
         return [(this.#exitsMs ?? nowMs) - nowMs];
       case "confirm-freeze":
-        return [this.machine.manners.freezeMs ?? FREEZE_MS, () => {
+        return [this.machine.conditions.freezeMs ?? FREEZE_MS, () => {
           for (const name of this.#freezing) if (!this.#inert.has(name)) this.#inert.set(name, "frozen");
         }];
     }
@@ -299,11 +299,11 @@ export class GroupHost {
     const isService = !address && !storage && this.up.has(name);
     // The service manager unfreezes a unit in order to stop it.
     if (isService && this.#inert.get(name) === "frozen") this.#wake(name);
-    const isSeen = this.#tracking === "seen";
-    const slowMs = isService ? this.#ask() : 0;
-    const returnsEarly = this.machine.manners.returnsEarly && (programs || !isSeen);
-    const mostMs = job.isPunctual && run.hasKilled ? PUNCTUAL_SHARE * timeoutMs : Infinity;
-    const workMs = Math.min(run.readyMs - this.machine.uptimeMs, mostMs);
+    const isTracked = this.#tracking === "seen";
+    const slowMs = isService ? this.#requestStop() : 0;
+    const returnsEarly = this.machine.conditions.returnsEarly && (programs || !isTracked);
+    const maxMs = job.isPunctual && run.hasKilled ? PUNCTUAL_SHARE * timeoutMs : Infinity;
+    const workMs = Math.min(run.readyMs - this.machine.uptimeMs, maxMs);
     const waitMs = returnsEarly ? 0 : slowMs;
     return [job.mode === "planned" ? workMs + waitMs : Math.max(workMs, waitMs), () => {
       const failure = job.failure?.();
@@ -313,16 +313,16 @@ export class GroupHost {
       this.#inert.delete(name);
       if (!job.othersMs && !this.#lingersTracked) this.#lingersMs = -Infinity;
       if (slowMs === 0 || !wasUp || this.#exitsMs !== undefined) return;
-      this.#lingersTracked = isSeen;
-      this.#lingersMs = Math.min(this.#downMs ?? -Infinity, isSeen ? Infinity : job.othersMs?.() ?? -Infinity);
+      this.#lingersTracked = isTracked;
+      this.#lingersMs = Math.min(this.#downMs ?? -Infinity, isTracked ? Infinity : job.othersMs?.() ?? -Infinity);
     }];
   }
 
   /** Asks the service to stop. Returns the time until it is down; 0 if it is not slow, or was killed. */
-  #ask(): number {
+  #requestStop(): number {
     if (!this.isSlow || this.#exitsMs !== undefined) return 0;
     const { nowMs } = this.world;
-    this.#downMs = Math.min(this.#downMs ?? Infinity, nowMs + this.machine.manners.stopsMs!);
+    this.#downMs = Math.min(this.#downMs ?? Infinity, nowMs + this.machine.conditions.stopsMs!);
     return Math.max(0, this.#downMs - nowMs);
   }
 }

@@ -13,12 +13,12 @@ import type { Queries } from "../cluster/queries.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
 import { Violation } from "./trace.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 
 /** The maximum number of groups that may be starting on one server, independent of the engine's own limit. */
-const MOST_AT_ONCE = 4;
+const MAX_CONCURRENT_STARTS = 4;
 /** A violated invariant. */
-export interface Broken {
+export interface ViolationRecord {
   /** `two-carriers`: a group was active on two servers. `bound`: any other invariant. */
   kind: "two-carriers" | "bound";
   text: string;
@@ -33,19 +33,19 @@ export class Invariants {
    * If set, violations are recorded here instead of thrown. This is for histories with a split brain that a weak vote
    * can't prevent.
    */
-  tolerated: Broken[] | null = null;
+  tolerated: ViolationRecord[] | null = null;
   /** True to also check each resource by name, because configurations may assign it to different groups. */
   byResource = false;
   /** The server whose disk was lost; null if there is none. It may have forgotten an epoch, or a freeze. */
-  #forgetful: string | null = null;
+  #serverWithLostDisk: string | null = null;
   readonly #epochs = new Map<string, { epoch: number; server: string }>();
   /** Server -> group -> when the start of its first resource was last commanded, on the server's clock. */
-  readonly #begun = new Map<string, Map<string, number>>();
+  readonly #startTimes = new Map<string, Map<string, number>>();
   /** Group -> the server that won it last, and the one on which it was online last. */
   readonly #won = new Map<string, string>();
   readonly #online = new Map<string, string>();
   /** Drained server -> the groups that it has seen online elsewhere since it last ran them itself. */
-  readonly #heard = new Map<string, Set<string>>();
+  readonly #seenOnlineElsewhere = new Map<string, Set<string>>();
   /** Group -> the server on which it is frozen. Until somebody thaws it, no server may start it. */
   readonly #frozen = new Map<string, string>();
   /** Groups whose freeze only the witness still remembers. The witness has the pin, but not the operator's request. */
@@ -56,29 +56,29 @@ export class Invariants {
   readonly #opened = new Map<string, Server>();
   /** The machines and groups whose latest start job has not succeeded. */
   readonly #unfinished = new Set<string>();
-  #broken = false;
+  #isViolated = false;
   /** Server -> the newest cluster version that any of its agents has supported. */
-  readonly #spoken = new Map<string, number>();
+  readonly #supportedVersions = new Map<string, number>();
   /**
    * The servers whose disk shows that they have run in a cluster of the first version. Tracked until the version rises.
    */
-  readonly #old = new Set<string>();
+  readonly #firstVersionServers = new Set<string>();
   /** The writes that make a server one of those, unless a power loss keeps them from reaching its disk. */
-  readonly #oldWrites = new WeakSet<object>();
-  #risen = false;
-  #asked = false;
+  readonly #firstVersionWrites = new WeakSet<object>();
+  #hasVersionRisen = false;
+  #isUpgradeRequested = false;
   /**
    * The servers whose removal an operator has begun. The stamps that a removal writes to the witness raise the version,
    * even if the removal then fails.
    */
-  readonly #unwanted = new Set<string>();
+  readonly #beingRemoved = new Set<string>();
 
-  constructor(private readonly world: Scene) {}
+  constructor(private readonly world: WorldView) {}
 
   /** Records that `server` loses its disk. Returns false if a disk was lost before: a history may lose only one. */
   loseDisk(server: string): boolean {
-    if (this.#forgetful !== null) return false;
-    this.#forgetful = server;
+    if (this.#serverWithLostDisk !== null) return false;
+    this.#serverWithLostDisk = server;
     for (const [group, holder] of this.#frozen) {
       const others = this.world.machines.filter(({ name }) =>
         name !== holder && this.world.spec.servers.includes(name)
@@ -100,79 +100,79 @@ export class Invariants {
    * Checks that epochs only grow: no two servers activate under the same one, and none under an earlier one. A weak
    * vote remembers no epoch, so with it this only holds per server.
    */
-  claimed(machine: Server, group: string, epoch: number): void {
+  checkEpoch(machine: Server, group: string, epoch: number): void {
     this.#activated.set(group, machine);
-    const key = machine.spec.tieBreaker || this.#forgetful ? `${group} on ${machine.name}` : group;
+    const key = machine.spec.tieBreaker || this.#serverWithLostDisk ? `${group} on ${machine.name}` : group;
     const latest = this.#epochs.get(key);
     if (latest && (epoch < latest.epoch || (epoch === latest.epoch && latest.server !== machine.name))) {
-      this.#break(
+      this.#violate(
         `${machine.name} activates ${group} under epoch ${epoch} after ${latest.server} did under ${latest.epoch}`,
       );
     }
     this.#epochs.set(key, { epoch, server: machine.name });
     const untilMs = machine.engine?.leaseUntilMs(group) ?? -Infinity;
-    if (untilMs <= machine.clockMs) this.#break(`${machine.name} activates ${group} without a lease`);
+    if (untilMs <= machine.clockMs) this.#violate(`${machine.name} activates ${group} without a lease`);
   }
 
   /** Checks that an address skips its probe and its route change only on the machine that activated it last. */
-  opens(machine: Server, address: string, isKept: boolean): void {
+  checkAddressActivation(machine: Server, address: string, isKept: boolean): void {
     if (isKept && this.#opened.get(address) !== machine && !machine.spec.tieBreaker) {
-      this.#break(`${machine.name} takes ${address} for its own, but has not had it last`);
+      this.#violate(`${machine.name} takes ${address} for its own, but has not had it last`);
     }
     this.#opened.set(address, machine);
   }
 
   /** Checks that a server lets its successor probe for an address only after it has removed that address. */
-  handsOver(machine: Server, { heartbeat }: Output): void {
+  checkHandover(machine: Server, { heartbeat }: Output): void {
     for (const { name: group, resources } of machine.spec.groups) {
       if (!heartbeat?.groups[group]?.handsOver) continue;
       const left = resources.find(({ name, preactivatedFrom }) =>
         preactivatedFrom === 0 && machine.isResourceUp(group, name)
       );
-      if (left) this.#break(`${machine.name} hands ${group} over, but still has ${left.name}`);
+      if (left) this.#violate(`${machine.name} hands ${group} over, but still has ${left.name}`);
     }
   }
 
   /** Records whether a start job has yet to succeed before the group may be reported online. */
-  unfinished(machine: Server, group: string, isUnfinished: boolean): void {
+  setStartUnfinished(machine: Server, group: string, isUnfinished: boolean): void {
     this.#unfinished[isUnfinished ? "add" : "delete"](`${machine.name} ${group}`);
   }
 
   /** Checks that paused processes run again only if no other server has run their group meanwhile. */
-  runsAgain(machine: Server, group: string): void {
+  checkResume(machine: Server, group: string): void {
     const latest = this.#activated.get(group) ?? machine;
-    if (latest !== machine) this.#break(`${group} runs again on ${machine.name} after ${latest.name} has had it`);
+    if (latest !== machine) this.#violate(`${group} runs again on ${machine.name} after ${latest.name} has had it`);
     this.check();
   }
 
   /** Checks the executor's report that a group is fenced. */
-  fenced(machine: Server, group: string, isTrue: boolean): void {
-    if (!isTrue) this.#break(`${machine.name} calls ${group} fenced while it can act`);
+  checkFenced(machine: Server, group: string, isTrue: boolean): void {
+    if (!isTrue) this.#violate(`${machine.name} calls ${group} fenced while it can act`);
   }
 
   /**
    * Checks that a server starts no frozen group, and only a few groups at a time. A group that does not come up counts
    * only for the detection time, so that it can't block the others for ever.
    */
-  begins(machine: Server, group: string, cause: Cause): void {
+  checkStart(machine: Server, group: string, cause: Cause): void {
     const holder = this.#frozen.get(group);
     if (this.#forgotten.has(group)) this.#frozen.delete(group);
-    else if (holder !== undefined) this.#break(`${machine.name} starts ${group}, which is frozen on ${holder}`);
-    const times = this.#begun.get(machine.name) ?? new Map<string, number>();
-    this.#begun.set(machine.name, times);
+    else if (holder !== undefined) this.#violate(`${machine.name} starts ${group}, which is frozen on ${holder}`);
+    const times = this.#startTimes.get(machine.name) ?? new Map<string, number>();
+    this.#startTimes.set(machine.name, times);
     // A group that is recovered on its server brings no new load.
     if (cause === "recover") return void times.delete(group);
     times.set(group, machine.clockMs);
     // A group that only waits for its monitors starts nothing more.
     const statusOf = (name: string) =>
       machine.engine?.queries.inGrace(name) ? "online" : machine.engine?.queries.status(name) ?? "offline";
-    const rising = [...times].filter(([name, ms]) =>
+    const starting = [...times].filter(([name, ms]) =>
       statusOf(name) === "online-pending" && machine.clockMs - ms < machine.spec.timing.detectionMs
     );
     // Each group that has come up allows one more to start.
     const up = machine.spec.groups.filter(({ name }) => !["offline", "online-pending"].includes(statusOf(name)));
-    if (rising.length > MOST_AT_ONCE + up.length) {
-      this.#break(`${rising.length} groups are on their way up on ${machine.name} at once`);
+    if (starting.length > MAX_CONCURRENT_STARTS + up.length) {
+      this.#violate(`${starting.length} groups are on their way up on ${machine.name} at once`);
     }
   }
 
@@ -181,55 +181,62 @@ export class Invariants {
    * drained server may start a group that, as far as it knows, it ran last.
    */
   checkReasons(machine: Server, reasons: readonly Reason[]): void {
-    if (machine.engine?.queries.drained(machine.as)) this.#listen(machine, machine.engine.queries);
+    if (machine.engine?.queries.drained(machine.as)) this.#trackOnlineGroups(machine, machine.engine.queries);
     for (const reason of reasons) {
       if (reason.kind === "online" && this.#unfinished.has(`${machine.name} ${reason.group}`)) {
-        this.#break(`${reason.group} is called online on ${machine.name} before its start job has succeeded`);
+        this.#violate(`${reason.group} is called online on ${machine.name} before its start job has succeeded`);
       }
       if (reason.kind === "won") this.#won.set(reason.group, machine.name);
-      else if (reason.kind === "version-raised") this.#asked = true;
+      else if (reason.kind === "version-raised") this.#isUpgradeRequested = true;
       else if (reason.kind === "online") this.#online.set(reason.group, machine.name);
       else if (reason.kind === "recovery" && machine.engine?.queries.suspended(reason.monitor)) {
-        this.#break(`${reason.monitor} is suspended, and recovers on ${machine.name}`);
+        this.#violate(`${reason.monitor} is suspended, and recovers on ${machine.name}`);
       } else if (reason.kind === "claim" && machine.engine?.queries.drained(machine.as)) {
         const last = [this.#won.get(reason.group), this.#online.get(reason.group)];
         if (last.includes(undefined) || last.includes(machine.name)) continue;
-        if (!this.#heard.get(machine.name)?.has(reason.group)) continue;
-        this.#break(`${machine.name} is drained, and claims ${reason.group}, which ${last.join(" and ")} had last`);
+        if (!this.#seenOnlineElsewhere.get(machine.name)?.has(reason.group)) continue;
+        this.#violate(`${machine.name} is drained, and claims ${reason.group}, which ${last.join(" and ")} had last`);
       }
     }
   }
 
   /** Records that the plan of an apply has announced a higher cluster version, and which servers it removes. */
-  announcesVersion(removed: readonly string[]): void {
-    this.#asked = true;
-    for (const server of removed) this.#unwanted.add(server);
+  recordVersionAnnouncement(removed: readonly string[]): void {
+    this.#isUpgradeRequested = true;
+    for (const server of removed) this.#beingRemoved.add(server);
   }
 
   /**
    * Checks that a downgrade stays possible until an operator rules it out and all servers have run the newer release.
    */
-  versions(machine: Server, { persist }: Pick<Output, "persist">): void {
-    const { name, speaks, spec: { servers } } = machine;
-    if (this.#risen) return;
-    if (speaks > (this.#spoken.get(name) ?? 0)) this.#spoken.set(name, speaks);
-    if (machine.disk && this.#oldWrites.has(machine.disk)) this.#old.add(name);
+  checkVersions(machine: Server, { persist }: Pick<Output, "persist">): void {
+    const { name, supportedVersion, spec: { servers } } = machine;
+    if (this.#hasVersionRisen) return;
+    if (supportedVersion > (this.#supportedVersions.get(name) ?? 0)) {
+      this.#supportedVersions.set(name, supportedVersion);
+    }
+    if (machine.disk && this.#firstVersionWrites.has(machine.disk)) this.#firstVersionServers.add(name);
     if (persist === undefined) return;
     const version = versionOf(persist.state);
     if (version === FIRST_VERSION) {
-      if (speaks === FIRST_VERSION && persist.state.voteTransfer.closed[name] !== undefined) {
-        this.#oldWrites.add(persist.state);
+      if (supportedVersion === FIRST_VERSION && persist.state.voteTransfer.closed[name] !== undefined) {
+        this.#firstVersionWrites.add(persist.state);
       }
       return;
     }
-    this.#risen = true;
+    this.#hasVersionRisen = true;
     // A server that the committed configuration removes holds nothing back.
-    const staying = servers.filter((server) => machine.file.servers.includes(server) && !this.#unwanted.has(server));
-    const behind = staying.find((server) => (this.#spoken.get(server) ?? version) < version);
-    if (behind !== undefined) this.#break(`${name} uses version ${version}, which ${behind} has never spoken`);
+    const staying = servers.filter((server) =>
+      machine.file.servers.includes(server) && !this.#beingRemoved.has(server)
+    );
+    const behind = staying.find((server) => (this.#supportedVersions.get(server) ?? version) < version);
+    if (behind !== undefined) this.#violate(`${name} uses version ${version}, which ${behind} has never spoken`);
     const isNeeded = machine.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined);
-    if (!this.#asked && !isNeeded && !this.#forgetful && servers.some((server) => this.#old.has(server))) {
-      this.#break(`${name} closes the way back by itself`);
+    if (
+      !this.#isUpgradeRequested && !isNeeded && !this.#serverWithLostDisk &&
+      servers.some((server) => this.#firstVersionServers.has(server))
+    ) {
+      this.#violate(`${name} closes the way back by itself`);
     }
   }
 
@@ -242,15 +249,17 @@ export class Invariants {
   }
 
   /** Checks that nothing stops a frozen group. Not checked after a disk loss, which may have erased the freeze. */
-  stops(machine: Server, group: string): void {
-    if (this.#forgetful || this.#frozen.get(group) !== machine.name || !machine.active(group)) return;
-    this.#break(`${machine.name} stops ${group}, which is frozen there`);
+  checkStop(machine: Server, group: string): void {
+    if (this.#serverWithLostDisk || this.#frozen.get(group) !== machine.name || !machine.active(group)) return;
+    this.#violate(`${machine.name} stops ${group}, which is frozen there`);
   }
 
   /** Tracks and checks what an engine reports about freezes and blocks. */
-  heard(machine: Server, { reasons }: Pick<Output, "reasons">): void {
+  checkFreezeReasons(machine: Server, { reasons }: Pick<Output, "reasons">): void {
     for (const reason of reasons) {
-      if (reason.kind === "final-action" && reason.why.kind === "sweep-failed") this.#ends(machine, reason.why.group);
+      if (reason.kind === "final-action" && reason.why.kind === "sweep-failed") {
+        this.#checkFinalAction(machine, reason.why.group);
+      }
       if (reason.kind === "thawed") this.#checkThaw(machine, reason.group);
       if (reason.kind === "operator-thaws" || reason.kind === "thawed" || reason.kind === "pin-ended") {
         this.#frozen.delete(reason.group);
@@ -259,35 +268,37 @@ export class Invariants {
   }
 
   /** Records which groups are online on other servers, as far as the drained `machine` knows. */
-  #listen({ name, as, spec: { groups } }: Server, queries: Queries): void {
-    const heard = this.#heard.get(name) ?? new Set();
-    this.#heard.set(name, heard);
+  #trackOnlineGroups({ name, as, spec: { groups } }: Server, queries: Queries): void {
+    const seen = this.#seenOnlineElsewhere.get(name) ?? new Set();
+    this.#seenOnlineElsewhere.set(name, seen);
     for (const group of groups) {
       const on = queries.online(group.name);
-      if (on === as) heard.delete(group.name);
-      else if (on !== undefined) heard.add(group.name);
+      if (on === as) seen.delete(group.name);
+      else if (on !== undefined) seen.add(group.name);
     }
   }
 
   /**
    * Checks that a failed startup cleanup triggers no final action on a machine where the group has a confirmed block.
    */
-  #ends({ engine, name, as }: Server, group: string): void {
+  #checkFinalAction({ engine, name, as }: Server, group: string): void {
     const { disk, durable } = engine!.state();
     if ([disk.written, durable].every(({ pins }) => pins[group]?.[as]?.boot === BLOCK_CONFIRMED_BOOT)) {
-      this.#break(`${name} ends for ${group}, which is blocked there`);
+      this.#violate(`${name} ends for ${group}, which is blocked there`);
     }
   }
 
   #checkThaw(machine: Server, group: string): void {
     const { engine, name } = machine;
-    if (machine.active(group) && !machine.guarded(group)) this.#break(`${name} thaws ${group} without its switch`);
+    if (machine.active(group) && !machine.guarded(group)) this.#violate(`${name} thaws ${group} without its switch`);
     const wanted = engine?.queries.intent(group)?.frozen !== undefined;
-    if (wanted && !this.#forgetful && this.#frozen.get(group) === name) this.#break(`${name} thaws ${group} by itself`);
+    if (wanted && !this.#serverWithLostDisk && this.#frozen.get(group) === name) {
+      this.#violate(`${name} thaws ${group} by itself`);
+    }
   }
 
   /** Forgets the freezes on a server that was removed from the cluster. */
-  retired(server: string): void {
+  recordRemoval(server: string): void {
     for (const [group, holder] of this.#frozen) if (holder === server) this.#frozen.delete(group);
   }
 
@@ -296,14 +307,14 @@ export class Invariants {
    * can violate this, so the check runs then.
    */
   check(): void {
-    this.#broken = false;
+    this.#isViolated = false;
     for (const { name } of this.world.spec.groups) {
       let activeServer: Server | null = null;
       for (const machine of this.world.machines) {
-        if (!machine.acts(name)) continue;
+        if (!machine.canAct(name)) continue;
         if (activeServer) {
-          this.#broken = true;
-          return this.#break(`${name} is active on ${activeServer.name} and ${machine.name} at once`, "two-carriers");
+          this.#isViolated = true;
+          return this.#violate(`${name} is active on ${activeServer.name} and ${machine.name} at once`, "two-carriers");
         }
         activeServer = machine;
       }
@@ -313,9 +324,9 @@ export class Invariants {
     for (const machine of this.world.machines) {
       for (const [resource, group] of machine.resources()) {
         const [here, there] = [`${machine.name} in ${group}`, places.get(resource)];
-        this.#broken = there !== undefined;
-        if (this.#broken) {
-          return this.#break(`${resource} is active on ${there} and on ${here} at once`, "two-carriers");
+        this.#isViolated = there !== undefined;
+        if (this.#isViolated) {
+          return this.#violate(`${resource} is active on ${there} and on ${here} at once`, "two-carriers");
         }
         places.set(resource, here);
       }
@@ -323,11 +334,11 @@ export class Invariants {
   }
 
   /** Repeats the check while a tolerated violation lasts, to record its duration. */
-  follow(): void {
-    if (this.#broken) this.check();
+  recheck(): void {
+    if (this.#isViolated) this.check();
   }
 
-  #break(what: string, kind: Broken["kind"] = "bound"): void {
+  #violate(what: string, kind: ViolationRecord["kind"] = "bound"): void {
     const text = `${what}, at ${this.world.nowMs.toFixed(1)} ms`;
     if (this.tolerated === null) throw new Violation(text);
     if (this.tolerated.length < MAX_TOLERATED) this.tolerated.push({ kind, text });

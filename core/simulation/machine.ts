@@ -19,21 +19,21 @@ import {
   versionOf,
   type Write,
 } from "../cluster/votes/durable.ts";
-import type { Conditions } from "./conditions.ts";
+import type { WorkConditions } from "./conditions.ts";
 import { previousEvent, previousHeartbeat, previousSpec } from "./previous_release.ts";
 import type { Random } from "./random.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 import { SlowProcessor } from "./slow_processor.ts";
-import type { Surroundings } from "./surroundings.ts";
+import type { MachineWorld } from "./surroundings.ts";
 import { Violation } from "./trace.ts";
-import { type Trouble, Work } from "./work.ts";
+import { type InjectedFailures, Work } from "./work.ts";
 
 /** The maximum number of events queued for a stalled process. A socket's receive buffer is limited as well. */
 const MAX_WAITING = 200;
 /** The duration of a write on a disk without latency. */
-const AT_ONCE: readonly [number, number] = [0, 0];
+const NO_LATENCY: readonly [number, number] = [0, 0];
 /** The shortest sleep of a process, in milliseconds. */
-const LEAST_SLEEP_MS = 0.01;
+const MIN_SLEEP_MS = 0.01;
 
 /** One server of the simulated world. */
 export class Machine implements Server {
@@ -47,7 +47,7 @@ export class Machine implements Server {
   stalledUntilMs = -1;
   disk: DurableState | null = null;
   /** The range of the random duration of each disk write, in milliseconds. */
-  syncMs: readonly [number, number] = AT_ONCE;
+  syncMs: readonly [number, number] = NO_LATENCY;
   powered = true;
   /** The cluster key that its agent runs with, and the one in its key file. */
   key = 0;
@@ -57,8 +57,8 @@ export class Machine implements Server {
   /** True if its agent is started with `--no-power`. */
   noPower = false;
   /** The newest cluster version that the installed release supports, and that the running one supports. */
-  installed = NEWEST_VERSION;
-  speaks = NEWEST_VERSION;
+  installedVersion = NEWEST_VERSION;
+  supportedVersion = NEWEST_VERSION;
   /** Whether release 0.2.0 is installed, and whether it is the one that runs. */
   hasPrevious = false;
   isPrevious = false;
@@ -73,7 +73,7 @@ export class Machine implements Server {
   /** The generation and revision of the committed configuration, and the location of its witness (see `place`). */
   applied: { generation: number; revision?: ConfigRevision | undefined; place: number } = { generation: 0, place: 0 };
   /** A newer configuration on its disk that it could commit, and the agent run in which it coordinates that change. */
-  prepared: PreparedConfig & { ownInLife?: number } | undefined;
+  prepared: PreparedConfig & { coordinatedInRun?: number } | undefined;
   /** The location of the witness that it uses. Each number stands for a separate set of records. */
   place = 0;
   /** The identifiers of the machine, such as its instance ID. Undefined: it can't be distinguished from another. */
@@ -83,18 +83,18 @@ export class Machine implements Server {
   /** Called for each engine step, before the step's heartbeat is sent. */
   onStep: ((events: readonly Event[], output: Output) => void) | undefined;
   /** The generation of the configuration that it runs with. */
-  #runs = 0;
+  #runningGeneration = 0;
   readonly #work: Work;
   readonly #disks: Random;
   readonly #spinCheck = new SpinCheck();
   /** The true time until which the whole machine sleeps. */
   #asleepUntilMs = -1;
   /** The total time that it has slept. */
-  #standstillMs = 0;
-  #life = 0;
+  #sleptMs = 0;
+  #runId = 0;
   #boots = 1;
   /** The delay until the next agent starts, if the agent is being restarted. */
-  #awayMs: number | undefined;
+  #restartDelayMs: number | undefined;
   readonly #powerActions: PowerActions;
   #wakeMs = Infinity;
   #waiting: Event[] = [];
@@ -104,8 +104,8 @@ export class Machine implements Server {
 
   constructor(
     public name: string,
-    private readonly world: Surroundings,
-    public manners: Conditions,
+    private readonly world: MachineWorld,
+    public conditions: WorkConditions,
     file = world.spec,
   ) {
     this.file = file;
@@ -114,24 +114,24 @@ export class Machine implements Server {
     this.#work = new Work(this, world, world.streams(`work ${name}`));
     this.#disks = world.streams(`disk ${name}`);
     this.#powerActions = new PowerActions(this, world);
-    this.#processor = new SlowProcessor(this, world.gathers, (event, earlier) => this.#step(event, earlier));
+    this.#processor = new SlowProcessor(this, world.batchesEvents, (event, earlier) => this.#step(event, earlier));
   }
 
   /**
    * Identifies the agent's run. Changes at each start and exit, so that responses to an earlier process are dropped.
    */
-  get life(): number {
-    return this.#life;
+  get runId(): number {
+    return this.#runId;
   }
 
   /** Group -> resources that are up. */
-  get on(): ReadonlyMap<string, Set<string>> {
-    return this.#work.on;
+  get upResources(): ReadonlyMap<string, Set<string>> {
+    return this.#work.upResources;
   }
 
   /** The injected failures of operations on resources. */
-  get trouble(): Trouble {
-    return this.#work.trouble;
+  get injectedFailures(): InjectedFailures {
+    return this.#work.injectedFailures;
   }
 
   /** The time on this server's clock at the present true time of the world. */
@@ -152,7 +152,7 @@ export class Machine implements Server {
     return this.engine !== null;
   }
 
-  get writes(): boolean {
+  get isWriting(): boolean {
     return this.#writing !== null;
   }
 
@@ -170,10 +170,10 @@ export class Machine implements Server {
   }
 
   active(group: string): boolean {
-    return (this.on.get(group)?.size ?? 0) > 0;
+    return (this.upResources.get(group)?.size ?? 0) > 0;
   }
 
-  acts(group: string): boolean {
+  canAct(group: string): boolean {
     return this.#work.acting(group).length > 0;
   }
 
@@ -187,7 +187,7 @@ export class Machine implements Server {
   }
 
   get uptimeMs(): number {
-    return Math.max(this.world.nowMs, this.#asleepUntilMs) - this.#standstillMs;
+    return Math.max(this.world.nowMs, this.#asleepUntilMs) - this.#sleptMs;
   }
 
   *resources(): Iterable<[resource: string, group: string]> {
@@ -196,24 +196,24 @@ export class Machine implements Server {
     }
   }
 
-  holdsVerdict(monitor: string): boolean {
-    return this.#processor.holds(monitor);
+  hasQueuedVerdict(monitor: string): boolean {
+    return this.#processor.hasVerdict(monitor);
   }
 
-  holdsEvent(type: Event["type"]): boolean {
-    return this.#processor.holdsEvent(type);
+  hasQueuedEvent(type: Event["type"]): boolean {
+    return this.#processor.hasEvent(type);
   }
 
-  /** Restarts the agent as systemd does. The next one starts `awayMs` after this one has exited. */
-  restartAgent(awayMs: number): void {
+  /** Restarts the agent as systemd does. The next one starts `restartDelayMs` after this one has exited. */
+  restartAgent(restartDelayMs: number): void {
     if (!this.engine) return;
-    this.#awayMs = awayMs;
+    this.#restartDelayMs = restartDelayMs;
     const keep = this.spec === this.file ? this.spec.groups.map(({ name }) => name) : [];
     this.deliver({ type: "operator", request: { op: "leave", by: "systemd", keep } });
   }
 
   isResourceUp(group: string, resource: string): boolean {
-    return this.on.get(group)?.has(resource) ?? false;
+    return this.upResources.get(group)?.has(resource) ?? false;
   }
 
   guarded(group: string): boolean {
@@ -221,7 +221,7 @@ export class Machine implements Server {
   }
 
   /** True if it uses the name of another server without replacing it. */
-  get poses(): boolean {
+  get isImpostor(): boolean {
     return this.as !== this.name && !this.succeeds;
   }
 
@@ -230,43 +230,43 @@ export class Machine implements Server {
     if (this.engine || this.retired || !this.file.servers.includes(this.as)) return;
     if (!this.powered) this.#boots += 1;
     this.powered = true;
-    this.#awayMs = undefined;
+    this.#restartDelayMs = undefined;
     this.spec = this.file;
     this.place = this.applied.place;
     this.key = this.keyFile;
     // A release refuses state from a newer version, in which case the operator reinstalls the newer release.
-    this.speaks = Math.max(this.installed, versionOf(this.disk ?? emptyDurableState()));
-    this.#life += 1;
+    this.supportedVersion = Math.max(this.installedVersion, versionOf(this.disk ?? emptyDurableState()));
+    this.#runId += 1;
     this.#waiting = [];
     this.stalledUntilMs = -1;
     this.isPrevious = this.hasPrevious;
     this.engine = new (this.isPrevious ? this.world.previousEngine : Engine)({
       spec: this.isPrevious ? previousSpec(this.spec) : this.spec,
       me: this.as,
-      incarnation: `${this.name}-${this.succeeds ? "new-" : ""}${this.#life}`,
+      incarnation: `${this.name}-${this.succeeds ? "new-" : ""}${this.#runId}`,
       durable: this.disk ?? emptyDurableState(),
       remembers: this.disk !== null,
       nowMs: this.clockMs,
-      seed: this.world.seedFor(`${this.name} ${this.#life}`),
+      seed: this.world.seedFor(`${this.name} ${this.#runId}`),
       powerActions: this.#powerActions.count(),
       noPower: this.noPower,
-      speaks: this.speaks,
+      speaks: this.supportedVersion,
       boot: `${this.name}-boot-${this.#boots}`,
       ...(this.names && { machine: this.names }),
       ...(this.preexisting.size > 0 && { preexisting: Object.fromEntries(this.preexisting) }),
     });
     this.#wakeMs = Infinity;
-    this.#runs = 0;
+    this.#runningGeneration = 0;
     if (this.applied.generation > 0 || this.prepared) this.reportGeneration();
     else this.deliver({ type: "tick" });
-    if (this.trouble.mistakes.size > 0) this.setMistakes([...this.trouble.mistakes]);
+    if (this.injectedFailures.misconfigured.size > 0) this.setMisconfigured([...this.injectedFailures.misconfigured]);
     this.#work.startUp();
     for (const mirror of this.world.mirrors.values()) mirror.poll(this);
   }
 
   /** Sets the resources that are misconfigured here, and so have never been online. */
-  setMistakes(resources: readonly string[]): void {
-    this.trouble.mistakes = new Set(resources);
+  setMisconfigured(resources: readonly string[]): void {
+    this.injectedFailures.misconfigured = new Set(resources);
     this.deliver({ type: "new-resources", resources });
   }
 
@@ -276,23 +276,23 @@ export class Machine implements Server {
   }
 
   /** Applies the committed configuration to the running agent, without a restart. */
-  adopt(): void {
-    const anew = groupsToRebuild(this.file, this.spec);
+  applyConfig(): void {
+    const rebuiltGroups = groupsToRebuild(this.file, this.spec);
     this.spec = this.file;
     this.deliver({ type: "file", spec: this.file });
     if (this.applied.generation > 0) this.reportGeneration();
-    for (const name of anew) this.#work.startupCleanup(name);
+    for (const name of rebuiltGroups) this.#work.startupCleanup(name);
   }
 
   /** Reports the committed, running and prepared configurations to the engine. */
   reportGeneration(): void {
     const { generation: has, revision } = this.applied;
-    if (this.spec === this.file) this.#runs = has;
-    const prepared = this.prepared?.ownInLife === this.#life ? undefined : this.prepared;
+    if (this.spec === this.file) this.#runningGeneration = has;
+    const prepared = this.prepared?.coordinatedInRun === this.#runId ? undefined : this.prepared;
     this.deliver({
       type: "generation",
       has,
-      runs: this.#runs,
+      runs: this.#runningGeneration,
       ...revision && { edition: revision },
       ...prepared && { prepared },
     });
@@ -301,10 +301,10 @@ export class Machine implements Server {
   /** Kills the agent at once (kill -9). The dead man's switch takes the groups down before another server may begin. */
   kill(): void {
     if (!this.engine) return;
-    this.#work.live();
+    this.#work.extendSwitchDeadlines();
     this.#die();
     this.#loseWrite();
-    this.#work.deadMansSwitch();
+    this.#work.fireAllSwitches();
   }
 
   /** Cuts the machine's power, which stops everything on it. */
@@ -325,8 +325,8 @@ export class Machine implements Server {
    */
   stall(forMs: number, eventsFirst = false): void {
     if (!this.engine || this.stalled) return;
-    const ms = this.#beside(forMs);
-    this.#standStill(ms, (waiting) => eventsFirst ? [...waiting, { type: "tick" }] : [{ type: "tick" }, ...waiting]);
+    const ms = this.#minusStepTime(forMs);
+    this.#stallFor(ms, (waiting) => eventsFirst ? [...waiting, { type: "tick" }] : [{ type: "tick" }, ...waiting]);
   }
 
   /**
@@ -335,17 +335,17 @@ export class Machine implements Server {
    */
   hang(ms: number): void {
     if (!this.engine || this.stalled) return;
-    this.#work.unattended(ms + this.stepMs);
+    this.#work.onAgentHang(ms + this.stepMs);
     this.stall(ms);
   }
 
   /** Puts the machine to sleep: it and its clock stop, while true time goes on. */
   sleep(forMs: number): void {
     if (!this.engine || this.stalled) return;
-    const ms = this.#beside(forMs);
-    this.#standstillMs += ms;
+    const ms = this.#minusStepTime(forMs);
+    this.#sleptMs += ms;
     this.#asleepUntilMs = this.world.nowMs + ms;
-    this.#standStill(ms, (waiting) => {
+    this.#stallFor(ms, (waiting) => {
       this.offsetMs -= ms * this.rate;
       // Packets from the network are lost.
       return [{ type: "suspended", forMs: ms }, ...waiting.filter(({ type }) => type !== "heartbeat")];
@@ -355,23 +355,23 @@ export class Machine implements Server {
   /**
    * Keeps the agent from running for `ms`. `events` maps the queued events to those that the engine gets afterwards.
    */
-  #standStill(ms: number, events: (waiting: Event[]) => Event[]): void {
+  #stallFor(ms: number, events: (waiting: Event[]) => Event[]): void {
     this.stalledUntilMs = this.world.nowMs + ms;
-    const life = this.#life;
+    const runId = this.#runId;
     this.world.after(ms, () => {
-      if (life !== this.#life) return;
+      if (runId !== this.#runId) return;
       const due = events(this.#waiting);
       this.#waiting = [];
       this.stalledUntilMs = -1;
-      for (const event of due) if (life === this.#life) this.deliver(event);
+      for (const event of due) if (runId === this.#runId) this.deliver(event);
     });
   }
 
   /** Runs a callback after this machine has been awake for `ms` of true time. */
   after(ms: number, run: () => void): void {
-    const stoodMs = this.#standstillMs;
+    const sleptMs = this.#sleptMs;
     this.world.after(ms, () => {
-      const moreMs = this.#standstillMs - stoodMs;
+      const moreMs = this.#sleptMs - sleptMs;
       if (moreMs > 0) this.after(moreMs, run);
       else run();
     });
@@ -384,48 +384,49 @@ export class Machine implements Server {
       if (event.type !== "heartbeat" || this.#waiting.length < MAX_WAITING) this.#waiting.push(event);
       return undefined;
     }
-    return this.#processor.busy ? this.#processor.take(event) : this.#step(event);
+    return this.#processor.busy ? this.#processor.enqueue(event) : this.#step(event);
   }
 
-  #step(happened: Event, earlier: readonly Event[] = []): Output | undefined {
+  #step(original: Event, earlier: readonly Event[] = []): Output | undefined {
     if (!this.engine) return undefined;
-    const event = this.isPrevious ? previousEvent(happened) : happened;
+    const event = this.isPrevious ? previousEvent(original) : original;
     for (const one of earlier) this.world.observe(this, one, { commands: [], reasons: [], wakeMs: this.clockMs }, true);
     const output = isFencingProgress(event) && !this.isPrevious
       ? this.engine.step({ type: "tick" }, this.clockMs, [...earlier, event])
       : this.engine.step(event, this.clockMs, earlier);
     for (const one of [...earlier, event]) if (one.type === "swept" && !one.failure) this.preexisting.delete(one.group);
     for (const command of output.commands) if (command.do === "activate") this.#takeOver(command.group);
-    this.#spinCheck.stepped(this.name, output, this.clockMs);
+    this.#spinCheck.afterStep(this.name, output, this.clockMs);
     this.world.observe(this, event, output);
     this.onStep?.([...earlier, event], output);
-    this.#work.live();
-    const life = this.#life;
+    this.#work.extendSwitchDeadlines();
+    const runId = this.#runId;
     const { persist } = output;
     // The power may fail during the write. Everything that did not wait for the disk has been sent by then.
-    const torn = persist !== undefined && this.world.tearing > 0 && this.#disks.chance(this.world.tearing);
+    const torn = persist !== undefined && this.world.tornWriteChance > 0 &&
+      this.#disks.chance(this.world.tornWriteChance);
     const atOnce = persist !== undefined && !torn && this.syncMs[1] <= 0;
     if (atOnce) this.disk = persist.state;
     else if (persist) this.#writing = persist;
     if (output.heartbeat) {
       this.world.broadcast(
         this,
-        this.#withFile(this.isPrevious ? previousHeartbeat(output.heartbeat) : output.heartbeat),
+        this.#withGeneration(this.isPrevious ? previousHeartbeat(output.heartbeat) : output.heartbeat),
       );
     }
     for (const command of output.commands) {
       this.#execute(command);
-      if (life !== this.#life) return output; // The machine is off now.
+      if (runId !== this.#runId) return output; // The machine is off now.
     }
     this.#wakeAt(output.wakeMs);
-    if (torn) this.#tear();
+    if (torn) this.#crashDuringWrite();
     else if (atOnce) this.deliver({ type: "written", number: persist.number });
     else if (persist) this.#sync(persist);
     return output;
   }
 
   /** Adds the configuration's generation, as an agent does. The model needs it only for vote transfers. */
-  #withFile(heartbeat: Heartbeat): Heartbeat {
+  #withGeneration(heartbeat: Heartbeat): Heartbeat {
     const { generation } = this.applied;
     if (generation === 0 || !heartbeat.voteTransfer.give) return heartbeat;
     return { ...heartbeat, file: { generation, digest: "", running: "" } };
@@ -442,9 +443,9 @@ export class Machine implements Server {
 
   /** Performs a write on a slow disk. */
   #sync(write: Write): void {
-    const life = this.#life;
+    const runId = this.#runId;
     this.after(this.#disks.between(...this.syncMs), () => {
-      if (life !== this.#life || this.#writing !== write) return;
+      if (runId !== this.#runId || this.#writing !== write) return;
       this.disk = write.state;
       this.#writing = null;
       this.deliver({ type: "written", number: write.number });
@@ -452,8 +453,8 @@ export class Machine implements Server {
   }
 
   /** Makes the disk fast again. A pending write completes now. */
-  relieve(): void {
-    this.syncMs = AT_ONCE;
+  healDisk(): void {
+    this.syncMs = NO_LATENCY;
     const write = this.#writing;
     if (!write || !this.engine) return;
     this.disk = write.state;
@@ -468,18 +469,18 @@ export class Machine implements Server {
   }
 
   /** Shortens a stall by the step time of a slow server, so that both together last `ms`. */
-  #beside(ms: number): number {
-    return Math.max(LEAST_SLEEP_MS, ms - this.stepMs);
+  #minusStepTime(ms: number): number {
+    return Math.max(MIN_SLEEP_MS, ms - this.stepMs);
   }
 
-  #tear(): void {
+  #crashDuringWrite(): void {
     this.crash();
     this.world.restartLater(this);
   }
 
   #die(): void {
     this.engine = null;
-    this.#life += 1;
+    this.#runId += 1;
     this.#work.abandon();
     this.#waiting = [];
     this.#processor.abandon();
@@ -488,19 +489,19 @@ export class Machine implements Server {
   }
 
   #wakeAt(clockMs: number): void {
-    const dueMs = Math.max(this.world.nowMs + LEAST_SLEEP_MS, (clockMs - this.offsetMs) / this.rate);
+    const dueMs = Math.max(this.world.nowMs + MIN_SLEEP_MS, (clockMs - this.offsetMs) / this.rate);
     if (dueMs >= this.#wakeMs && this.#wakeMs > this.world.nowMs) return;
     this.#wakeMs = dueMs;
-    const life = this.#life;
+    const runId = this.#runId;
     this.world.after(dueMs - this.world.nowMs, () => {
-      if (life !== this.#life || this.#wakeMs !== dueMs) return;
+      if (runId !== this.#runId || this.#wakeMs !== dueMs) return;
       this.#wakeMs = Infinity;
       this.deliver({ type: "tick" });
     });
   }
 
   #execute(command: Command): void {
-    this.world.services?.ordered(this, command);
+    this.world.services?.onCommand(this, command);
     switch (command.do) {
       case "activate":
         return this.#work.activate(command);
@@ -518,7 +519,7 @@ export class Machine implements Server {
         return this.#work.retime(command);
       case "witness-read":
       case "witness-write":
-        return this.world.witness.ask(this, command);
+        return this.world.witness.request(this, command);
       case "fence":
         return this.world.fence.fence(this, command);
       case "resume-writes":
@@ -544,8 +545,8 @@ export class Machine implements Server {
           this.world.note(this, "The agent ends.");
           this.#work.leave();
           this.kill();
-          if (this.#awayMs === undefined) this.world.restartLater(this);
-          else this.world.after(this.#awayMs, () => this.start());
+          if (this.#restartDelayMs === undefined) this.world.restartLater(this);
+          else this.world.after(this.#restartDelayMs, () => this.start());
         }
         return;
     }
@@ -567,7 +568,7 @@ class PowerActions {
   /** In true time. */
   #atMs: number[] = [];
 
-  constructor(private readonly machine: Server, private readonly world: Scene) {}
+  constructor(private readonly machine: Server, private readonly world: WorldView) {}
 
   /** Records an action at the current time. */
   add(): void {
@@ -578,10 +579,10 @@ class PowerActions {
   count(): number {
     this.#atMs = this.#atMs.filter((ms) => this.world.nowMs - ms < WINDOW_MS);
     const [oldest] = this.#atMs;
-    const { life } = this.machine;
+    const { runId } = this.machine;
     if (oldest !== undefined) {
       this.world.after(oldest + WINDOW_MS - this.world.nowMs, () => {
-        if (life === this.machine.life) this.machine.deliver({ type: "power-actions", count: this.count() });
+        if (runId === this.machine.runId) this.machine.deliver({ type: "power-actions", count: this.count() });
       });
     }
     return this.#atMs.length;
@@ -603,7 +604,7 @@ export class SpinCheck {
   #heartbeats = 0;
 
   /** Runs after each step; `clockMs` is the time that the engine was given. Throws a {@link Violation}. */
-  stepped(name: string, { wakeMs, heartbeat }: Output, clockMs: number): void {
+  afterStep(name: string, { wakeMs, heartbeat }: Output, clockMs: number): void {
     if (wakeMs <= clockMs) {
       throw new Violation(`${name} asks to be woken at once, again and again, at its ${clockMs} ms`);
     }

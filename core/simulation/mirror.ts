@@ -11,10 +11,10 @@
  */
 import type { Replica, ReplicaState } from "../cluster/copies/copy.ts";
 import type { Random } from "./random.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 import { Violation } from "./trace.ts";
 
-const OLD = "it needs access to data that is up to date";
+const OUTDATED_MESSAGE = "it needs access to data that is up to date";
 
 /** The mirrored data of one group. */
 export class Mirror {
@@ -22,7 +22,7 @@ export class Mirror {
   cut = false;
   readonly #disks = new Map<string, MirroredDisk>();
   readonly #random: Random;
-  #confirmed: number[] = [];
+  #acknowledged: number[] = [];
   #writes = 0;
   /** The latest write that an operator may have agreed to lose. */
   #givenUpTo = 0;
@@ -42,7 +42,7 @@ export class Mirror {
   #discarded: string | null = null;
 
   constructor(
-    private readonly world: Scene,
+    private readonly world: WorldView,
     private readonly group: string,
     /** The resource that is active where the data is used. */
     readonly resource: string,
@@ -60,14 +60,14 @@ export class Mirror {
     const disk = this.#disk(machine.name);
     if (!disk || !machine.engine) return;
     const pollId = ++disk.polls;
-    const { life } = machine;
-    const replica = this.#seen(machine.name, disk);
+    const { runId } = machine;
+    const replica = this.#replicaView(machine.name, disk);
     machine.after(this.#random.between(...POLL_LATENCY_MS), () => {
-      if (life !== machine.life || pollId !== disk.polls) return;
-      const before = disk.heard;
-      disk.heard = { life, state: replica.state };
+      if (runId !== machine.runId || pollId !== disk.polls) return;
+      const before = disk.lastReported;
+      disk.lastReported = { runId, state: replica.state };
       if (!machine.deliver({ type: "copy", group: this.group, copy: replica }) || replica.state !== "diskless") return;
-      if (before?.life === life && before.state === "up-to-date") disk.noticed = life;
+      if (before?.runId === runId && before.state === "up-to-date") disk.noticed = runId;
     });
   }
 
@@ -80,13 +80,13 @@ export class Mirror {
       this.#discarded = discards[0]!;
       // The writes that this replica lacked at the operator's decision are lost, even if the promotion fails.
       const has = new Set(disk.writes);
-      this.#confirmed = this.#confirmed.filter((write) => has.has(write) || write > this.#givenUpTo);
+      this.#acknowledged = this.#acknowledged.filter((write) => has.has(write) || write > this.#givenUpTo);
       disk.state = "up-to-date";
       // The other replica is overwritten when they reconnect.
       this.#disconnect();
       this.#pollAll();
     }
-    if (disk.state !== "up-to-date") return OLD;
+    if (disk.state !== "up-to-date") return OUTDATED_MESSAGE;
     // A promotion cancels a pending request to discard this replica (`cutOff` in plugins/mirror-disk/promote.ts).
     if (this.#discarded === machine.name && !this.#connected) this.#discarded = null;
     // A resource that is activated again was down in between.
@@ -97,12 +97,12 @@ export class Mirror {
     }
     const [other] = this.servers.filter((server) => server !== machine.name) as [string];
     if (this.#primary === other) this.#disconnect();
-    if ([this.#primary, this.#promotion?.server].includes(other) && !this.#machine(other)?.acts(this.group)) {
+    if ([this.#primary, this.#promotion?.server].includes(other) && !this.#machine(other)?.canAct(this.group)) {
       this.#deposed = other;
       this.#primary = null;
     }
     this.#promotion = { server: machine.name, done };
-    if (this.#connected) this.#begin();
+    if (this.#connected) this.#completePromotion();
     else this.#hold(machine.name);
     return undefined;
   }
@@ -112,9 +112,9 @@ export class Mirror {
     const disk = this.#disk(machine.name);
     if (!disk || disk.held !== held) return;
     disk.held = null;
-    this.#advance(disk);
-    this.#confirm(disk);
-    if (this.#promotion?.server === machine.name) this.#begin();
+    this.#newGeneration(disk);
+    this.#acknowledge(disk);
+    if (this.#promotion?.server === machine.name) this.#completePromotion();
     this.poll(machine);
   }
 
@@ -140,8 +140,8 @@ export class Mirror {
   fail(server: string, failed: boolean): void {
     const disk = this.#disk(server);
     if (!disk || (disk.state === "diskless") === failed) return;
-    if (failed) disk.wasHalf = disk.state === "inconsistent";
-    disk.state = failed ? "diskless" : disk.wasHalf ? "inconsistent" : "up-to-date";
+    if (failed) disk.wasInconsistent = disk.state === "inconsistent";
+    disk.state = failed ? "diskless" : disk.wasInconsistent ? "inconsistent" : "up-to-date";
     Object.assign(disk, { noticed: null, remembered: false, hasFailed: failed || disk.hasFailed });
     if (this.#resync?.from === server || this.#resync?.to === server) this.#resync = null;
     // It finds out what it has missed when the replicas reconnect.
@@ -160,9 +160,11 @@ export class Mirror {
     if (!disk || [this.#primary, this.#deposed, this.#promotion?.server].includes(server)) return;
     if (this.servers.every((other) => other === server || this.#isBad(other))) return;
     const other = this.servers.find((one) => one !== server)!;
-    const notes = this.#machine(other)?.disk;
-    if (notes?.lacking[this.group] && notes.data[this.group]?.current[server] === undefined) {
-      this.#disk(other)!.onlyNoted.push(...new Set(disk.writes).difference(new Set(this.#disk(other)!.writes)));
+    const durable = this.#machine(other)?.disk;
+    if (durable?.lacking[this.group] && durable.data[this.group]?.current[server] === undefined) {
+      this.#disk(other)!.writesOnLostVolume.push(
+        ...new Set(disk.writes).difference(new Set(this.#disk(other)!.writes)),
+      );
     }
     this.#disconnect();
     Object.assign(disk, this.#newDisk("inconsistent", 0));
@@ -185,14 +187,14 @@ export class Mirror {
 
   /** Returns the servers in the order in which an operator would choose their replicas, best first. */
   best(): readonly string[] {
-    const worth = (server: string) => this.#missing(server) + (this.#disk(server)!.state === "inconsistent" ? 1 : 0);
-    return this.servers.toSorted((a, b) => worth(a) - worth(b));
+    const penalty = (server: string) => this.#missing(server) + (this.#disk(server)!.state === "inconsistent" ? 1 : 0);
+    return this.servers.toSorted((a, b) => penalty(a) - penalty(b));
   }
 
   /** Returns how many acknowledged writes the replica of `server` lacks. */
   #missing(server: string): number {
     const has = new Set(this.#disk(server)!.writes);
-    return this.#confirmed.filter((write) => !has.has(write)).length;
+    return this.#acknowledged.filter((write) => !has.has(write)).length;
   }
 
   #newDisk(state: ReplicaState, generation: number): MirroredDisk {
@@ -207,7 +209,7 @@ export class Mirror {
     return this.world.machines.find(({ name }) => name === server);
   }
 
-  #seen(server: string, { volume, state, held }: MirroredDisk): Replica {
+  #replicaView(server: string, { volume, state, held }: MirroredDisk): Replica {
     const together = this.#connected
       ? this.servers.filter((other) => other !== server && this.#disk(other)?.state === "up-to-date")
       : [];
@@ -222,7 +224,7 @@ export class Mirror {
   }
 
   /** Returns whether the two replicas can reach each other now. */
-  #inReach(): boolean {
+  #isLinkUp(): boolean {
     return !this.cut && this.#deposed === null && this.servers.every((server) => {
       const machine = this.#machine(server);
       return machine?.powered && !machine.asleep;
@@ -238,13 +240,13 @@ export class Mirror {
 
   #step(): void {
     this.#demote();
-    for (const [server, { onlyNoted }] of this.#disks) {
-      const notes = onlyNoted.length > 0 ? this.#machine(server)?.disk : undefined;
-      if (!notes?.forgot[this.group] || notes.lacking[this.group]) continue;
-      this.#confirmed = [...new Set(this.#confirmed).difference(new Set(onlyNoted.splice(0)))];
+    for (const [server, { writesOnLostVolume }] of this.#disks) {
+      const durable = writesOnLostVolume.length > 0 ? this.#machine(server)?.disk : undefined;
+      if (!durable?.forgot[this.group] || durable.lacking[this.group]) continue;
+      this.#acknowledged = [...new Set(this.#acknowledged).difference(new Set(writesOnLostVolume.splice(0)))];
     }
     this.#watchLink();
-    if (this.#resync && this.world.nowMs >= this.#resync.untilMs) this.#copied(this.#resync);
+    if (this.#resync && this.world.nowMs >= this.#resync.untilMs) this.#finishResync(this.#resync);
     if (this.#primary !== null) this.#write(this.#primary);
   }
 
@@ -266,15 +268,15 @@ export class Mirror {
 
   #watchLink(): void {
     const { nowMs } = this.world;
-    const whole = this.servers.every((server) => this.#disk(server)?.state !== "diskless");
+    const haveBothDisks = this.servers.every((server) => this.#disk(server)?.state !== "diskless");
     // A connection outlives the failure of a disk by a moment.
-    if ((this.#inReach() && (this.#connected || whole)) === this.#connected) this.#changesMs = null;
+    if ((this.#isLinkUp() && (this.#connected || haveBothDisks)) === this.#connected) this.#changesMs = null;
     else if (this.#changesMs === null) {
-      this.#changesMs = nowMs + this.#random.between(...(this.#connected ? NOTICE_MS : MEET_MS));
+      this.#changesMs = nowMs + this.#random.between(...(this.#connected ? NOTICE_MS : RECONNECT_MS));
     } else if (nowMs >= this.#changesMs) {
       this.#changesMs = null;
       if (this.#connected) this.#disconnect();
-      else this.#meet();
+      else this.#reconnect();
     }
   }
 
@@ -295,7 +297,7 @@ export class Mirror {
   }
 
   /** Reconnects the replicas, and starts a resync if they differ. */
-  #meet(): void {
+  #reconnect(): void {
     const [a, b] = this.servers;
     // Both may have writes of their own. If none of one side's were acknowledged, an operator discards that side.
     const source = this.#source(a, b) ?? this.servers.find((server) => this.#missing(server) === 0);
@@ -318,8 +320,8 @@ export class Mirror {
       const disk = this.#disk(server)!;
       if (disk.held === null) continue;
       disk.held = null;
-      this.#confirm(disk);
-      if (this.#promotion?.server === server) this.#begin();
+      this.#acknowledge(disk);
+      if (this.#promotion?.server === server) this.#completePromotion();
     }
     this.#pollAll();
   }
@@ -331,11 +333,11 @@ export class Mirror {
   /** Returns the source of the resync; null if each replica has writes of its own. */
   #source(a: string, b: string): string | null {
     if (this.#discarded !== null) return this.#discarded === a ? b : a;
-    const later = laterOf(this.#disk(a)!, this.#disk(b)!, this.#disk(this.#primary ?? ""));
+    const later = newerOf(this.#disk(a)!, this.#disk(b)!, this.#disk(this.#primary ?? ""));
     return later && (later === this.#disk(a) ? a : b);
   }
 
-  #copied({ from, to }: { from: string; to: string }): void {
+  #finishResync({ from, to }: { from: string; to: string }): void {
     const { writes, generation, former } = this.#disk(from)!;
     Object.assign(this.#disk(to)!, { writes: [...writes], generation, former: [...former], state: "up-to-date" });
     this.#resync = null;
@@ -346,25 +348,27 @@ export class Mirror {
   #write(server: string): void {
     const machine = this.#machine(server);
     const disk = this.#disk(server)!;
-    if (!machine?.powered || machine.asleep || disk.held !== null || !machine.acts(this.group)) return;
+    if (!machine?.powered || machine.asleep || disk.held !== null || !machine.canAct(this.group)) return;
     const other = this.servers.find((one) => one !== server)!;
     // A write that no disk can store fails.
-    const isTaken = this.#connected && this.#inReach() && this.#disk(other)!.state === "up-to-date";
+    const isTaken = this.#connected && this.#isLinkUp() && this.#disk(other)!.state === "up-to-date";
     if (disk.state === "diskless" && !isTaken) return;
     // The lost connection was not noticed yet: one write waits, and the service with it.
-    if (this.#connected && !this.#inReach() && disk.waiting.length > 0) return;
+    if (this.#connected && !this.#isLinkUp() && disk.waiting.length > 0) return;
     const write = ++this.#writes;
     if (disk.state !== "diskless") disk.writes.push(write);
     disk.waiting.push(write);
-    if (this.#connected && !this.#inReach()) return;
-    const whole = this.servers.filter((one) => this.#disk(one)!.state !== "diskless");
+    if (this.#connected && !this.#isLinkUp()) return;
+    const withDisk = this.servers.filter((one) => this.#disk(one)!.state !== "diskless");
     if (this.#connected) {
-      for (const other of whole) if (other !== server) this.#disk(other)!.writes.push(...disk.waiting);
+      for (const other of withDisk) if (other !== server) this.#disk(other)!.writes.push(...disk.waiting);
     }
     // After a disk failure, a write counts as acknowledged only once the disk's server has persisted the failure.
-    const failed = this.servers.find((one) => !whole.includes(one));
-    if (failed !== undefined && this.#connected) this.#advance(this.#disk(whole[0]!)!, this.#disk(failed)!.generation);
-    if (failed === undefined || !this.#connected || this.#isRemembered(failed)) this.#confirm(disk);
+    const failed = this.servers.find((one) => !withDisk.includes(one));
+    if (failed !== undefined && this.#connected) {
+      this.#newGeneration(this.#disk(withDisk[0]!)!, this.#disk(failed)!.generation);
+    }
+    if (failed === undefined || !this.#connected || this.#isRemembered(failed)) this.#acknowledge(disk);
     else disk.waiting = [];
   }
 
@@ -372,31 +376,31 @@ export class Mirror {
   #isRemembered(server: string): boolean {
     const disk = this.#disk(server)!;
     const machine = this.#machine(server);
-    disk.remembered ||= disk.noticed !== null && disk.noticed === machine?.life && !machine.writes;
+    disk.remembered ||= disk.noticed !== null && disk.noticed === machine?.runId && !machine.isWriting;
     return disk.remembered;
   }
 
   /**
    * Begins a new generation, because the other replica lacks writes. Does nothing unless the current one is `beyond`.
    */
-  #advance(disk: MirroredDisk, beyond = disk.generation): void {
+  #newGeneration(disk: MirroredDisk, beyond = disk.generation): void {
     if (disk.generation !== beyond) return;
     disk.former.push(disk.generation);
     disk.generation = ++this.#generations;
   }
 
-  #confirm(disk: MirroredDisk): void {
-    for (const write of disk.waiting) this.#confirmed.push(write);
+  #acknowledge(disk: MirroredDisk): void {
+    for (const write of disk.waiting) this.#acknowledged.push(write);
     disk.waiting = [];
   }
 
   /** Completes a promotion that is no longer blocked. Its replica may have failed or been replaced meanwhile. */
-  #begin(): void {
+  #completePromotion(): void {
     const promotion = this.#promotion;
     if (!promotion) return;
     const { server, done } = promotion;
     this.#promotion = null;
-    if (this.#disk(server)!.state !== "up-to-date") return done(OLD);
+    if (this.#disk(server)!.state !== "up-to-date") return done(OUTDATED_MESSAGE);
     this.#primary = server;
     const missing = this.#missing(server);
     if (missing > 0) throw new Violation(`${server} carries ${this.group} without ${missing} confirmed writes`);
@@ -420,7 +424,7 @@ interface MirroredDisk {
   waiting: number[];
   polls: number;
   /** The state that was last reported to the engine, and the agent run that received it. */
-  heard: { life: number; state: ReplicaState } | null;
+  lastReported: { runId: number; state: ReplicaState } | null;
   /** The agent run that has noticed the failure of this disk; null if none has. */
   noticed: number | null;
   /** True once the server has persisted that this disk failed. */
@@ -430,13 +434,13 @@ interface MirroredDisk {
   /**
    * True if it was the target of a resync when it last failed. DRBD records that on the disk before the resync begins.
    */
-  wasHalf: boolean;
+  wasInconsistent: boolean;
   /**
    * Writes that this disk missed while it had failed, and that existed only on a volume which no data record (the
    * voters' list of current replicas) named and which is gone. If its server also loses its record of the failure, they
    * no longer count as acknowledged: nothing else could reveal them.
    */
-  onlyNoted: number[];
+  writesOnLostVolume: number[];
 }
 
 /** Returns a disk without data, on a new volume. */
@@ -450,12 +454,12 @@ function newDisk(volume: string, state: ReplicaState, generation: number): Mirro
     held: null,
     waiting: [],
     polls: 0,
-    heard: null,
+    lastReported: null,
     noticed: null,
     remembered: false,
     hasFailed: false,
-    wasHalf: false,
-    onlyNoted: [],
+    wasInconsistent: false,
+    writesOnLostVolume: [],
   };
 }
 
@@ -467,7 +471,7 @@ function haveSameData(one: MirroredDisk, other: MirroredDisk): boolean {
 }
 
 /** Returns the disk that DRBD considers newer; null if each has writes of its own. */
-function laterOf(one: MirroredDisk, other: MirroredDisk, inUse: MirroredDisk | undefined): MirroredDisk | null {
+function newerOf(one: MirroredDisk, other: MirroredDisk, inUse: MirroredDisk | undefined): MirroredDisk | null {
   if (other.former.includes(one.generation) || one.generation === 0) return other;
   if (one.former.includes(other.generation) || other.generation === 0) return one;
   if (one.generation !== other.generation) return null;
@@ -490,7 +494,7 @@ type Promoted = (problem?: string) => void;
 const STEP_MS = 50;
 /** The time until a lost connection is noticed, the time until the replicas reconnect, and the duration of a resync. */
 const NOTICE_MS: readonly [number, number] = [100, 3_000];
-const MEET_MS: readonly [number, number] = [50, 1_500];
+const RECONNECT_MS: readonly [number, number] = [50, 1_500];
 const RESYNC_MS: readonly [number, number] = [50, 4_000];
 /** The time from the failure of a disk to the end of the connection. */
 const DROP_MS: readonly [number, number] = [0, 900];

@@ -8,7 +8,7 @@
 import type { Random, Streams } from "./random.ts";
 
 /** The effects of the network on heartbeats. */
-export interface Weather {
+export interface NetworkConditions {
   /** The shares of heartbeats that are lost, and that arrive twice. */
   loss: number;
   duplicates: number;
@@ -16,10 +16,10 @@ export interface Weather {
 }
 
 /** The additional delay of a link that is not slow. */
-const PROMPTLY: readonly [number, number] = [0, 0];
+const NO_DELAY: readonly [number, number] = [0, 0];
 
 /** A network without faults. */
-export const CLEAR: Weather = { loss: 0, duplicates: 0, delayMs: [0.2, 2] };
+export const HEALTHY_NETWORK: NetworkConditions = { loss: 0, duplicates: 0, delayMs: [0.2, 2] };
 
 interface Link {
   cut: boolean;
@@ -30,7 +30,7 @@ interface Link {
 
 /** All links. */
 export class Network {
-  weather: Weather = { ...CLEAR, delayMs: [...CLEAR.delayMs] };
+  conditions: NetworkConditions = { ...HEALTHY_NETWORK, delayMs: [...HEALTHY_NETWORK.delayMs] };
   /** The number of heartbeats sent so far, including lost ones. */
   heartbeats = 0;
   readonly #links = new Map<string, Map<string, Link>>();
@@ -43,7 +43,7 @@ export class Network {
   }
 
   /** Restores the link from `from` to `to`. */
-  mend(from: string, to: string): void {
+  restore(from: string, to: string): void {
     this.#link(from, to).cut = false;
   }
 
@@ -56,8 +56,8 @@ export class Network {
   }
 
   /** Makes all links fast again. */
-  hurry(): void {
-    for (const links of this.#links.values()) for (const link of links.values()) link.lateMs = PROMPTLY;
+  clearDelays(): void {
+    for (const links of this.#links.values()) for (const link of links.values()) link.lateMs = NO_DELAY;
   }
 
   /** Restores all links. */
@@ -69,7 +69,7 @@ export class Network {
   send(from: string, to: string, arrive: (delayMs: number) => void): void {
     this.heartbeats += 1;
     const { cut, lateMs, random } = this.#link(from, to);
-    const { loss, duplicates, delayMs: [least, most] } = this.weather;
+    const { loss, duplicates, delayMs: [least, most] } = this.conditions;
     const lost = random.chance(loss);
     const twice = random.chance(duplicates);
     const delayMs = random.between(least, most);
@@ -85,17 +85,17 @@ export class Network {
     let links = this.#links.get(from);
     if (!links) this.#links.set(from, links = new Map());
     let link = links.get(to);
-    if (!link) links.set(to, link = { cut: false, lateMs: PROMPTLY, random: this.streams(`network ${from} ${to}`) });
+    if (!link) links.set(to, link = { cut: false, lateMs: NO_DELAY, random: this.streams(`network ${from} ${to}`) });
     return link;
   }
 }
 
 /** The base of external services, such as the witness, that each server may or may not be able to reach. */
-export class Reach {
+export class ExternalService {
   readonly #unreached = new Set<string>();
 
   /** Sets whether `server` reaches it from now on. */
-  reach(server: string, reached: boolean): void {
+  setReachable(server: string, reached: boolean): void {
     if (reached) this.#unreached.delete(server);
     else this.#unreached.add(server);
   }

@@ -20,8 +20,8 @@ export function previousSpec(spec: ClusterSpec): ClusterSpec {
 /** Returns a heartbeat without the fields that 0.2.0 neither sends nor reads. */
 export function previousHeartbeat({ waivers: _, groups, ...known }: Heartbeat): Heartbeat {
   const older = Object.entries(groups).map((
-    [name, { paused: _paused, waives: _waives, incidents: _incidents, ...news }],
-  ) => [name, news]);
+    [name, { paused: _paused, waives: _waives, incidents: _incidents, ...state }],
+  ) => [name, state]);
   return { ...known, groups: Object.fromEntries(older) };
 }
 

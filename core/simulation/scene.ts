@@ -10,7 +10,7 @@ import type { Event, Output } from "../cluster/events.ts";
 import type { DurableState } from "../cluster/votes/durable.ts";
 import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
-import type { Conditions } from "./conditions.ts";
+import type { WorkConditions } from "./conditions.ts";
 import type { Streams } from "./random.ts";
 
 /** A server as the network, the stores and the cloud see it. */
@@ -21,20 +21,20 @@ export interface Server {
   /** The server name that its agent uses. */
   readonly as: string;
   /** True if it uses the name of another server without replacing it. */
-  readonly poses: boolean;
+  readonly isImpostor: boolean;
   /**
    * Identifies the agent's run. Changes at each start and exit, so that responses to an earlier process are dropped.
    */
-  readonly life: number;
+  readonly runId: number;
   /** The cluster key that its agent runs with. */
   readonly key: number;
   /** The newest cluster version that its agent supports. */
-  readonly speaks: number;
+  readonly supportedVersion: number;
   readonly engine: Engine | null;
   readonly running: boolean;
   readonly stalled: boolean;
   /** True while the agent writes to its disk. */
-  readonly writes: boolean;
+  readonly isWriting: boolean;
   /** The remaining time of its stall, in milliseconds. */
   readonly stalledForMs: number;
   readonly stalledUntilMs: number;
@@ -45,7 +45,7 @@ export interface Server {
   readonly spec: ClusterSpec;
   /** The configuration that it has committed. */
   readonly file: ClusterSpec;
-  readonly manners: Conditions;
+  readonly conditions: WorkConditions;
   /** Monitors that the engine has started. */
   readonly monitors: ReadonlySet<string>;
   /** The rate of its clock in true time. */
@@ -62,15 +62,15 @@ export interface Server {
   /** Returns whether something of the group is up here, fenced or not. */
   active(group: string): boolean;
   /** Returns whether something of the group can act here. That includes processes that have outlived its stop. */
-  acts(group: string): boolean;
+  canAct(group: string): boolean;
   /** Returns all resources that can act here. */
   resources(): Iterable<[resource: string, group: string]>;
   /** The location of the witness that it uses. Each number stands for a separate set of records. */
   readonly place: number;
   /** Returns whether a verdict of the monitor is queued for the agent. Its next check begins only afterwards. */
-  holdsVerdict(monitor: string): boolean;
+  hasQueuedVerdict(monitor: string): boolean;
   /** Returns whether an event of this type is queued for the agent. */
-  holdsEvent(type: Event["type"]): boolean;
+  hasQueuedEvent(type: Event["type"]): boolean;
   /** Returns whether the resource is up here. */
   isResourceUp(group: string, resource: string): boolean;
   /** Returns whether the group has a dead man's switch, if it is up. */
@@ -88,7 +88,7 @@ export interface Server {
 }
 
 /** The world as its parts see it. */
-export interface Scene {
+export interface WorldView {
   readonly nowMs: number;
   readonly spec: ClusterSpec;
   readonly machines: readonly Server[];

@@ -13,7 +13,7 @@ import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { Random } from "./random.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 import { Violation } from "./trace.ts";
 
 /** The time between two checks while a start waits for them, and at other times. */
@@ -50,15 +50,15 @@ export class Services {
   /** Machine and monitor -> its current series of checks. */
   readonly #runs = new Map<string, { grace: boolean }>();
   readonly #random: Random;
-  readonly #passes: Passes;
+  readonly #monitorInvariants: MonitorInvariants;
 
-  constructor(private readonly world: Scene) {
+  constructor(private readonly world: WorldView) {
     this.#random = world.streams("services");
-    this.#passes = new Passes(world);
+    this.#monitorInvariants = new MonitorInvariants(world);
   }
 
   /** Observes a command of an engine, before the machine executes it. */
-  ordered(machine: Server, command: Command): void {
+  onCommand(machine: Server, command: Command): void {
     if (command.do === "activate") this.#activate(machine, command.group, command.resource);
     else if (command.do === "monitor") this.#monitor(machine, command);
   }
@@ -76,16 +76,16 @@ export class Services {
   }
 
   /** Checks the invariants after a step of an engine. */
-  stepped(machine: Server, event: Event, output: Output): void {
+  afterStep(machine: Server, event: Event, output: Output): void {
     if (this.verdicts) return;
-    this.#passes.stepped(machine, event, output);
+    this.#monitorInvariants.afterStep(machine, event, output);
     for (const reason of output.reasons) {
       if (reason.kind === "online") this.#expectPassed(machine, reason.group, "is called online");
       if (reason.kind !== "recovery" && reason.kind !== "grace-over") continue;
       const group = groupOf(machine.spec.monitors.find(({ name }) => name === reason.monitor));
       const service = group === undefined ? undefined : this.#of(machine, group);
       if (group !== undefined && service?.is !== "crashed" && !service?.flaps) {
-        this.#break(`${reason.monitor} gives up on ${group} on ${machine.name}, which was only slow to start`);
+        this.#violate(`${reason.monitor} gives up on ${group} on ${machine.name}, which was only slow to start`);
       }
     }
   }
@@ -122,20 +122,22 @@ export class Services {
     if (running) return void (running.grace = grace ?? false);
     const group = groupOf(monitor);
     if (group === undefined && !machine.spec.groups.some(({ healthy }) => healthy?.monitors.includes(name))) return;
-    const run = { grace: grace ?? false }, { life } = machine;
+    const run = { grace: grace ?? false }, { runId } = machine;
     this.#runs.set(key, run);
     const isLate = () => group === undefined && this.firstVerdictMs[1] > 0;
     const firstMs = isLate() ? this.world.nowMs + this.#random.between(...this.firstVerdictMs) : -Infinity;
     let passes = 0;
     const check = (): void => {
-      if (life !== machine.life || this.#runs.get(key) !== run) return;
-      const waits = machine.stalled || machine.holdsVerdict(name) || (isLate() && this.world.nowMs < firstMs);
+      if (runId !== machine.runId || this.#runs.get(key) !== run) return;
+      const waits = machine.stalled || machine.hasQueuedVerdict(name) || (isLate() && this.world.nowMs < firstMs);
       const status = waits ? undefined : this.#check(machine, name, group);
       if (status === "normal") passes += 1;
-      const proves = status === "normal" && passes < (monitor.successes ?? 1);
+      const needsMorePasses = status === "normal" && passes < (monitor.successes ?? 1);
       // A server-level monitor that has passed never fails here, so it needs no further checks.
-      const goesOn = !this.verdicts && (group !== undefined || waits);
-      if (run.grace || proves || goesOn) machine.after(run.grace ? GRACE_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, check);
+      const keepsChecking = !this.verdicts && (group !== undefined || waits);
+      if (run.grace || needsMorePasses || keepsChecking) {
+        machine.after(run.grace ? GRACE_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, check);
+      }
     };
     machine.after(0, check);
   }
@@ -158,19 +160,19 @@ export class Services {
 
   #expectPassed(machine: Server, group: string, what: string, counts = (_: MonitorSpec) => true): void {
     const service = this.#of(machine, group);
-    const open = service &&
+    const pending = service &&
       machine.spec.monitors.find((monitor) =>
         groupOf(monitor) === group && counts(monitor) && !service.passed.has(monitor.name) &&
         machine.clockMs - service.startedMs < monitor.graceMs! && !machine.engine?.queries.suspended(monitor.name)
       );
-    if (open) this.#break(`${group} ${what} on ${machine.name} before ${open.name} has passed`);
+    if (pending) this.#violate(`${group} ${what} on ${machine.name} before ${pending.name} has passed`);
   }
 
   #of(machine: Server, group: string): Service | undefined {
     return this.#services.get(`${machine.name} ${group}`);
   }
 
-  #break(what: string): never {
+  #violate(what: string): never {
     throw new Violation(`${what}, at ${this.world.nowMs.toFixed(1)} ms`);
   }
 }
@@ -188,7 +190,7 @@ function groupOf(monitor: MonitorSpec | undefined): string | undefined {
 
 /** The tracked state of one agent run. */
 interface Agent {
-  life: number;
+  runId: number;
   /** Monitor -> its passes in a row. */
   passes: Map<string, number>;
   /** The monitors that have begun a recovery, and have not been healthy since. */
@@ -201,25 +203,25 @@ interface Agent {
 }
 
 /** Tracks the monitors of all servers. */
-class Passes {
+class MonitorInvariants {
   readonly #agents = new Map<Server, Agent>();
   /** Incarnation -> sequence number of a heartbeat -> the groups for which its sender was not fit then. */
   readonly #unfit = new Map<string, Map<number, readonly string[]>>();
 
-  constructor(private readonly world: Scene) {}
+  constructor(private readonly world: WorldView) {}
 
   /** Checks the invariants after a step of an engine. */
-  stepped(machine: Server, event: Event, { reasons, heartbeat }: Output): void {
-    const { life } = machine;
+  afterStep(machine: Server, event: Event, { reasons, heartbeat }: Output): void {
+    const { runId } = machine;
     let agent = this.#agents.get(machine);
-    if (agent?.life !== life) {
-      this.#agents.set(machine, agent = { life, passes: new Map(), recovering: new Set(), fitMs: new Map() });
+    if (agent?.runId !== runId) {
+      this.#agents.set(machine, agent = { runId, passes: new Map(), recovering: new Set(), fitMs: new Map() });
     }
     if (event.type === "heartbeat") this.#received(machine, agent, event.heartbeat);
     else if (event.type === "verdict") {
       const { monitor, verdict } = event;
       agent.passes.set(monitor, verdict.status === "normal" ? (agent.passes.get(monitor) ?? 0) + 1 : 0);
-      if (isWell(machine, agent, monitor)) agent.recovering.delete(monitor);
+      if (isHealthy(machine, agent, monitor)) agent.recovering.delete(monitor);
     }
     for (const reason of reasons) this.#checkReason(machine, agent, reason);
     if (heartbeat) this.#sent(machine, agent, heartbeat);
@@ -227,24 +229,25 @@ class Passes {
 
   #checkReason(machine: Server, agent: Agent, reason: Reason): void {
     if (reason.kind === "operator-resets") agent.recovering.clear();
-    else if (reason.kind === "monitor-normal" && !isWell(machine, agent, reason.monitor)) {
-      this.#break(`${reason.monitor} is called normal on ${machine.name} after too few passes`);
+    else if (reason.kind === "monitor-normal" && !isHealthy(machine, agent, reason.monitor)) {
+      this.#violate(`${reason.monitor} is called normal on ${machine.name} after too few passes`);
     } else if (reason.kind === "recovery" && reason.taken.step === "reactivation") {
       if (reason.taken.number === 1 && agent.recovering.has(reason.monitor)) {
-        this.#break(`${reason.monitor} begins its recovery anew on ${machine.name} after too few passes`);
+        this.#violate(`${reason.monitor} begins its recovery anew on ${machine.name} after too few passes`);
       }
       agent.recovering.add(reason.monitor);
     } else if (reason.kind === "failback") {
       const { group, to } = reason;
       if (!machine.spec.groups.some(({ name, healthy }) => name === group && healthy)) return;
       if (machine.clockMs - (agent.fitMs.get(`${to} ${group}`) ?? -Infinity) < machine.spec.timing.detectionMs) return;
-      this.#break(`${group} goes back to ${to} before its checks have passed`);
+      this.#violate(`${group} goes back to ${to} before its checks have passed`);
     }
   }
 
   #sent(machine: Server, agent: Agent, { incarnation, sequence }: Heartbeat): void {
-    const isOpen = (monitor: string) => !isWell(machine, agent, monitor) && !machine.engine?.queries.suspended(monitor);
-    const groups = machine.spec.groups.filter(({ healthy }) => healthy?.monitors.some(isOpen));
+    const hasNotPassed = (monitor: string) =>
+      !isHealthy(machine, agent, monitor) && !machine.engine?.queries.suspended(monitor);
+    const groups = machine.spec.groups.filter(({ healthy }) => healthy?.monitors.some(hasNotPassed));
     if (groups.length === 0) return;
     const sent = this.#unfit.get(incarnation) ?? new Map<number, readonly string[]>();
     this.#unfit.set(incarnation, sent.set(sequence, groups.map(({ name }) => name)));
@@ -257,12 +260,12 @@ class Passes {
     }
   }
 
-  #break(what: string): never {
+  #violate(what: string): never {
     throw new Violation(`${what}, at ${this.world.nowMs.toFixed(1)} ms`);
   }
 }
 
-function isWell({ spec }: Server, { passes }: Agent, monitor: string): boolean {
+function isHealthy({ spec }: Server, { passes }: Agent, monitor: string): boolean {
   return (passes.get(monitor) ?? 0) >= (spec.monitors.find(({ name }) => name === monitor)?.successes ?? 1);
 }
 
@@ -282,7 +285,7 @@ export interface ServiceFault {
 
 /** Makes a monitor of `machine` report the fault. A verdict is skipped if the monitor is not running when it is due. */
 export function failService(
-  world: Scene & { readonly serviceFaults: Set<ServiceFault> },
+  world: WorldView & { readonly serviceFaults: Set<ServiceFault> },
   machine: Server,
   fault: ServiceFault,
 ): void {

@@ -12,31 +12,31 @@ import type { Server } from "./scene.ts";
 export class SlowProcessor {
   /** The duration of a step, in milliseconds; 0 if the server is not slow. */
   stepMs = 0;
-  #row: Event[] = [];
-  #turning = false;
+  #queue: Event[] = [];
+  #isScheduled = false;
 
   constructor(
     private readonly machine: Server,
-    private readonly gathers: boolean,
+    private readonly batchesEvents: boolean,
     private readonly step: (event: Event, earlier: Event[]) => void,
   ) {}
 
   /** True if events have to wait. */
   get busy(): boolean {
-    return this.stepMs > 0 || this.#row.length > 0;
+    return this.stepMs > 0 || this.#queue.length > 0;
   }
 
   /** Queues an event. */
-  take(event: Event): undefined {
+  enqueue(event: Event): undefined {
     // An agent probes the tie-breaker again only when it has processed the last result
     // (`core/agent/votes/tie_breakers.ts`).
     const once = event.type === "tick" || event.type === "tie-breaker";
-    if (once && this.#row.some(({ type }) => type === event.type)) return undefined;
-    if (event.type === "heartbeat" && this.#known(event.heartbeat)) return undefined;
+    if (once && this.#queue.some(({ type }) => type === event.type)) return undefined;
+    if (event.type === "heartbeat" && this.#mergeHeartbeat(event.heartbeat)) return undefined;
     // The agent's driver checks whether the machine has slept before anything else.
-    if (event.type === "suspended") this.#row.unshift(event);
-    else this.#row.push(event);
-    this.#turn();
+    if (event.type === "suspended") this.#queue.unshift(event);
+    else this.#queue.push(event);
+    this.#scheduleStep();
     return undefined;
   }
 
@@ -44,58 +44,58 @@ export class SlowProcessor {
    * Merges a heartbeat with a queued one of the same incarnation, keeping the newer (`core/agent/inbox.ts`). Returns
    * false if none is queued.
    */
-  #known(heartbeat: Heartbeat): boolean {
-    const same = this.#row.findIndex((event) =>
+  #mergeHeartbeat(heartbeat: Heartbeat): boolean {
+    const same = this.#queue.findIndex((event) =>
       event.type === "heartbeat" && isSameIncarnation(event.heartbeat, heartbeat)
     );
-    const waiting = this.#row[same];
+    const waiting = this.#queue[same];
     if (waiting?.type !== "heartbeat") return false;
-    if (heartbeat.sequence > waiting.heartbeat.sequence) this.#row[same] = { type: "heartbeat", heartbeat };
+    if (heartbeat.sequence > waiting.heartbeat.sequence) this.#queue[same] = { type: "heartbeat", heartbeat };
     return true;
   }
 
   /** Returns whether a verdict of the monitor is queued. */
-  holds(monitor: string): boolean {
-    return this.#row.some((event) => event.type === "verdict" && event.monitor === monitor);
+  hasVerdict(monitor: string): boolean {
+    return this.#queue.some((event) => event.type === "verdict" && event.monitor === monitor);
   }
 
   /** Returns whether an event of this type is queued. */
-  holdsEvent(type: Event["type"]): boolean {
-    return this.#row.some((event) => event.type === type);
+  hasEvent(type: Event["type"]): boolean {
+    return this.#queue.some((event) => event.type === type);
   }
 
   /** Drops everything, because the process has exited. */
   abandon(): void {
-    this.#row = [];
-    this.#turning = false;
+    this.#queue = [];
+    this.#isScheduled = false;
   }
 
-  #turn(): void {
-    if (this.#turning) return;
-    this.#turning = true;
-    const { life } = this.machine;
-    this.machine.after(this.stepMs, () => this.#next(life));
+  #scheduleStep(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    const { runId } = this.machine;
+    this.machine.after(this.stepMs, () => this.#next(runId));
   }
 
   /**
    * Dequeues the batch for one step: the leading events that can wait, heartbeats last, and the first one that can't.
    */
-  #gathered(): Event[] {
-    const end = this.#row.findIndex((event) => !canWait(event));
-    const waiting = this.#row.splice(0, end === -1 ? Infinity : end);
+  #takeBatch(): Event[] {
+    const end = this.#queue.findIndex((event) => !canWait(event));
+    const waiting = this.#queue.splice(0, end === -1 ? Infinity : end);
     const rank = ({ type }: Event) => Number(type === "heartbeat");
-    return [...waiting.sort((a, b) => rank(a) - rank(b)), ...this.#row.splice(0, 1)];
+    return [...waiting.sort((a, b) => rank(a) - rank(b)), ...this.#queue.splice(0, 1)];
   }
 
-  #next(life: number): void {
+  #next(runId: number): void {
     const { machine } = this;
-    if (life !== machine.life) return;
-    if (machine.stalled) return machine.after(machine.stalledForMs + this.stepMs, () => this.#next(life));
-    this.#turning = false;
-    const earlier = this.gathers && !machine.isPrevious ? this.#gathered() : this.#row.splice(0, 1);
+    if (runId !== machine.runId) return;
+    if (machine.stalled) return machine.after(machine.stalledForMs + this.stepMs, () => this.#next(runId));
+    this.#isScheduled = false;
+    const earlier = this.batchesEvents && !machine.isPrevious ? this.#takeBatch() : this.#queue.splice(0, 1);
     const event = earlier.pop();
     if (!event) return;
     this.step(event, earlier);
-    if (life === machine.life && this.#row.length > 0) this.#turn();
+    if (runId === machine.runId && this.#queue.length > 0) this.#scheduleStep();
   }
 }

@@ -7,7 +7,7 @@
  */
 import type { SwitchRelease } from "../cluster/protocol/message.ts";
 import type { Network } from "./network.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 
 /** The shares of releases that are not sent, that are sent late, and that an attacker records and replays. */
 export interface ReleaseFaults {
@@ -19,7 +19,7 @@ export interface ReleaseFaults {
 }
 
 /** The world as a switch sees it. */
-export interface ReleaseScene extends Scene {
+export interface ReleaseWorld extends WorldView {
   readonly network: Network;
   /** Null: no switch releases its group. */
   readonly releases: ReleaseFaults | null;
@@ -29,20 +29,20 @@ export interface ReleaseScene extends Scene {
  * A late release is delayed by up to `MAX_DELAY_DETECTIONS` detection times. A recorded one is replayed `REPLAYS` times
  * within `WINDOW_DETECTIONS` detection times.
  */
-const LATE = 2;
-const RECORDED = 10;
+const MAX_DELAY_DETECTIONS = 2;
+const WINDOW_DETECTIONS = 10;
 const REPLAYS = 20;
 
 /** The releases on one machine. */
 export class SwitchReleases {
   readonly #settled = new Map<string, SwitchRelease>();
   /** Group -> the true times at which its cloud changes were sent that have not succeeded yet. */
-  readonly #open = new Map<string, Set<{ sentMs: number }>>();
+  readonly #unconfirmedChanges = new Map<string, Set<{ sentMs: number }>>();
 
   /** `takeDown` runs the commands of a group's switch. */
   constructor(
     private readonly machine: Server,
-    private readonly world: ReleaseScene,
+    private readonly world: ReleaseWorld,
     private readonly takeDown: (group: string) => void,
   ) {}
 
@@ -54,11 +54,14 @@ export class SwitchReleases {
     const { machine, world } = this;
     const random = world.streams(`switch ${release.incarnation} ${group} ${release.epoch}`);
     if (!world.releases?.fires || !random.chance(world.releases.fires)) return;
-    machine.after(random.between(0, RECORDED * machine.spec.timing.detectionMs), () => this.#fireBeside(release));
+    machine.after(
+      random.between(0, WINDOW_DETECTIONS * machine.spec.timing.detectionMs),
+      () => this.#fireSpuriously(release),
+    );
   }
 
   /** Fires a delayed switch although its agent is running. It sends no release, and notifies the agent. */
-  #fireBeside(release: SwitchRelease): void {
+  #fireSpuriously(release: SwitchRelease): void {
     const { machine, world } = this;
     const { group } = release;
     const isFrozen = machine.engine?.queries.intent(group)?.frozen !== undefined || !machine.guarded(group);
@@ -81,8 +84,11 @@ export class SwitchReleases {
 
   /** Records that a change is sent to the cloud. Returns the function to call when it has succeeded. */
   sent(group: string): () => void {
-    const [call, open] = [{ sentMs: this.world.nowMs }, this.#open.get(group) ?? new Set<{ sentMs: number }>()];
-    this.#open.set(group, open.add(call));
+    const [call, open] = [
+      { sentMs: this.world.nowMs },
+      this.#unconfirmedChanges.get(group) ?? new Set<{ sentMs: number }>(),
+    ];
+    this.#unconfirmedChanges.set(group, open.add(call));
     return () => void open.delete(call);
   }
 
@@ -91,7 +97,7 @@ export class SwitchReleases {
     const release = this.#settled.get(group);
     this.unsettle(group);
     const sinceMs = this.world.nowMs - this.machine.spec.timing.detectionMs;
-    const isOpen = [...this.#open.get(group) ?? []].some(({ sentMs }) => sentMs > sinceMs);
+    const isOpen = [...this.#unconfirmedChanges.get(group) ?? []].some(({ sentMs }) => sentMs > sinceMs);
     const { key } = this.machine;
     return () => release && !isOpen ? this.#send(release, key) : undefined;
   }
@@ -102,13 +108,15 @@ export class SwitchReleases {
     const random = world.streams(`release ${release.incarnation} ${release.group}`);
     if (random.chance(fails)) return;
     const { detectionMs } = machine.spec.timing;
-    const lateMs = random.chance(late) ? random.between(0, LATE * detectionMs) : 0;
+    const lateMs = random.chance(late) ? random.between(0, MAX_DELAY_DETECTIONS * detectionMs) : 0;
     const replays = random.chance(recorded) ? REPLAYS : 0;
     for (const to of world.machines) {
-      if (to === machine || to.poses) continue;
+      if (to === machine || to.isImpostor) continue;
       const arrive = () => void (to.key === key && to.deliver({ type: "release", release }));
       world.network.send(machine.name, to.name, (delayMs) => world.after(lateMs + delayMs, arrive));
-      for (let count = 0; count < replays; count++) world.after(random.between(0, RECORDED * detectionMs), arrive);
+      for (let count = 0; count < replays; count++) {
+        world.after(random.between(0, WINDOW_DETECTIONS * detectionMs), arrive);
+      }
     }
   }
 }

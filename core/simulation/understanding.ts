@@ -22,36 +22,36 @@ const MESSAGES: Readonly<Record<UnusableCause, string>> = {
 const FUTURE_MS = 1e15;
 
 /** Turns each sent heartbeat into the event that its receiver gets. */
-export class Understanding {
+export class HeartbeatDelivery {
   /** The paths, `a>b`, on which only small packets pass. */
-  readonly #narrow = new Set<string>();
+  readonly #sizeLimited = new Set<string>();
   /** Receiver -> sender -> the incarnation and time of the latest heartbeat received, whether usable or not. */
-  readonly #heard = new Map<string, Map<string, Moment>>();
+  readonly #received = new Map<string, Map<string, Moment>>();
   readonly #latest = new Map<string, Heartbeat>();
 
-  narrow(from: string, to: string): void {
-    this.#narrow.add(`${from}>${to}`);
+  limitPacketSize(from: string, to: string): void {
+    this.#sizeLimited.add(`${from}>${to}`);
   }
 
   /** Lets packets of every size pass on all paths. */
   heal(): void {
-    this.#narrow.clear();
+    this.#sizeLimited.clear();
   }
 
   /** Records that `heartbeat` is sent now. Returns the function that delivers it; undefined if `to` is an impostor. */
   sent(from: Server, to: Server, heartbeat: Heartbeat): (() => void) | undefined {
     this.#latest.set(from.name, heartbeat);
     // The others know the address of the first server with this name, and send there.
-    if (to.poses) return undefined;
+    if (to.isImpostor) return undefined;
     const { key } = from;
-    const narrow = this.#narrow.size > 0 && this.#narrow.has(`${from.name}>${to.name}`);
-    const echo = narrow ? this.#heard.get(from.name)?.get(to.name) : undefined;
+    const isSizeLimited = this.#sizeLimited.size > 0 && this.#sizeLimited.has(`${from.name}>${to.name}`);
+    const echo = isSizeLimited ? this.#received.get(from.name)?.get(to.name) : undefined;
     const moment: Moment = { incarnation: heartbeat.incarnation, sentMs: heartbeat.sentMs };
     return () => {
-      if (from.poses) return this.#pose(from, to, moment);
+      if (from.isImpostor) return this.#deliverFromImpostor(from, to, moment);
       if (key !== to.key) return void to.deliver(unclear(from.name, "key"));
-      if (to.running && !to.stalled) this.#hear(to, from, moment);
-      if (!narrow) return void to.deliver({ type: "heartbeat", heartbeat: readBy(to, heartbeat) });
+      if (to.running && !to.stalled) this.#recordReceived(to, from, moment);
+      if (!isSizeLimited) return void to.deliver({ type: "heartbeat", heartbeat: readBy(to, heartbeat) });
       to.deliver({ ...unclear(from.name, "size"), moment, ...(echo ? { echo } : {}) });
     };
   }
@@ -65,14 +65,14 @@ export class Understanding {
     to.deliver({ type: "heartbeat", heartbeat: { ...heartbeat, sequence: heartbeat.sequence + 1, acks } });
   }
 
-  #hear(by: Server, of: Server, moment: Moment): void {
-    const heard = this.#heard.get(by.name);
-    if (heard) heard.set(of.name, moment);
-    else this.#heard.set(by.name, new Map([[of.name, moment]]));
+  #recordReceived(by: Server, of: Server, moment: Moment): void {
+    const received = this.#received.get(by.name);
+    if (received) received.set(of.name, moment);
+    else this.#received.set(by.name, new Map([[of.name, moment]]));
   }
 
   /** Handles a heartbeat from a second server with the same name. Both it and the receiver learn of the conflict. */
-  #pose(from: Server, to: Server, echo: Moment): void {
+  #deliverFromImpostor(from: Server, to: Server, echo: Moment): void {
     if (!to.running) return;
     to.deliver(unclear(from.as, "name"));
     from.deliver({ ...unclear(to.name, "name"), echo });
@@ -80,10 +80,10 @@ export class Understanding {
 }
 
 /** Returns a heartbeat as the receiver's release reads it, without the fields that it does not know. */
-function readBy({ speaks }: Server, heartbeat: Heartbeat): Heartbeat {
-  if (speaks > FIRST_VERSION) return heartbeat;
+function readBy({ supportedVersion }: Server, heartbeat: Heartbeat): Heartbeat {
+  if (supportedVersion > FIRST_VERSION) return heartbeat;
   const { version: _, groups, ...known } = heartbeat;
-  const older = Object.entries(groups).map(([name, { needsMs: _needs, waitsMs: _waits, ...news }]) => [name, news]);
+  const older = Object.entries(groups).map(([name, { needsMs: _needs, waitsMs: _waits, ...state }]) => [name, state]);
   return { ...known, groups: Object.fromEntries(older) };
 }
 

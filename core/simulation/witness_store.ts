@@ -6,12 +6,12 @@
  * @module
  */
 import type { Command, WitnessOutcome, WitnessRecord } from "../cluster/events.ts";
-import { Reach } from "./network.ts";
+import { ExternalService } from "./network.ts";
 import type { Random } from "./random.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 
 /** The latency and fault rates of the store. The faults are mutually exclusive, and apply in this order. */
-export interface WitnessManners {
+export interface WitnessConditions {
   /** The time limit of a request. Default: the lease time. */
   limitMs?: number;
   latencyMs: [number, number];
@@ -29,7 +29,7 @@ export interface WitnessManners {
 }
 
 /** A healthy store. */
-export const PROMPT: WitnessManners = {
+export const HEALTHY_WITNESS: WitnessConditions = {
   latencyMs: [5, 30],
   lost: 0,
   replyLost: 0,
@@ -39,7 +39,7 @@ export const PROMPT: WitnessManners = {
   stale: 0,
 };
 
-interface Kept {
+interface StoredRecord {
   version: string;
   record: WitnessRecord;
 }
@@ -50,22 +50,22 @@ type WitnessCommand = Extract<Command, { do: "witness-read" | "witness-write" }>
 const MAX_PAST = 8;
 
 /** The store. */
-export class WitnessStore extends Reach {
+export class WitnessStore extends ExternalService {
   /** The configuration generations whose stamp (the revision stored in a record) was lost with a deleted record. */
   readonly deletedStamps = new Set<number>();
   lostRecords = 0;
-  manners: WitnessManners = { ...PROMPT };
+  conditions: WitnessConditions = { ...HEALTHY_WITNESS };
   /** True if the store answers nobody. */
   outage = false;
-  readonly #records = new Map<string, Kept>();
+  readonly #records = new Map<string, StoredRecord>();
   /** Earlier records, the latest last; null for a time without a record. */
-  readonly #past = new Map<string, (Kept | null)[]>();
+  readonly #past = new Map<string, (StoredRecord | null)[]>();
   readonly #randoms = new Map<string, Random>();
   #versions = 0;
   /** When the last request that has timed out takes effect, in true time. */
   pendingUntilMs = 0;
 
-  constructor(private readonly world: Scene) {
+  constructor(private readonly world: WorldView) {
     super();
   }
 
@@ -85,35 +85,35 @@ export class WitnessStore extends Reach {
     const record = this.record(group);
     if (record) this.lostRecords += 1;
     if (record?.stamp) this.deletedStamps.add(record.stamp.generation);
-    this.#keep(group, null);
+    this.#store(group, null);
   }
 
   /**
    * Executes a request of `machine` and responds within the time limit, unless its agent has exited. A slow request
    * gets a timeout first, and its real result later.
    */
-  ask(machine: Server, command: WitnessCommand): void {
-    const { world, manners } = this;
+  request(machine: Server, command: WitnessCommand): void {
+    const { world, conditions } = this;
     const random = this.#random(machine.name);
     // Every request consumes all random values, so that changed conditions don't shift those of later requests.
     const [kind, stale, latencyMs, slowMs] = [
       random.next(),
-      random.chance(manners.stale),
-      random.between(...manners.latencyMs),
-      random.between(...manners.slowMs),
+      random.chance(conditions.stale),
+      random.between(...conditions.latencyMs),
+      random.between(...conditions.slowMs),
     ];
-    const deadlineMs = manners.limitMs ?? machine.spec.timing.leaseMs;
-    const { life, place } = machine;
+    const deadlineMs = conditions.limitMs ?? machine.spec.timing.leaseMs;
+    const { runId, place } = machine;
     const answer = (inMs: number, outcome: () => WitnessOutcome) => {
       world.after(inMs, () => {
-        if (machine.life !== life) return;
+        if (machine.runId !== runId) return;
         machine.deliver({ type: "witness", group: command.group, request: command.request, outcome: outcome() });
       });
     };
     const unreached = (inMs: number, message: string) => answer(inMs, () => ({ kind: "unreached", message }));
     const execute = () =>
       this.#execute(place === 0 ? command : { ...command, group: `${place}/${command.group}` }, stale);
-    const { lost, replyLost, slow, throttled } = manners;
+    const { lost, replyLost, slow, throttled } = conditions;
     if (this.outage || !this.reachedBy(machine.name) || kind < lost) return unreached(deadlineMs, "it timed out");
     if (kind < lost + throttled) return unreached(latencyMs, "it asks for fewer requests");
     if (kind < lost + throttled + slow) {
@@ -136,24 +136,24 @@ export class WitnessStore extends Reach {
 
   #execute(command: WitnessCommand, stale: boolean): WitnessOutcome {
     const { group } = command;
-    const kept = this.#records.get(group) ?? null;
+    const stored = this.#records.get(group) ?? null;
     if (command.do === "witness-read") {
       const past = this.#past.get(group) ?? [];
-      const seen = stale ? past.at(-1) ?? kept : kept;
+      const seen = stale ? past.at(-1) ?? stored : stored;
       return seen ? { kind: "record", version: seen.version, record: { ...seen.record } } : { kind: "none" };
     }
-    if ((kept?.version ?? null) !== command.expected) return { kind: "conflict" };
+    if ((stored?.version ?? null) !== command.expected) return { kind: "conflict" };
     this.#versions += 1;
     const version = `version ${this.#versions}`;
-    this.#keep(group, { version, record: { ...command.record } });
+    this.#store(group, { version, record: { ...command.record } });
     return { kind: "written", version };
   }
 
-  #keep(group: string, kept: Kept | null): void {
+  #store(group: string, stored: StoredRecord | null): void {
     const past = this.#past.get(group) ?? [];
     past.push(this.#records.get(group) ?? null);
     this.#past.set(group, past.slice(-MAX_PAST));
-    if (kept) this.#records.set(group, kept);
+    if (stored) this.#records.set(group, stored);
     else this.#records.delete(group);
   }
 
@@ -170,29 +170,29 @@ export class WitnessStore extends Reach {
 const MAX_INTERVAL_MS = 1_000;
 
 /** The tie-breaker, and which servers reach it. */
-export class TieBreaker extends Reach {
-  constructor(private readonly world: Scene) {
+export class TieBreaker extends ExternalService {
+  constructor(private readonly world: WorldView) {
     super();
   }
 
   /** Starts the periodic probes of `machine`. */
-  askFor(machine: Server): void {
+  startProbing(machine: Server): void {
     const { world } = this;
     const everyMs = Math.min(MAX_INTERVAL_MS, world.spec.timing.leaseMs / 4);
     const random = world.streams(`tie-breaker ${machine.name}`);
-    const ask = () => {
+    const probe = () => {
       if (machine.retired) return;
-      world.after(everyMs, ask);
+      world.after(everyMs, probe);
       const tookMs = random.between(0.5, 5);
       if (!machine.running || machine.stalled) return;
       const startedMs = machine.clockMs;
-      const { life } = machine;
+      const { runId } = machine;
       const reached = this.reachedBy(machine.name);
       world.after(tookMs, () => {
-        if (machine.life !== life) return;
+        if (machine.runId !== runId) return;
         machine.deliver({ type: "tie-breaker", startedMs, reached, message: reached ? "responded" : "no response" });
       });
     };
-    world.after(random.between(0, everyMs), ask);
+    world.after(random.between(0, everyMs), probe);
   }
 }

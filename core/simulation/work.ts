@@ -16,14 +16,14 @@ import { GroupHost, type StopJob } from "./group_host.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
-import type { Scene, Server } from "./scene.ts";
-import { type ReleaseScene, SwitchReleases } from "./switch_release.ts";
+import type { Server, WorldView } from "./scene.ts";
+import { type ReleaseWorld, SwitchReleases } from "./switch_release.ts";
 import { switchWaitsMs } from "../cluster/freeze/restarts.ts";
 
 /** Operations that fail the next few times, regardless of the machine's conditions: resource -> remaining failures. */
-export interface Trouble {
+export interface InjectedFailures {
   /** Misconfigured new resources: each start fails half-way, and so does each later planned stop or startup cleanup. */
-  mistakes: Set<string>;
+  misconfigured: Set<string>;
   activate: Map<string, number>;
   deactivate: Map<string, number>;
   /** Group -> remaining failures of its startup cleanup. */
@@ -39,7 +39,7 @@ export interface Trouble {
 }
 
 /** The part of the simulated world that {@linkcode Work} uses. */
-export interface WorkScene extends ReleaseScene, TerminationScene {
+export interface WorkWorld extends ReleaseWorld, TerminationWorld {
   readonly invariants: Invariants;
   /** Null if the routes of addresses are not simulated. */
   readonly cloud: Cloud | null;
@@ -58,7 +58,7 @@ const CLEANUP_RETRY_DELAY_MS = 1_000;
 /** The share of the stop time that a dead man's switch takes. */
 const SWITCH_SHARE = [0.05, 0.9] as const;
 /** The failure of a misconfigured resource. */
-const MISTAKE: Failure = { code: 1, message: "ctl ended with status 5: app.conf is missing" };
+const MISCONFIGURED_FAILURE: Failure = { code: 1, message: "ctl ended with status 5: app.conf is missing" };
 /** The time for which the job of an unfinished start goes on. */
 const JOB_MS: readonly [number, number] = [1, 4_000];
 /** The duration of resuming a paused group. */
@@ -80,9 +80,9 @@ interface Hosted {
 /** The resources of one machine, and the operations on them. */
 export class Work {
   /** Group -> resources that are up. */
-  readonly on = new Map<string, Set<string>>();
-  readonly trouble: Trouble = {
-    mistakes: new Set(),
+  readonly upResources = new Map<string, Set<string>>();
+  readonly injectedFailures: InjectedFailures = {
+    misconfigured: new Set(),
     activate: new Map(),
     deactivate: new Map(),
     sweep: new Map(),
@@ -98,7 +98,7 @@ export class Work {
   readonly #hosted = new Map<string, Hosted>();
   /** Group -> cancels the agent's run of the executor. */
   readonly #runs = new Map<string, () => void>();
-  readonly #orders = new Map<string, number>();
+  readonly #latestCommands = new Map<string, number>();
   /** Group -> the ID of its latest startup cleanup. */
   readonly #sweeps = new Map<string, number>();
   /** The groups whose switches this agent has armed. */
@@ -110,15 +110,15 @@ export class Work {
   /** Group -> when the job of its unfinished start ends, on the clock of the machine. */
   readonly #jobs = new Map<string, { endsMs: number }>();
   readonly #releases: SwitchReleases;
-  #orderCount = 0;
+  #commandCount = 0;
 
-  constructor(private readonly machine: Server, private readonly world: WorkScene, private readonly random: Random) {
-    this.#releases = new SwitchReleases(machine, world, (group) => this.switchOff(group, 0));
+  constructor(private readonly machine: Server, private readonly world: WorkWorld, private readonly random: Random) {
+    this.#releases = new SwitchReleases(machine, world, (group) => this.fireSwitch(group, 0));
   }
 
   /** Cancels all commands in flight. */
   abandon(): void {
-    this.#orders.clear();
+    this.#latestCommands.clear();
     for (const cancel of this.#runs.values()) cancel();
     this.#runs.clear();
     this.#guarding.clear();
@@ -129,14 +129,14 @@ export class Work {
 
   /** Turns everything off at once. */
   powerOff(): void {
-    for (const resources of this.on.values()) resources.clear();
-    this.on.clear();
+    for (const resources of this.upResources.values()) resources.clear();
+    this.upResources.clear();
     this.#releases.clear();
     this.#unguarded.clear();
     this.#waiting.clear();
     for (const { guard } of this.#hosted.values()) guard.disarm();
     this.#hosted.clear();
-    drawTermination(this.machine, this.world);
+    maybeTerminate(this.machine, this.world);
   }
 
   /** Removes what an earlier process may have left, apart from frozen groups that still run. */
@@ -149,7 +149,7 @@ export class Work {
   }
 
   /** Hands a running group over to the next agent: its switch waits for that agent for a limited time. */
-  #bequeath(group: string): void {
+  #handOver(group: string): void {
     const { engine, clockMs, rate, spec } = this.machine;
     const [untilMs, timing] = [engine!.leaseUntilMs(group), engine!.timing(group)];
     const inMs = Math.max(0, switchWaitsMs(untilMs - clockMs, timing));
@@ -159,7 +159,7 @@ export class Work {
     this.machine.after(inMs / rate, () => {
       if (this.#waiting.get(group) !== waiting) return;
       this.#waiting.delete(group);
-      this.switchOff(group, 0);
+      this.fireSwitch(group, 0);
       this.machine.deliver({ type: "switch-fired", group });
     });
   }
@@ -167,19 +167,19 @@ export class Work {
   /** Takes over a group that the previous agent has left running. Returns false if there is none to take over. */
   #inherit(group: string): boolean {
     const { machine } = this;
-    const { life, clockMs: sinceMs, spec, isPrevious } = machine;
+    const { runId, clockMs: sinceMs, spec, isPrevious } = machine;
     const waiting = this.#waiting.get(group);
     if (!waiting?.isNoted || waiting.spec !== spec || isPrevious) return false;
     waiting.isNoted = false;
     machine.deliver({ type: "inherited", group, extension: { sinceMs, fencedMs: waiting.fencedMs } });
     const replace = (): void => {
-      if (life !== machine.life) return;
-      if (machine.stalled || machine.holdsEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
+      if (runId !== machine.runId) return;
+      if (machine.stalled || machine.hasQueuedEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
       if (machine.engine?.queries.sweeps(group)) return this.startupCleanup(group);
       if (this.#waiting.get(group) !== waiting) return;
       this.#waiting.delete(group);
       this.#arm(group);
-      if (!this.#of(group).host.isVouchedFor) machine.deliver({ type: "unseen", group });
+      if (!this.#of(group).host.seemsFullyTracked) machine.deliver({ type: "unseen", group });
     };
     machine.after(this.random.between(...SHORT_TASK_MS), replace);
     return true;
@@ -188,7 +188,7 @@ export class Work {
   /** Lets frozen groups, and those that are kept for a restart, outlive the agent. */
   leave(): void {
     for (const { name } of this.machine.spec.groups) {
-      if (!this.machine.isPrevious && this.machine.engine?.queries.kept(name)) this.#bequeath(name);
+      if (!this.machine.isPrevious && this.machine.engine?.queries.kept(name)) this.#handOver(name);
       if (!this.machine.engine?.queries.frozen(name)) continue;
       this.world.invariants.recordFreeze(this.machine, name);
       this.#unguarded.add(name);
@@ -197,9 +197,9 @@ export class Work {
 
   /** Checks whether a frozen group that an earlier agent left is still running. If not, cleans up what is left. */
   adopt(group: string): void {
-    const { life } = this.machine;
+    const { runId } = this.machine;
     const inspect = (): void => {
-      if (life !== this.machine.life || !this.machine.engine?.queries.adopts(group)) return;
+      if (runId !== this.machine.runId || !this.machine.engine?.queries.adopts(group)) return;
       const missing = this.#missing(group);
       if (missing === undefined) return void this.machine.deliver({ type: "adopted", group });
       const failure = { code: 5, message: `${missing} is not there` };
@@ -207,24 +207,24 @@ export class Work {
       this.startupCleanup(group);
     };
     // An agent that died before the freeze took effect has left an armed switch.
-    this.#of(group).guard.outlive(() => this.machine.after(this.random.between(...SHORT_TASK_MS), inspect));
+    this.#of(group).guard.whenIdle(() => this.machine.after(this.random.between(...SHORT_TASK_MS), inspect));
   }
 
   #missing(group: string): string | undefined {
     const { resources = [] } = this.machine.spec.groups.find(({ name }) => name === group) ?? {};
-    return resources.find(({ name }) => !this.on.get(group)?.has(name))?.name;
+    return resources.find(({ name }) => !this.upResources.get(group)?.has(name))?.name;
   }
 
   /** Arms or disarms the dead man's switch of a group that is up. Each command supersedes the previous one. */
   guard(group: string, armed: boolean): void {
     if (!armed) this.world.invariants.recordFreeze(this.machine, group);
-    const order = ++this.#orderCount;
-    this.#guarding.set(group, order);
+    const commandId = ++this.#commandCount;
+    this.#guarding.set(group, commandId);
     this.machine.after(this.random.between(...SHORT_TASK_MS), () => {
-      if (this.#guarding.get(group) !== order) return;
+      if (this.#guarding.get(group) !== commandId) return;
       this.#guarding.delete(group);
       if (!armed) return void this.#unguarded.add(group);
-      const failure = fails(this.trouble.guard, group)
+      const failure = consumeFailure(this.injectedFailures.guard, group)
         ? { code: 1, message: "no process could be started" }
         : undefined;
       if (failure) this.#unguarded.add(group);
@@ -237,9 +237,9 @@ export class Work {
 
   /** Replaces the dead man's switch of a group with one that has the group's current timing. */
   retime({ group, request }: Extract<Command, { do: "retime" }>): void {
-    const { life } = this.machine;
+    const { runId } = this.machine;
     this.machine.after(this.random.between(...SHORT_TASK_MS), () => {
-      if (life !== this.machine.life) return;
+      if (runId !== this.machine.runId) return;
       if (this.machine.engine?.queries.status(group) === "online") this.#arm(group);
       this.machine.deliver({ type: "retimed", group, request });
     });
@@ -263,9 +263,9 @@ export class Work {
   }
 
   /** Returns the group on this machine. `reset`: recreate it from the current configuration, with nothing up. */
-  #of(group: string, anew = false): Hosted {
+  #of(group: string, reset = false): Hosted {
     const known = this.#hosted.get(group);
-    if (known && !anew) return known;
+    if (known && !reset) return known;
     known?.guard.disarm();
     const { machine, world } = this;
     const host = new GroupHost(machine.spec.groups.find(({ name }) => name === group)!, machine, world);
@@ -281,24 +281,24 @@ export class Work {
 
   /** Removes what an earlier process may have left of the group. It lets the switch of a slow service finish first. */
   startupCleanup(group: string): void {
-    const { life, manners: { startupCleanupMs = 0 } } = this.machine;
+    const { runId, conditions: { startupCleanupMs = 0 } } = this.machine;
     if (this.#waiting.has(group)) {
       return this.machine.after(
         SHORT_TASK_MS[1],
-        () => void (life === this.machine.life && this.startupCleanup(group)),
+        () => void (runId === this.machine.runId && this.startupCleanup(group)),
       );
     }
     const { host, guard } = this.#of(group);
-    const order = ++this.#orderCount;
-    this.#sweeps.set(group, order);
+    const commandId = ++this.#commandCount;
+    this.#sweeps.set(group, commandId);
     // A stop command waits for its service, even if an earlier configuration ran that service in another group.
     const { resources = [] } = this.machine.spec.groups.find(({ name }) => name === group) ?? {};
     const formerMs = [...this.#hosted.values()].map((other) =>
-      other.host === host ? 0 : other.host.unseenForMs(resources)
+      other.host === host ? 0 : other.host.untrackedForMs(resources)
     );
     const workMs = this.random.between(1, 120) + Math.max(startupCleanupMs, ...formerMs);
-    const begin = () => void (life === this.machine.life && this.#startupCleanup(group, workMs, order));
-    if (host.isSlow) guard.outlive(begin);
+    const begin = () => void (runId === this.machine.runId && this.#startupCleanup(group, workMs, commandId));
+    if (host.isSlow) guard.whenIdle(begin);
     else begin();
   }
 
@@ -309,20 +309,20 @@ export class Work {
     this.startupCleanup(group);
   }
 
-  #startupCleanup(group: string, workMs: number, order: number): void {
-    if (!this.machine.engine || this.#sweeps.get(group) !== order) return;
+  #startupCleanup(group: string, workMs: number, commandId: number): void {
+    if (!this.machine.engine || this.#sweeps.get(group) !== commandId) return;
     let isFailing: boolean | undefined;
     const failure = { code: 5, message: "the address is still there" };
-    const resources = [...this.trouble.mistakes].filter((name) => this.on.get(group)?.has(name));
+    const resources = [...this.injectedFailures.misconfigured].filter((name) => this.upResources.get(group)?.has(name));
     this.#run(group, {
       mode: "sweep",
       workMs,
       failure: () => {
-        if (resources.length > 0) return MISTAKE;
-        isFailing ??= fails(this.trouble.sweep, group);
+        if (resources.length > 0) return MISCONFIGURED_FAILURE;
+        isFailing ??= consumeFailure(this.injectedFailures.sweep, group);
         if (isFailing) return failure;
         // The remains of a frozen group may be removed if it is no longer complete.
-        if (this.#missing(group) === undefined) this.world.invariants.stops(this.machine, group);
+        if (this.#missing(group) === undefined) this.world.invariants.checkStop(this.machine, group);
       },
       done: (left) => {
         if (left.length === 0) {
@@ -331,9 +331,9 @@ export class Work {
           this.#clear(group);
           return void this.machine.deliver({ type: "swept", group });
         }
-        this.#startupCleanup(group, CLEANUP_RETRY_DELAY_MS, order);
+        this.#startupCleanup(group, CLEANUP_RETRY_DELAY_MS, commandId);
         if (resources.length > 0) {
-          return void this.machine.deliver({ type: "swept", group, failure: MISTAKE, resources });
+          return void this.machine.deliver({ type: "swept", group, failure: MISCONFIGURED_FAILURE, resources });
         }
         this.machine.deliver({ type: "swept", group, failure, ...(this.machine.active(group) ? { seen: true } : {}) });
       },
@@ -342,14 +342,14 @@ export class Work {
 
   /** Records that the agent considers the group down. */
   #clear(group: string): void {
-    if (!this.machine.active(group)) this.on.delete(group);
+    if (!this.machine.active(group)) this.upResources.delete(group);
     this.#unguarded.delete(group);
     this.#guarding.delete(group);
     this.#of(group).guard.disarm();
   }
 
   /** Extends the deadlines of the switches according to the current leases. */
-  live(): void {
+  extendSwitchDeadlines(): void {
     const { engine, spec } = this.machine;
     if (!engine) return;
     for (const [group, { host, guard }] of this.#hosted) {
@@ -364,31 +364,31 @@ export class Work {
   }
 
   /** Lets the dead man's switches notice that the agent does not run for `ms`. */
-  unattended(ms: number): void {
+  onAgentHang(ms: number): void {
     const { engine, clockMs, rate, spec: { groups } } = this.machine;
-    this.live();
+    this.extendSwitchDeadlines();
     for (const { name } of groups) {
       const { host, guard } = this.#of(name);
       // While a group is fenced, a responsive agent keeps its switch from firing even without a lease.
-      const heldMs = clockMs + (guard.isPatient ? guard.timing.leaseMs : 0);
+      const heldMs = clockMs + (guard.toleratesLongerStall ? guard.timing.leaseMs : 0);
       const untilMs = Math.max(engine?.leaseUntilMs(name) ?? Infinity, guard.state === "fenced" ? heldMs : -Infinity);
       if (host.isDown || untilMs === Infinity) continue;
       const inMs = Math.max(0, untilMs - clockMs + guard.timing.pauseMs) / rate;
-      if (inMs < ms) this.switchOff(name, inMs);
+      if (inMs < ms) this.fireSwitch(name, inMs);
     }
   }
 
   /** Fires the dead man's switch of each group. */
-  deadMansSwitch(): void {
+  fireAllSwitches(): void {
     for (const [group, { host }] of this.#hosted) {
       const release = this.#releases.died(group);
       // Baton may lose track of the service's processes during the stop.
-      this.switchOff(group, 0, host.isVouchedFor ? () => host.isVouchedFor && release?.() : undefined);
+      this.fireSwitch(group, 0, host.seemsFullyTracked ? () => host.seemsFullyTracked && release?.() : undefined);
     }
   }
 
   /** Fires the dead man's switch of `group` after `inMs`. `then` follows if the switch itself has taken it down. */
-  switchOff(group: string, inMs: number, then = () => {}): void {
+  fireSwitch(group: string, inMs: number, then = () => {}): void {
     const hosted = this.#hosted.get(group);
     if (!hosted || hosted.host.isDown || this.#unguarded.has(group) || this.#waiting.has(group)) return;
     const share = this.random.between(...SWITCH_SHARE);
@@ -406,34 +406,34 @@ export class Work {
 
   activate(command: Extract<Command, { do: "activate" }>): void {
     const { group, resource, epoch } = command;
-    this.world.invariants.claimed(this.machine, group, command.granted ?? epoch);
+    this.world.invariants.checkEpoch(this.machine, group, command.granted ?? epoch);
     const isFirst = !this.machine.active(group);
     const { host } = this.#of(group, isFirst);
-    this.on.set(group, host.up);
+    this.upResources.set(group, host.up);
     if (isFirst) {
       this.#unguarded.delete(group);
       this.#arm(group);
-      if (command.attempt === 1) this.world.invariants.begins(this.machine, group, command.cause);
+      if (command.attempt === 1) this.world.invariants.checkStart(this.machine, group, command.cause);
     }
     if (this.machine.spec.monitors.some(({ checks }) => checks?.resource === resource)) {
-      this.world.invariants.unfinished(this.machine, group, false);
+      this.world.invariants.setStartUnfinished(this.machine, group, false);
     }
     // The resource may be active from the moment of the command.
     host.start(resource);
     this.world.invariants.check();
-    const failure = this.#failure(this.trouble.activate, resource, this.machine.manners.activateFails);
+    const failure = this.#failure(this.injectedFailures.activate, resource, this.machine.conditions.activateFails);
     for (const name of command.preactivates ?? []) this.#preactivate(group, name);
     const answer = (problem?: Failure) => {
       if (!problem && !this.#missing(group) && !this.#jobs.has(group)) this.#releases.settle(group);
-      if (!problem && !address && !host.isVouchedFor) this.machine.deliver({ type: "unseen", group });
+      if (!problem && !address && !host.seemsFullyTracked) this.machine.deliver({ type: "unseen", group });
       this.#answer({ type: "activated", group, resource, epoch }, problem);
     };
     const { cloud } = this.world;
     const address = this.machine.spec.groups.find(({ name }) => name === group)?.resources
       .some(({ name, address }) => name === resource && address);
-    if (address) this.world.invariants.opens(this.machine, resource, command.isKept ?? false);
+    if (address) this.world.invariants.checkAddressActivation(this.machine, resource, command.isKept ?? false);
     const mirror = this.world.mirrors.get(group);
-    this.#later(group, this.machine.manners.activateMs, (current) => {
+    this.#later(group, this.machine.conditions.activateMs, (current) => {
       if (this.#staysUnfinished(resource)) return this.#runJob(command, failure);
       if (!failure && mirror?.resource === resource) {
         const refusal = mirror.promote(this.machine, command.discards ?? [], (problem) => {
@@ -447,7 +447,7 @@ export class Work {
       if (isPreactivated && cloud.route(resource) === this.machine.name) return answer();
       this.#whenPermitted(group, current, () => {
         const succeeded = this.#releases.sent(group);
-        cloud.point(this.machine, resource, (problem) => {
+        cloud.setRoute(this.machine, resource, (problem) => {
           if (problem === undefined) succeeded();
           if (current()) answer(problem === undefined ? undefined : { code: 5, message: problem });
         });
@@ -462,7 +462,7 @@ export class Work {
     this.#preactivations.set(address, own);
     this.#whenPermitted(group, () => this.#preactivations.get(address) === own, () => {
       const succeeded = this.#releases.sent(group);
-      cloud.point(machine, address, (problem) => {
+      cloud.setRoute(machine, address, (problem) => {
         own.isDone = problem === undefined;
         if (own.isDone) succeeded();
       });
@@ -481,12 +481,12 @@ export class Work {
     const inMs = this.random.between(...JOB_MS);
     const job = { endsMs: machine.clockMs + inMs * machine.rate };
     this.#jobs.set(group, job);
-    invariants.unfinished(machine, group, true);
+    invariants.setStartUnfinished(machine, group, true);
     machine.after(inMs, () => {
       if (this.#jobs.get(group) !== job) return;
       this.#jobs.delete(group);
-      if (!failure) invariants.unfinished(machine, group, false);
-      if (!failure && !this.#of(group).host.isVouchedFor) machine.deliver({ type: "unseen", group });
+      if (!failure) invariants.setStartUnfinished(machine, group, false);
+      if (!failure && !this.#of(group).host.seemsFullyTracked) machine.deliver({ type: "unseen", group });
       this.#answer({ type: "start-finished", group, resource, epoch }, failure);
     });
     machine.deliver({ type: "activated", group, resource, epoch, unfinished: true });
@@ -515,17 +515,17 @@ export class Work {
 
   deactivate(command: Extract<Command, { do: "deactivate" }>): void {
     const { group, resource, epoch } = command;
-    this.world.invariants.stops(this.machine, group);
-    const failure = this.#failure(this.trouble.deactivate, resource, this.machine.manners.deactivateFails);
+    this.world.invariants.checkStop(this.machine, group);
+    const failure = this.#failure(this.injectedFailures.deactivate, resource, this.machine.conditions.deactivateFails);
     const { guard } = this.#of(group);
     if (command.confirmed && guard.state !== "calm") {
       guard.disarm();
-      this.live();
+      this.extendSwitchDeadlines();
     }
     this.#run(group, {
       mode: "planned",
       only: resource,
-      workMs: this.#endOverlaps(group) + this.random.between(...this.machine.manners.deactivateMs),
+      workMs: this.#endOverlaps(group) + this.random.between(...this.machine.conditions.deactivateMs),
       failure: () => failure,
       done: (left) => {
         if (left.length === 0 && !this.machine.active(group)) guard.disarm();
@@ -536,13 +536,13 @@ export class Work {
 
   selfFence({ group, epoch, budgetMs, pause }: Extract<Command, { do: "emergency-stop" }>): void {
     const { machine } = this;
-    this.world.invariants.stops(machine, group);
+    this.world.invariants.checkStop(machine, group);
     this.#endOverlaps(group);
     const { host, guard } = this.#of(group);
     const timing = machine.engine?.timing(group) ?? guard.timing;
-    const share = this.random.between(...machine.manners.selfFencingShare);
+    const share = this.random.between(...machine.conditions.selfFencingShare);
     if (guard.state === "calm") guard.state = "hurried";
-    if (machine.manners.stalls) return void this.#order(group);
+    if (machine.conditions.stalls) return void this.#beginCommand(group);
     let isFenced = false;
     let isFailing: boolean | undefined;
     // The engine may still be in the step that issued the command.
@@ -555,14 +555,16 @@ export class Work {
       workMs: host.isDown ? 0 : share * budgetMs,
       isPunctual: share <= 1,
       failure: () =>
-        isFenced && (isFailing ??= fails(this.trouble.cleanup, group)) ? { code: 5, message: "it is busy" } : undefined,
+        isFenced && (isFailing ??= consumeFailure(this.injectedFailures.cleanup, group))
+          ? { code: 5, message: "it is busy" }
+          : undefined,
       report: (progress) => {
         if (progress.kind === "fenced") {
           isFenced = true;
           guard.state = "fenced";
-          this.world.invariants.fenced(machine, group, host.isFenced);
+          this.world.invariants.checkFenced(machine, group, host.isFenced);
         }
-        if (progress.kind === "paused") guard.isPatient = true;
+        if (progress.kind === "paused") guard.toleratesLongerStall = true;
         soon(() => machine.deliver(eventOf(progress, group, epoch)));
       },
       done: (left) => {
@@ -579,8 +581,8 @@ export class Work {
       const refusal = host.resume();
       if (refusal !== undefined) return fail(refusal);
       guard.state = "calm";
-      guard.isPatient = false;
-      this.world.invariants.runsAgain(this.machine, group);
+      guard.toleratesLongerStall = false;
+      this.world.invariants.checkResume(this.machine, group);
       this.#releases.settle(group);
       this.#answer({ type: "resumed", group, epoch });
     };
@@ -593,19 +595,23 @@ export class Work {
 
   /** Runs a script of a monitor's recovery. */
   script({ monitor, request, step, count }: Extract<Command, { do: "script" }>): void {
-    const { life } = this.machine;
+    const { runId } = this.machine;
     this.world.note(this.machine, `The script of ${monitor} runs (${step}, ${count}).`);
-    const failure = fails(this.trouble.script, monitor) ? { code: 1, message: "it ended with status 3" } : undefined;
+    const failure = consumeFailure(this.injectedFailures.script, monitor)
+      ? { code: 1, message: "it ended with status 3" }
+      : undefined;
     this.machine.after(this.random.between(...SCRIPT_MS), () => {
-      if (life !== this.machine.life) return;
+      if (runId !== this.machine.runId) return;
       this.machine.deliver({ type: "script-done", monitor, request, ...(failure ? { failure } : {}) });
     });
   }
 
-  #failure(trouble: Map<string, number>, resource: string, probability: number): Failure | undefined {
-    if (this.trouble.mistakes.has(resource)) return MISTAKE;
-    if (fails(this.trouble.stall, resource)) return { code: 6, message: "no answer in time", timedOut: true };
-    if (fails(trouble, resource)) return { code: 5, message: "the AWS CLI command failed" };
+  #failure(injectedFailures: Map<string, number>, resource: string, probability: number): Failure | undefined {
+    if (this.injectedFailures.misconfigured.has(resource)) return MISCONFIGURED_FAILURE;
+    if (consumeFailure(this.injectedFailures.stall, resource)) {
+      return { code: 6, message: "no answer in time", timedOut: true };
+    }
+    if (consumeFailure(injectedFailures, resource)) return { code: 5, message: "the AWS CLI command failed" };
     return this.random.chance(probability) ? { code: 5, message: "drawn" } : undefined;
   }
 
@@ -615,26 +621,26 @@ export class Work {
 
   /** Calls `act` after a random time, unless a newer command for the group has arrived. */
   #later(group: string, [from, to]: [number, number], act: (current: () => boolean) => void): void {
-    const current = this.#order(group);
+    const current = this.#beginCommand(group);
     this.machine.after(this.random.between(from, to), () => {
       if (current()) act(current);
     });
   }
 
   #run(group: string, job: StopJob): () => boolean {
-    const current = this.#order(group);
+    const current = this.#beginCommand(group);
     this.#runs.set(group, this.#of(group).host.run(job));
     return current;
   }
 
   /** Cancels the group's previous command. Returns a function that checks whether the new one is still the latest. */
-  #order(group: string): () => boolean {
-    const order = ++this.#orderCount;
-    const { life } = this.machine;
-    this.#orders.set(group, order);
+  #beginCommand(group: string): () => boolean {
+    const commandId = ++this.#commandCount;
+    const { runId } = this.machine;
+    this.#latestCommands.set(group, commandId);
     this.#runs.get(group)?.();
     this.#releases.unsettle(group);
-    return () => life === this.machine.life && this.#orders.get(group) === order;
+    return () => runId === this.machine.runId && this.#latestCommands.get(group) === commandId;
   }
 }
 
@@ -649,9 +655,9 @@ function failureOf(left: readonly StopFailure[]): Failure | undefined {
 }
 
 /** Uses up one of the remaining failures of `name`. */
-function fails(trouble: Map<string, number>, name: string): boolean {
-  const left = trouble.get(name) ?? 0;
-  if (left > 0) trouble.set(name, left - 1);
+function consumeFailure(injectedFailures: Map<string, number>, name: string): boolean {
+  const left = injectedFailures.get(name) ?? 0;
+  if (left > 0) injectedFailures.set(name, left - 1);
   return left > 0;
 }
 
@@ -659,25 +665,28 @@ function fails(trouble: Map<string, number>, name: string): boolean {
 // would on another instance; here it even keeps its disk. The report can arrive at any time, even long after that.
 
 /** The part of the simulated world that terminations need. */
-interface TerminationScene extends Scene {
+interface TerminationWorld extends WorldView {
   /** The share of the losses of power that are terminations. */
   readonly terminated: number;
 }
 
 /** Each server reads the report `TERMINATION_READS` times, within `TERMINATION_WINDOW_DETECTIONS` detection times. */
-const READS = 20;
-const WITHIN = 10;
+const TERMINATION_READS = 20;
+const TERMINATION_WINDOW_DETECTIONS = 10;
 
 /** Decides randomly whether a machine that has just lost its power is terminated. */
-function drawTermination(machine: Server, world: TerminationScene): void {
+function maybeTerminate(machine: Server, world: TerminationWorld): void {
   // With two machines of the same name, the heartbeats may have come from the other one.
-  if (world.terminated === 0 || world.machines.some(({ poses }) => poses)) return;
-  const random = world.streams(`termination ${machine.name} ${machine.life}`);
+  if (world.terminated === 0 || world.machines.some(({ isImpostor }) => isImpostor)) return;
+  const random = world.streams(`termination ${machine.name} ${machine.runId}`);
   if (!random.chance(world.terminated)) return;
   for (const to of world.machines) {
     const event = terminationOf(machine, to);
-    for (let read = 0; event && read < READS; read++) {
-      world.after(random.between(0, WITHIN * machine.spec.timing.detectionMs), () => void to.deliver(event));
+    for (let read = 0; event && read < TERMINATION_READS; read++) {
+      world.after(
+        random.between(0, TERMINATION_WINDOW_DETECTIONS * machine.spec.timing.detectionMs),
+        () => void to.deliver(event),
+      );
     }
   }
 }

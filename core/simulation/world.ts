@@ -12,34 +12,34 @@ import type { ClusterSpec } from "../cluster/spec.ts";
 import { MAX_RELAXATIONS } from "../cluster/stopping/last_resort.ts";
 import { joinedDurableState } from "../cluster/votes/durable.ts";
 import { Cloud } from "./cloud.ts";
-import { CALM, type Conditions } from "./conditions.ts";
+import { HEALTHY_WORK, type WorkConditions } from "./conditions.ts";
 import { Fence } from "./fence.ts";
 import { FenceInvariants } from "./fence_invariants.ts";
-import { type Broken, Invariants } from "./invariants.ts";
+import { Invariants, type ViolationRecord } from "./invariants.ts";
 import { Machine } from "./machine.ts";
 import { Mirror } from "./mirror.ts";
-import { Network, type Weather } from "./network.ts";
+import { Network, type NetworkConditions } from "./network.ts";
 import { type Random, seedOf, type Streams, streamsOf } from "./random.ts";
-import type { Scene, Server } from "./scene.ts";
+import type { Server, WorldView } from "./scene.ts";
 import { type ServiceFault, Services } from "./services.ts";
-import type { Surroundings } from "./surroundings.ts";
+import type { MachineWorld } from "./surroundings.ts";
 import type { ReleaseFaults } from "./switch_release.ts";
 import { TieBreaker, WitnessStore } from "./witness_store.ts";
 import { type Line, Violation } from "./trace.ts";
-import { Understanding } from "./understanding.ts";
+import { HeartbeatDelivery } from "./understanding.ts";
 
 /** The simulated world. */
-export class World implements Surroundings {
+export class World implements MachineWorld {
   nowMs = 0;
   machines: readonly Machine[];
   /** The source of all random numbers. */
   readonly streams: Streams;
   readonly network: Network;
-  readonly held: Held = new Held();
+  readonly held: HeldHeartbeats = new HeldHeartbeats();
   readonly tieBreaker: TieBreaker;
   readonly witness: WitnessStore;
   readonly fence: Fence;
-  readonly understanding: Understanding = new Understanding();
+  readonly delivery: HeartbeatDelivery = new HeartbeatDelivery();
   /** Null if the routes of addresses are not simulated. */
   cloud: Cloud | null = null;
   readonly mirrors: ReadonlyMap<string, Mirror>;
@@ -52,7 +52,7 @@ export class World implements Surroundings {
   /** The ongoing service faults. Removing an entry ends the fault. */
   readonly serviceFaults = new Set<ServiceFault>();
   /** The probability that a machine loses its power during a write to disk. */
-  tearing = 0;
+  tornWriteChance = 0;
   /** The share of the losses of power that EC2 reports as terminations. */
   terminated = 0;
   unfinishedStarts = 0;
@@ -68,7 +68,7 @@ export class World implements Surroundings {
   readonly trace: Line[] = [];
   keepTrace = false;
   readonly #schedule = new Schedule();
-  readonly #patience: Patience = new Patience(this);
+  readonly #relaxationInvariant: RelaxationInvariant = new RelaxationInvariant(this);
   readonly #downs: Random;
 
   /**
@@ -79,7 +79,7 @@ export class World implements Surroundings {
     /** The latest configuration. New machines run with it, and the invariants are checked for its groups. */
     public spec: ClusterSpec,
     private readonly seed: number,
-    private readonly manners: Conditions = CALM,
+    private readonly conditions: WorkConditions = HEALTHY_WORK,
     random?: Random,
   ) {
     this.streams = random ? () => random : streamsOf(seed);
@@ -101,10 +101,10 @@ export class World implements Surroundings {
   }
 
   /** Adds a server, which is off until it is started. */
-  addMachine(name: string, file: ClusterSpec = this.spec): Machine {
-    const machine = new Machine(name, this, { ...this.manners }, file);
+  addMachine(name: string, config: ClusterSpec = this.spec): Machine {
+    const machine = new Machine(name, this, { ...this.conditions }, config);
     this.machines = [...this.machines, machine];
-    if (file.tieBreaker) this.tieBreaker.askFor(machine);
+    if (config.tieBreaker) this.tieBreaker.startProbing(machine);
     return machine;
   }
 
@@ -113,7 +113,7 @@ export class World implements Surroundings {
     const machine = this.machine(name);
     machine.crash();
     machine.retired = true;
-    this.invariants.retired(name);
+    this.invariants.recordRemoval(name);
     this.machines = this.machines.filter((other) => other !== machine);
   }
 
@@ -121,12 +121,12 @@ export class World implements Surroundings {
    * Simulates routes from now on: activating an address changes its route, and monitors whose target is an address poll
    * that route.
    */
-  openCloud(): Cloud {
+  enableCloud(): Cloud {
     return this.cloud ??= new Cloud(this);
   }
 
   /** Simulates services from now on, and the monitors that starts and failbacks wait for. */
-  openServices(): Services {
+  enableServices(): Services {
     return this.services ??= new Services(this);
   }
 
@@ -140,13 +140,13 @@ export class World implements Surroundings {
    * True if queued events share one engine step. Real agents vary between both extremes, so each gets half of the
    * seeds.
    */
-  get gathers(): boolean {
+  get batchesEvents(): boolean {
     return seedOf(this.seed, "queue") % 2 === 1;
   }
 
   /** Returns the seed for the engine of one agent run. Seeds differ even in a world where nothing else is random. */
-  seedFor(life: string): number {
-    return seedOf(this.seed, `engine ${life}`);
+  seedFor(run: string): number {
+    return seedOf(this.seed, `engine ${run}`);
   }
 
   after(ms: number, run: () => void): void {
@@ -165,7 +165,7 @@ export class World implements Surroundings {
       if (!next) break;
       this.nowMs = Math.max(this.nowMs, next.ms);
       next.run();
-      this.invariants.follow();
+      this.invariants.recheck();
       this.observer?.();
     }
     this.nowMs = Math.max(this.nowMs, untilMs);
@@ -175,12 +175,12 @@ export class World implements Surroundings {
     for (const machine of this.machines) machine.start();
   }
 
-  get weather(): Weather {
-    return this.network.weather;
+  get networkConditions(): NetworkConditions {
+    return this.network.conditions;
   }
 
-  set weather(weather: Weather) {
-    this.network.weather = weather;
+  set networkConditions(networkConditions: NetworkConditions) {
+    this.network.conditions = networkConditions;
   }
 
   /** The number of heartbeats sent so far. */
@@ -188,11 +188,11 @@ export class World implements Surroundings {
     return this.network.heartbeats;
   }
 
-  get tolerated(): Broken[] | null {
+  get tolerated(): ViolationRecord[] | null {
     return this.invariants.tolerated;
   }
 
-  set tolerated(tolerated: Broken[] | null) {
+  set tolerated(tolerated: ViolationRecord[] | null) {
     this.invariants.tolerated = tolerated;
   }
 
@@ -202,8 +202,8 @@ export class World implements Surroundings {
   }
 
   /** Restores the link from `from` to `to`. */
-  mend(from: string, to: string): void {
-    this.network.mend(from, to);
+  restore(from: string, to: string): void {
+    this.network.restore(from, to);
   }
 
   /**
@@ -212,7 +212,7 @@ export class World implements Surroundings {
   heal(): void {
     this.network.heal();
     this.held.heal();
-    this.understanding.heal();
+    this.delivery.heal();
     this.tieBreaker.heal();
     this.witness.heal();
     this.fence.heal();
@@ -221,14 +221,14 @@ export class World implements Surroundings {
   }
 
   /** Sets whether `server` reaches the tie-breaker. */
-  tieBreakerReach(server: string, reached: boolean): void {
-    this.tieBreaker.reach(server, reached);
+  setTieBreakerReachable(server: string, reached: boolean): void {
+    this.tieBreaker.setReachable(server, reached);
   }
 
   broadcast(from: Server, heartbeat: Heartbeat): void {
     for (const to of this.machines) {
       if (to === from) continue;
-      const arrive = this.understanding.sent(from, to, heartbeat);
+      const arrive = this.delivery.sent(from, to, heartbeat);
       if (!arrive || this.held.keep(from.name, to.name, { heartbeat, arrive })) continue;
       this.network.send(from.name, to.name, (delayMs) => this.after(delayMs, arrive));
     }
@@ -241,12 +241,12 @@ export class World implements Surroundings {
 
   observe(machine: Server, event: Event, output: Output, isBeforeStep = false): void {
     this.invariants.checkReasons(machine, output.reasons);
-    this.invariants.versions(machine, output);
-    this.invariants.heard(machine, output);
-    this.invariants.handsOver(machine, output);
-    this.#patience.stepped(machine, event, output);
-    this.fenceInvariants.stepped(machine, event, output, isBeforeStep);
-    this.services?.stepped(machine, event, output);
+    this.invariants.checkVersions(machine, output);
+    this.invariants.checkFreezeReasons(machine, output);
+    this.invariants.checkHandover(machine, output);
+    this.#relaxationInvariant.afterStep(machine, event, output);
+    this.fenceInvariants.afterStep(machine, event, output, isBeforeStep);
+    this.services?.afterStep(machine, event, output);
     if (!this.keepTrace) return;
     for (const reason of output.reasons) this.trace.push({ ms: this.nowMs, server: machine.name, reason });
   }
@@ -270,15 +270,15 @@ export class World implements Surroundings {
   }
 
   /** Returns whether all servers run and have received each other's heartbeats. */
-  acquainted(): boolean {
+  haveAllMet(): boolean {
     return this.machines.every(({ name, engine }) =>
       engine?.view().servers.every((server) => server.name === name || server.silentMs !== null) ?? false
     );
   }
 
   /** Gives servers that have never run a stored state as if they had already been in contact with each other. */
-  acquaint(): void {
-    const version = Math.min(...this.machines.map(({ installed }) => installed));
+  markAllMet(): void {
+    const version = Math.min(...this.machines.map(({ installedVersion }) => installedVersion));
     for (const machine of this.machines) machine.disk ??= joinedDurableState(machine.as, version);
   }
 
@@ -299,31 +299,31 @@ export interface HeldHeartbeat {
 }
 
 /** All held heartbeats. */
-class Held {
+class HeldHeartbeats {
   /** The links, `a>b`, on which heartbeats are held, each with its heartbeats, oldest first. */
-  readonly #ways = new Map<string, HeldHeartbeat[]>();
+  readonly #links = new Map<string, HeldHeartbeat[]>();
 
   /** Holds everything that `from` sends to `to` from now on. */
   hold(from: string, to: string): void {
-    const way = `${from}>${to}`;
-    if (!this.#ways.has(way)) this.#ways.set(way, []);
+    const link = `${from}>${to}`;
+    if (!this.#links.has(link)) this.#links.set(link, []);
   }
 
   /** Holds a heartbeat that is sent now. Returns false if this link holds none, so that the caller delivers it. */
   keep(from: string, to: string, held: HeldHeartbeat): boolean {
-    const waiting = this.#ways.size > 0 ? this.#ways.get(`${from}>${to}`) : undefined;
+    const waiting = this.#links.size > 0 ? this.#links.get(`${from}>${to}`) : undefined;
     waiting?.push(held);
     return waiting !== undefined;
   }
 
   /** Removes and returns the oldest held heartbeat of a link; undefined if there is none. */
   next(from: string, to: string): HeldHeartbeat | undefined {
-    return this.#ways.get(`${from}>${to}`)?.shift();
+    return this.#links.get(`${from}>${to}`)?.shift();
   }
 
   /** Stops holding heartbeats, and drops those that are held. */
   heal(): void {
-    this.#ways.clear();
+    this.#links.clear();
   }
 }
 
@@ -334,23 +334,23 @@ class Held {
 
 /** The self-fencing stops of one agent run. */
 interface Stops {
-  life: number;
+  runId: number;
   /** Group -> when its lease ended, on the clock of the machine. */
   sinceMs: Map<string, number>;
   /** Group -> how often its self-fencing was relaxed into an ordinary stop since the group was last acquired. */
   relaxed: Map<string, number>;
   /** True once a final action has begun, which can't be cancelled. */
-  ends: boolean;
+  hasFinalAction: boolean;
 }
 
 /** The tolerance for rounding errors when comparing times, in milliseconds. */
-const LATER_MS = 0.001;
+const EPSILON_MS = 0.001;
 
 /** Tracks the self-fencing of all servers. */
-class Patience {
+class RelaxationInvariant {
   readonly #stops = new Map<Server, Stops>();
 
-  constructor(private readonly world: Scene) {}
+  constructor(private readonly world: WorldView) {}
 
   #expectNobodyWaits({ engine, as, name }: Server, group: string): void {
     const { servers = [] } = engine?.view().groups.find((one) => one.name === group) ?? {};
@@ -361,11 +361,11 @@ class Patience {
   }
 
   /** Checks the invariant after a step of an engine. */
-  stepped(machine: Server, event: Event, { reasons, commands }: Output): void {
-    const { engine, life } = machine;
+  afterStep(machine: Server, event: Event, { reasons, commands }: Output): void {
+    const { engine, runId } = machine;
     let stops = this.#stops.get(machine);
-    if (stops?.life !== life) {
-      this.#stops.set(machine, stops = { life, sinceMs: new Map(), relaxed: new Map(), ends: false });
+    if (stops?.runId !== runId) {
+      this.#stops.set(machine, stops = { runId, sinceMs: new Map(), relaxed: new Map(), hasFinalAction: false });
     }
     for (const reason of reasons) {
       if (reason.kind === "lease-lost" && !reason.pauses) stops.sinceMs.set(reason.group, machine.clockMs);
@@ -374,16 +374,16 @@ class Patience {
         stops.relaxed.set(reason.group, (stops.relaxed.get(reason.group) ?? 0) + 1);
         if (stops.relaxed.get(reason.group)! > MAX_RELAXATIONS) this.#expectNobodyWaits(machine, reason.group);
       } else if (reason.kind === "emergency-stopped") stops.sinceMs.delete(reason.group);
-      else if (reason.kind === "final-action") stops.ends = true;
+      else if (reason.kind === "final-action") stops.hasFinalAction = true;
       // The machine slept and its clock missed some time, so the times of earlier heartbeats are wrong.
       else if (reason.kind === "suspended") stops.sinceMs.clear();
     }
     if (event.type === "self-fenced") stops.sinceMs.delete(event.group);
-    if (!engine || stops.ends || stops.sinceMs.size === 0) return;
+    if (!engine || stops.hasFinalAction || stops.sinceMs.size === 0) return;
     for (const command of commands) if (command.do === "deactivate") stops.sinceMs.delete(command.group);
     for (const [group, sinceMs] of stops.sinceMs) {
       const untilMs = engine.leaseUntilMs(group);
-      if (untilMs <= machine.clockMs || untilMs - engine.timing(group).leaseMs < sinceMs + LATER_MS) continue;
+      if (untilMs <= machine.clockMs || untilMs - engine.timing(group).leaseMs < sinceMs + EPSILON_MS) continue;
       if (!machine.active(group) || (stops.relaxed.get(group) ?? 0) >= MAX_RELAXATIONS) continue;
       throw new Violation(
         `${machine.name} is confirmed, and still cuts off the stop of ${group}, at ${this.world.nowMs.toFixed(1)} ms`,

@@ -5,12 +5,12 @@
  * @module
  */
 import type { GroupView } from "../cluster/view.ts";
-import { type Place, placeOf } from "../problems/place.ts";
+import { type GroupLocation, groupLocationOf } from "../problems/place.ts";
 import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { eligibleStandbysOf } from "../problems/reserve.ts";
 import { serves } from "../problems/troubles.ts";
-import { briefTitle, outageTitle, type Titled } from "../sentences/outage.ts";
+import { briefTitle, outageTitle, type TitleFacts } from "../sentences/outage.ts";
 import { describeProblem } from "../sentences/problems/tell.ts";
 import type { LatestChange } from "../agent/reports.ts";
 import type { AgentView } from "../agent/agent.ts";
@@ -57,7 +57,7 @@ export interface GroupReport {
    *
    * @open
    */
-  state: Place["state"];
+  state: GroupLocation["state"];
   /** True if the group is online and no check shows that its service is failing. */
   serving: boolean;
   /** True if it is paused after a loss of quorum, and may resume. Its `state` is `stopping` meanwhile. */
@@ -133,7 +133,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
   const since = (forMs: number | null | undefined) =>
     forMs === null || forMs === undefined ? null : new Date(nowMs - forMs).toISOString();
   const forMsOf = (group: GroupView): number | undefined => {
-    const { state, servers: [activeServer] } = placeOf(group);
+    const { state, servers: [activeServer] } = groupLocationOf(group);
     const onlineSince = state === "online" ? status.onlineSince?.[group.name] : undefined;
     if (onlineSince !== undefined) return Math.max(0, nowMs - Date.parse(onlineSince));
     const observedMs = activeServer === view.me ? group.forMs : lasting?.groups[group.name]?.forMs;
@@ -142,15 +142,17 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     const isOlder = state === "stopped" && latest?.to === null && latest.agoMs > nowMs - Date.parse(status.startedAt);
     return isOlder ? latest.agoMs : observedMs;
   };
-  const changeOf = (seen: GroupView): ChangeReport | null => {
-    const group = seen.name;
+  const changeOf = (groupView: GroupView): ChangeReport | null => {
+    const group = groupView.name;
     const recorded = status.changes?.[group]?.latest;
     if (!recorded) return null;
-    const latest = serves(status, seen) ? upToDate(recorded, seen.carrier, forMsOf(seen) ?? 0) : recorded;
+    const latest = serves(status, groupView)
+      ? upToDate(recorded, groupView.carrier, forMsOf(groupView) ?? 0)
+      : recorded;
     const { from, to, agoMs, outageMs, laterMs, cutOffMs, how, drill } = latest;
     const at = (server: string | null) => server === null ? null : { server };
     const certain = view.groups.some(({ name, known }) => name === group && known);
-    const titleFacts: Titled = {
+    const titleFacts: TitleFacts = {
       group,
       from: at(from),
       to: at(to),
@@ -182,7 +184,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     verdict: verdictOf(problems),
     since: since(lasting?.verdict.forMs),
     groups: view.groups.map((group): GroupReport => {
-      const { state, servers } = placeOf(group);
+      const { state, servers } = groupLocationOf(group);
       const [activeServer = ""] = servers;
       return {
         name: group.name,
@@ -211,7 +213,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
       left,
       drained: drained !== undefined,
       votes,
-      groups: view.groups.filter((group) => placeOf(group).servers.includes(name)).map((group) => group.name),
+      groups: view.groups.filter((group) => groupLocationOf(group).servers.includes(name)).map((group) => group.name),
     })),
     votes: {
       visible: view.votes.visible,

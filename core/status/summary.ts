@@ -66,7 +66,7 @@ const COLOURS = ["gray", "red", "yellow", "green"] as const;
 export type Colour = typeof COLOURS[number];
 
 /** The length of an abbreviated digest. */
-const DIGEST = 8;
+const SHORT_DIGEST_LENGTH = 8;
 
 /** Returns the summary. `nowMs` is the wall-clock time of the view. */
 export function summaryOf(status: AgentView, version: string, layout: Layout, nowMs: number): Summary {
@@ -113,7 +113,7 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
         ...{ host: name, zone: null, console: null, ...layout.servers.find((one) => one.name === name) },
         ...server,
         version: isMe ? version : preflight?.peers[name]?.version ?? null,
-        file: digest?.slice(0, DIGEST) ?? null,
+        file: digest?.slice(0, SHORT_DIGEST_LENGTH) ?? null,
       };
     }),
     monitors: report.monitors.map((monitor) => {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ago, exactly, measured } from "../base/durations.ts";
+import { ago, formatPrecise, measured } from "../base/durations.ts";
 import { bareClock, localTime } from "../base/local_time.ts";
 import { formatWithCode } from "../cluster/numbers.ts";
 import type { Severity } from "../problems/problem.ts";
@@ -19,7 +19,7 @@ import { type Cell, table } from "./table.ts";
 const WIDTH = 80;
 const DAY_MS = 86_400_000;
 /** A check result older than this is shown with its age, because it may predate a fault. */
-const FRESH_MS = 10_000;
+const STALE_AFTER_MS = 10_000;
 
 /**
  * Returns the lines of the status. If there are `details` (further lines), the tables have more columns and unlimited
@@ -48,7 +48,7 @@ export function renderReport(report: StatusReport, style: Style, details: readon
       servers.map(({ name, status, silentMs, left, drained, votes, groups }) => [
         { text: name },
         state(left ? "left" : drained && status === "online" ? "drained" : status, style),
-        { text: name === server ? "this server" : heardText(silentMs) },
+        { text: name === server ? "this server" : lastSeenText(silentMs) },
         ...(wide ? [{ text: votes.join(", ") || "-" }, { text: groups.join(", ") || "-" }] : []),
       ]),
       width,
@@ -95,7 +95,7 @@ function groupRow(group: GroupReport, { at }: StatusReport, style: Style, wide: 
       ? { text: reserve.join(", ") }
       : { text: "none", show: style.warn },
     ...(wide
-      ? [String(epoch), leaseMs === null ? "-" : measured(leaseMs), outageMs === null ? "-" : exactly(outageMs)]
+      ? [String(epoch), leaseMs === null ? "-" : measured(leaseMs), outageMs === null ? "-" : formatPrecise(outageMs)]
         .map((text) => ({ text }))
       : []),
   ];
@@ -134,7 +134,7 @@ function slowStopLines({ name, slowStop }: GroupReport): string[] {
 }
 
 /** Formats the time since a server's last heartbeat. */
-function heardText(silentMs: number | null): string {
+function lastSeenText(silentMs: number | null): string {
   if (silentMs === null) return "never";
   return silentMs < 1_000 ? "just now" : ago(silentMs);
 }
@@ -195,7 +195,7 @@ function monitorRow(
   const { at } = report;
   const found = code === null ? message : formatWithCode(code, message);
   const ageMs = checkedAt === null ? 0 : Date.parse(at) - Date.parse(checkedAt);
-  const value = found !== "" && ageMs > FRESH_MS ? `${ago(ageMs)}: ${found}` : found;
+  const value = found !== "" && ageMs > STALE_AFTER_MS ? `${ago(ageMs)}: ${found}` : found;
   // Failures that have not reached the error threshold yet.
   const failing = failures > 0 && status !== "error" ? `failing ${failures} of ${of}` : "";
   return [

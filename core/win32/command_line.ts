@@ -20,12 +20,12 @@ export function commandLine(file: string, args: readonly string[]): { interprete
   if (args.some((word) => word.includes("\0"))) throw new RangeError("an argument contains a NUL character");
   if (/\.(?:bat|cmd)[. ]*$/i.test(file)) {
     const line = `cmd.exe /d /v:off /s /c "${[file, ...args].map(forBatch).join(" ")}"`;
-    return { interpreter: INTERPRETERS.batch, line: within(MAX_BATCH_LINE, line) };
+    return { interpreter: INTERPRETERS.batch, line: checkLength(MAX_BATCH_LINE, line) };
   }
   const line = [file, ...args].map(quoted).join(" ");
-  if (!/\.ps1$/i.test(file)) return { line: within(MAX_LINE, line) };
+  if (!/\.ps1$/i.test(file)) return { line: checkLength(MAX_LINE, line) };
   const start = "powershell.exe -NoLogo -NoProfile -NonInteractive -ExecutionPolicy Bypass -File";
-  return { interpreter: INTERPRETERS.powershell, line: within(MAX_LINE, `${start} ${line}`) };
+  return { interpreter: INTERPRETERS.powershell, line: checkLength(MAX_LINE, `${start} ${line}`) };
 }
 
 /** Quotes a word by Microsoft's "Parsing C command-line arguments". */
@@ -42,9 +42,9 @@ function forBatch(word: string): string {
   return /^[\w\\:.-]+$/.test(word) ? word : `"${word}"`;
 }
 
-function within(most: number, line: string): string {
-  if (line.length <= most) return line;
-  throw new RangeError(`the command line has ${line.length} characters, but Windows allows only ${most}`);
+function checkLength(maxLength: number, line: string): string {
+  if (line.length <= maxLength) return line;
+  throw new RangeError(`the command line has ${line.length} characters, but Windows allows only ${maxLength}`);
 }
 
 /** The kinds of files that Baton starts, in the order of the search. */

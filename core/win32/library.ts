@@ -22,7 +22,7 @@ export function library<const Symbols extends Deno.ForeignLibraryInterface>(name
     const functions: Record<string, unknown> = { ...Deno.dlopen(path, symbols).symbols };
     for (const [key, symbol] of Object.entries(symbols)) {
       if (symbol.optional && !hasFunction(path, key)) functions[key] = null;
-      else if ("nonblocking" in symbol) functions[key] = holding(functions[key] as Call);
+      else if ("nonblocking" in symbol) functions[key] = retainingArguments(functions[key] as Call);
     }
     return loaded = functions as NonNullable<typeof loaded>;
   };
@@ -42,7 +42,7 @@ type Call = (...args: unknown[]) => Promise<unknown>;
 const inFlight = new Set<unknown[]>();
 
 /** Keeps the arguments, and what they point to, from the garbage collector until the call has returned. */
-function holding(call: Call): Call {
+function retainingArguments(call: Call): Call {
   return async (...args) => {
     inFlight.add(args);
     try {

@@ -75,32 +75,32 @@ export function ownerOf(handle: Handle): string | undefined {
 export async function restrict(path: string): Promise<void> {
   // Grants access to the file's owner, not to the current user: an administrator's files are owned by the
   // Administrators group, and the service would not trust an entry for that person.
-  await setList(path, allowing((await rightsOf(path))?.owner ?? ownAccount(), "OICI;FA"));
+  await setDacl(path, descriptorAllowing((await rightsOf(path))?.owner ?? ownAccount(), "OICI;FA"));
 }
 
 /**
  * Gives the administrators full access to a kernel object, if this account is one. By default they can only query it.
  */
 export function shareWithAdministrators(handle: Handle): void {
-  advapi32().SetKernelObjectSecurity(handle, PARTS.owner | PARTS.list, allowing(ownAccount(), ";GA"));
+  advapi32().SetKernelObjectSecurity(handle, PARTS.owner | PARTS.list, descriptorAllowing(ownAccount(), ";GA"));
 }
 
 /** Returns a descriptor for SYSTEM, administrators and the owner. `entry` has flags and rights in SDDL. */
-function allowing(owner: string, entry: string): Uint8Array<ArrayBuffer> {
+function descriptorAllowing(owner: string, entry: string): Uint8Array<ArrayBuffer> {
   const made = new BigUint64Array(1);
   const accounts = new Set(["S-1-5-18", "S-1-5-32-544", owner]);
   const text = `O:BAD:P${[...accounts].map((account) => `(A;${entry};;;${account})`).join("")}`;
   advapi32().ConvertStringSecurityDescriptorToSecurityDescriptorW(wide(text), 1, made, null);
-  return taken(made[0]!);
+  return copyAndFree(made[0]!);
 }
 
 /** Gives a file the entries of another one. */
 export async function copyRights(from: string, to: string): Promise<void> {
   const descriptor = await descriptorOf(from);
-  if (descriptor) await setList(to, descriptor);
+  if (descriptor) await setDacl(to, descriptor);
 }
 
-async function setList(path: string, descriptor: Uint8Array<ArrayBuffer>): Promise<void> {
+async function setDacl(path: string, descriptor: Uint8Array<ArrayBuffer>): Promise<void> {
   if (await advapi32().SetFileSecurityW(longPath(path), PARTS.list, descriptor)) return;
   throw new Error(`the permissions of ${path} can't be set; its volume must use NTFS or ReFS`);
 }
@@ -111,11 +111,11 @@ async function descriptorOf(path: string): Promise<Uint8Array<ArrayBuffer> | und
   const error = await get(longPath(path), SE_FILE_OBJECT, PARTS.owner | PARTS.list, null, null, null, null, found);
   if (ABSENT.includes(error)) return undefined;
   if (error !== 0) throw new Error(`the permissions of ${path} can't be read: ${errorText(error)}`);
-  return taken(found[0]!);
+  return copyAndFree(found[0]!);
 }
 
 /** Copies a descriptor that Windows has allocated, and frees the original. */
-function taken(address: Handle): Uint8Array<ArrayBuffer> {
+function copyAndFree(address: Handle): Uint8Array<ArrayBuffer> {
   const bytes = bytesAt(address, advapi32().GetSecurityDescriptorLength(address));
   kernel32().LocalFree(address);
   return bytes;
@@ -130,7 +130,7 @@ function ownAccount(): string {
   advapi32().OpenProcessToken(kernel32().GetCurrentProcess(), TOKEN_QUERY, token);
   advapi32().GetTokenInformation(token[0]!, TokenUser, bytes, bytes.length, new Uint32Array(1));
   kernel32().CloseHandle(token[0]!);
-  return own = sidText(new Struct(TOKEN_USER, bytes).behind("User.Sid"));
+  return own = sidText(new Struct(TOKEN_USER, bytes).dereference("User.Sid"));
 }
 
 /** [MS-DTYP], section 2.4.2.2. */

@@ -35,7 +35,7 @@ export class Struct<Field extends string> {
   }
 
   /** Follows a pointer to what Windows has written behind the structure, in the same buffer. */
-  behind(name: Field): Uint8Array<ArrayBuffer> {
+  dereference(name: Field): Uint8Array<ArrayBuffer> {
     return this.bytes.subarray(Number(this.big(name) - Deno.UnsafePointer.value(Deno.UnsafePointer.of(this.bytes))));
   }
 

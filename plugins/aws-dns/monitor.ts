@@ -8,7 +8,7 @@ import type { DnsRecord, FoundRecord } from "../../core/aws/route53_client.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
-import { fine } from "../../core/plugin/finding.ts";
+import { okFinding } from "../../core/plugin/finding.ts";
 import type { Endpoint } from "../../core/plugin/options.ts";
 import { runCheck } from "../lib/aws_findings.ts";
 import {
@@ -56,7 +56,9 @@ const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
     runCheck(context.name, async () => {
       const { name, type } = wantedRecord(context.options);
       const found = await recordsOf(context).find(name, type, context.signal);
-      return [fine(context.name, `${type} ${name} ${found === null ? "does not exist yet" : `is ${found.values}`}`)];
+      return [
+        okFinding(context.name, `${type} ${name} ${found === null ? "does not exist yet" : `is ${found.values}`}`),
+      ];
     }),
 
   permissions: ({ zone }) => dnsPermissions(zone, false),

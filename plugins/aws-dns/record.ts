@@ -9,7 +9,7 @@ import { defined } from "../../core/base/defined.ts";
 import { canonicalIp } from "../../core/base/ip_address.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
-import { everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { onAllResources, type Permission } from "../../core/plugin/permission.ts";
 import { ClientCache } from "../lib/aws_store_options.ts";
 
 /** The record, and the value that it should have. */
@@ -125,6 +125,6 @@ export function dnsPermissions(zone: string, changes: boolean): Permission[] {
     reading,
     { action: "route53:ChangeResourceRecordSets", resources, purpose: "updating the DNS record" },
     // The id of a change is not known before the change is made.
-    everywhere("route53:GetChange", "checking that the DNS change has propagated"),
+    onAllResources("route53:GetChange", "checking that the DNS change has propagated"),
   ];
 }

@@ -9,7 +9,7 @@ import type { DnsRecord, Route53Records } from "../../core/aws/route53_client.ts
 import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { delay, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { doubtful, fine } from "../../core/plugin/finding.ts";
+import { okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { runCheck } from "../lib/aws_findings.ts";
 import { retryUntilDeadline } from "../lib/retry.ts";
 import {
@@ -80,9 +80,9 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
       const own = [...context.everywhere.values()].map(wantedRecord);
       if (found === null || own.some((each) => hasWantedValue(found, each))) {
         const description = found === null ? "does not exist yet" : `is ${found.values.join(", ")}`;
-        return [fine(context.name, `${recordLabel(wanted)} ${description}`)];
+        return [okFinding(context.name, `${recordLabel(wanted)} ${description}`)];
       }
-      return [doubtful(
+      return [warningFinding(
         context.name,
         FAULT_CODES.foreign,
         `${recordLabel(wanted)} is ${found.values.join(", ")}, which is not the value configured for any ` +

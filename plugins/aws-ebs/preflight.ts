@@ -8,8 +8,8 @@ import type { EbsVolume } from "../../core/aws/ec2.ts";
 import { withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext, PreflightContext } from "../../core/plugin/contract.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
-import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { errorFinding, type Finding, findingOfThrown, okFinding, warningFinding } from "../../core/plugin/finding.ts";
+import { ec2Arn, onAllResources, type Permission } from "../../core/plugin/permission.ts";
 import { dryRunFinding, runCheck } from "../lib/aws_findings.ts";
 import type { AwsEbsOptions } from "../lib/aws_options.ts";
 import { assertAttachable } from "./disk.ts";
@@ -24,11 +24,11 @@ export function ebsPreflight(
   return runCheck(name, async () => {
     const volume = await (await context.ec2()).volume(volumeId, { signal });
     await assertAttachable(context, volume);
-    const findings = [fine(name, `${volumeId} is in ${volume.availabilityZone}, the same zone as this server`)];
+    const findings = [okFinding(name, `${volumeId} is in ${volume.availabilityZone}, the same zone as this server`)];
     const servers = new Set([...all.values()].map(({ instance }) => instance));
     const foreignAttachment = volume.attachments.find((one) => !servers.has(one.instanceId));
     if (foreignAttachment !== undefined) {
-      findings.push(broken(
+      findings.push(errorFinding(
         name,
         FAULT_CODES.foreign,
         `${volumeId} is attached to ${foreignAttachment.instanceId}, which does not belong to any server of this cluster`,
@@ -54,13 +54,13 @@ const KMS_TIMEOUT_MS = 3_000;
 async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: string, arn: string): Promise<Finding> {
   const key = await keyOf(context, arn);
   try {
-    const { state, isOfAws } = await key.describe(context.signal);
+    const { state, isAwsManaged } = await key.describe(context.signal);
     if (state !== "Enabled") return findingOfThrown(context.name, unusableKeyFault(volume, arn, state), true);
-    if (!isOfAws) await key.tryUse(context.signal);
-    return fine(context.name, `this server is allowed to use the KMS key of ${volume}`);
+    if (!isAwsManaged) await key.tryUse(context.signal);
+    return okFinding(context.name, `this server is allowed to use the KMS key of ${volume}`);
   } catch (thrown) {
     context.signal.throwIfAborted();
-    return doubtful(
+    return warningFinding(
       context.name,
       FAULT_CODES.requestFailed,
       `this server may be unable to attach the encrypted volume ${volume}, because a test request for its KMS key ` +
@@ -100,7 +100,7 @@ function unusableKeyFault(volume: string, key: string, state: string): Fault {
 
 /** The permission for reading the state of the volume. */
 export const EBS_READ_PERMISSIONS: readonly Permission[] = [
-  everywhere("ec2:DescribeVolumes", "reading the EBS volume"),
+  onAllResources("ec2:DescribeVolumes", "reading the EBS volume"),
 ];
 
 /**
@@ -115,7 +115,7 @@ export function ebsWritePermissions({ volume, instance, snapshot }: AwsEbsOption
       resources,
       purpose: "moving the EBS volume",
     })),
-    everywhere("kms:DescribeKey", "checking the KMS key of the EBS volume"),
+    onAllResources("kms:DescribeKey", "checking the KMS key of the EBS volume"),
   ];
   if (snapshot !== "failover") return moves;
   // Snapshots have no account in their ARN.

@@ -19,7 +19,7 @@
  * @module
  */
 import type { Ec2 } from "../../core/aws/ec2.ts";
-import { isHopeless } from "../../core/aws/failure.ts";
+import { isPermanent } from "../../core/aws/failure.ts";
 import { withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
@@ -131,7 +131,7 @@ async function retryUntilDone({ signal, log }: Pick<PluginContext, "signal" | "l
       return await step();
     } catch (error) {
       if (signal.aborted) throw last ?? error;
-      if (isHopeless(error)) throw error;
+      if (isPermanent(error)) throw error;
       const fault = error as Fault;
       if (fault.message !== last?.message) log.info(fault.message);
       last = fault;

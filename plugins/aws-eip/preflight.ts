@@ -10,8 +10,8 @@ import type { InspectedInterface } from "../../core/aws/inspection.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { canonicalIp, cidrContains } from "../../core/base/ip_address.ts";
-import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
-import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { errorFinding, type Finding, okFinding } from "../../core/plugin/finding.ts";
+import { ec2Arn, onAllResources, type Permission } from "../../core/plugin/permission.ts";
 import {
   defaultRouteFinding,
   dryRunFinding,
@@ -74,14 +74,14 @@ function privateIpFindings(context: PreflightContext<AwsEipOptions>, eni: Inspec
   if (privateIp !== undefined && !eni.privateIps.includes(privateIp)) {
     if (isAssignedByGroup(context)) {
       return [
-        fine(
+        okFinding(
           name,
           `the private address ${privateIp} is not on ${eni.id} yet, which is expected: an aws-secondary-ip resource ` +
             "will assign the address before Baton associates the Elastic IP",
         ),
       ];
     }
-    return [broken(
+    return [errorFinding(
       name,
       FAULT_CODES.requestFailed,
       `privateIp ${privateIp} is not an address of ${eni.id}, which has ${eni.privateIps.join(", ")}; EC2 will ` +
@@ -94,7 +94,7 @@ function privateIpFindings(context: PreflightContext<AwsEipOptions>, eni: Inspec
     one.privateIp === targetIp && one.allocationId !== undefined && one.allocationId !== allocation
   );
   if (own === undefined) return [];
-  return [broken(
+  return [errorFinding(
     name,
     FAULT_CODES.wayOut,
     `this server will lose its own Elastic IP ${own.publicIp} (${own.allocationId}) when the group starts here, ` +
@@ -113,15 +113,15 @@ function isAssignedByGroup({ options: { privateIp }, below = [] }: PreflightCont
 
 function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOptions>, eip: ElasticIp): Finding {
   if (eip.eniId === undefined) {
-    return fine(
+    return okFinding(
       name,
       `${options.allocation} (${eip.publicIp}) is free to use: it is not associated with any network interface`,
     );
   }
   if (!isForeignEni(eip.eniId, { everywhere })) {
-    return fine(name, `${options.allocation} (${eip.publicIp}) is associated with ${eip.eniId}`);
+    return okFinding(name, `${options.allocation} (${eip.publicIp}) is associated with ${eip.eniId}`);
   }
-  return broken(
+  return errorFinding(
     name,
     FAULT_CODES.foreign,
     `${options.allocation} (${eip.publicIp}) is associated with ${eip.eniId}, which does not belong to any server of ` +
@@ -138,18 +138,18 @@ function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOpt
 async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Promise<Finding> {
   const { name, options } = context;
   if (eni.allocationId === options.allocation) {
-    return fine(
+    return okFinding(
       name,
       `${eni.id} reaches the EC2 API through the Elastic IP. A standby has to reach the API without that address, ` +
         "so repeat this check while this server is a standby",
     );
   }
   if (eni.publicIp !== undefined) {
-    return fine(name, `${eni.id} reaches the EC2 API through its own public address ${eni.publicIp}`);
+    return okFinding(name, `${eni.id} reaches the EC2 API through its own public address ${eni.publicIp}`);
   }
   const inside = await privateEndpoint(context);
-  if (inside !== undefined) return fine(name, `${eni.id} reaches the EC2 API through the VPC endpoint ${inside}`);
-  return broken(
+  if (inside !== undefined) return okFinding(name, `${eni.id} reaches the EC2 API through the VPC endpoint ${inside}`);
+  return errorFinding(
     name,
     FAULT_CODES.wayOut,
     `${eni.id} uses an internet gateway but has no public address of its own, so this server can't reach the EC2 API ` +
@@ -169,9 +169,9 @@ async function privateEndpoint({ inspect, dns, signal }: PreflightContext<AwsEip
 
 /** The permissions for reading. */
 export const EIP_READ_PERMISSIONS: readonly Permission[] = [
-  everywhere("ec2:DescribeAddresses", "reading the Elastic IP"),
-  everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
-  everywhere("ec2:DescribeRouteTables", "reading the default route of the subnet"),
+  onAllResources("ec2:DescribeAddresses", "reading the Elastic IP"),
+  onAllResources("ec2:DescribeNetworkInterfaces", "reading the ENI"),
+  onAllResources("ec2:DescribeRouteTables", "reading the default route of the subnet"),
 ];
 
 /** Returns the permissions for moving the Elastic IP. Both actions need the address and the interface as resources. */

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Ec2, ElasticIp } from "../../core/aws/ec2.ts";
-import { isHopeless } from "../../core/aws/failure.ts";
+import { isPermanent } from "../../core/aws/failure.ts";
 import { ClientCache } from "../lib/aws_store_options.ts";
 import type { DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
@@ -150,7 +150,7 @@ async function assertNotReassociated(
     eip = await ec2.elasticIp(allocation, { signal });
   } catch (error) {
     signal.throwIfAborted();
-    if (isHopeless(error)) throw error;
+    if (isPermanent(error)) throw error;
     return;
   }
   if (eip.eniId !== eni || eip.associationId === removedId) return;

@@ -7,9 +7,9 @@
 import type { AwsSecondaryIpOptions } from "../lib/aws_options.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, okFinding } from "../../core/plugin/finding.ts";
 import { cidrContains } from "../../core/base/ip_address.ts";
-import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { ec2Arn, onAllResources, type Permission } from "../../core/plugin/permission.ts";
 import { inspectEni, ownershipAndNicFinding, runCheck } from "../lib/aws_findings.ts";
 import { isForeignEni } from "../lib/own_eni.ts";
 
@@ -27,7 +27,7 @@ export function secondaryIpPreflight(context: PreflightContext<AwsSecondaryIpOpt
       const isPrimary = eni.privateIps[0] === ip;
       return [
         ...findings,
-        broken(
+        errorFinding(
           name,
           FAULT_CODES.address,
           isPrimary
@@ -37,7 +37,7 @@ export function secondaryIpPreflight(context: PreflightContext<AwsSecondaryIpOpt
         ),
       ];
     }
-    findings.push(fine(name, `${ip} is in ${eni.subnetId}, the subnet of ${eni.id}`));
+    findings.push(okFinding(name, `${ip} is in ${eni.subnetId}, the subnet of ${eni.id}`));
     findings.push(await holderFinding(context, eni.vpcId));
     return findings;
   });
@@ -49,10 +49,13 @@ async function holderFinding(
 ): Promise<Finding> {
   const holder = await (await context.ec2()).interfaceWithAddress({ vpcId, ip }, { signal });
   if (holder === null) {
-    return fine(name, `the secondary IP address ${ip} is free to use: no network interface (ENI) in the VPC has it`);
+    return okFinding(
+      name,
+      `the secondary IP address ${ip} is free to use: no network interface (ENI) in the VPC has it`,
+    );
   }
-  if (!isForeignEni(holder.id, { everywhere: all })) return fine(name, `${ip} is assigned to ${holder.id}`);
-  return broken(
+  if (!isForeignEni(holder.id, { everywhere: all })) return okFinding(name, `${ip} is assigned to ${holder.id}`);
+  return errorFinding(
     name,
     FAULT_CODES.foreign,
     `${ip} is assigned to ${holder.id}, which does not belong to any server of this cluster`,
@@ -62,8 +65,8 @@ async function holderFinding(
 
 /** The permissions for reading. */
 export const SECONDARY_IP_READ_PERMISSIONS: readonly Permission[] = [
-  everywhere("ec2:DescribeNetworkInterfaces", "finding the ENI with the address"),
-  everywhere("ec2:DescribeSubnets", "reading the CIDR blocks of the subnet"),
+  onAllResources("ec2:DescribeNetworkInterfaces", "finding the ENI with the address"),
+  onAllResources("ec2:DescribeSubnets", "reading the CIDR blocks of the subnet"),
 ];
 
 /**

@@ -7,7 +7,7 @@ import type { Ec2, InstanceState, StopAnswer } from "../../core/aws/ec2.ts";
 import type { FenceContext, FencePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { ec2Arn, everywhere } from "../../core/plugin/permission.ts";
+import { ec2Arn, onAllResources } from "../../core/plugin/permission.ts";
 import { isForbidden } from "../../core/aws/failure.ts";
 import { type AwsStopOptions, checkIdentity, unknownInstance } from "./instances.ts";
 import { INSTANCE } from "../lib/aws_options.ts";
@@ -55,7 +55,7 @@ const awsStop: FencePlugin<AwsStopOptions> = {
   },
 
   permissions: ({ instance }) => [
-    everywhere("ec2:DescribeInstances", "checking whether a fenced instance has stopped"),
+    onAllResources("ec2:DescribeInstances", "checking whether a fenced instance has stopped"),
     { action: "ec2:StopInstances", resources: [ec2Arn(`instance/${instance}`)], purpose: "fencing" },
   ],
 

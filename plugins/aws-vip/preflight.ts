@@ -8,9 +8,9 @@ import type { AwsVipOptions } from "../lib/aws_options.ts";
 import type { InspectedInterface, InspectedTable } from "../../core/aws/inspection.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
-import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { cidrContains, hostBlock } from "../../core/base/ip_address.ts";
-import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { ec2Arn, onAllResources, type Permission } from "../../core/plugin/permission.ts";
 import {
   defaultRouteFinding,
   dryRunFinding,
@@ -44,8 +44,8 @@ async function checkCidrs({ name, options: { ip, vpc }, signal, ...context }: Pr
   const cidrs = await (await context.ec2()).vpcCidrs(vpc, { signal });
   const block = cidrs.find((cidr) => cidrContains(cidr, ip));
   return block === undefined
-    ? [fine(name, `the VIP ${ip} is outside the address range of ${vpc} (${cidrs.join(", ")}), as required`)]
-    : [broken(
+    ? [okFinding(name, `the VIP ${ip} is outside the address range of ${vpc} (${cidrs.join(", ")}), as required`)]
+    : [errorFinding(
       name,
       FAULT_CODES.address,
       `the VIP ${ip} is inside ${block}, a CIDR block of ${vpc}`,
@@ -62,7 +62,7 @@ async function checkNics({ name, options: { ip }, signal, os }: PreflightContext
   for (const nic of await os.nics(signal)) {
     const found = nic.addresses.find((address) => address.ip === ip && address.prefix !== host);
     if (found === undefined) continue;
-    return [broken(
+    return [errorFinding(
       name,
       FAULT_CODES.nicAddress,
       `the VIP ${ip} is already configured on ${nic.name} outside Baton, with the prefix length /${found.prefix}`,
@@ -82,7 +82,7 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
   rememberRoutes(context, tables);
   const findings = [await ownershipAndNicFinding(context, eni), sourceDestFinding(context, eni)];
   if (eni.vpcId !== options.vpc) {
-    findings.push(broken(
+    findings.push(errorFinding(
       name,
       FAULT_CODES.requestFailed,
       `${eni.id} is in ${eni.vpcId}, not in ${options.vpc}`,
@@ -99,14 +99,14 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
 }
 
 function sourceDestFinding({ name, options }: PreflightContext<AwsVipOptions>, eni: InspectedInterface): Finding {
-  if (!eni.sourceDestCheck) return fine(name, `the source/destination check of ${eni.id} is off`);
+  if (!eni.sourceDestCheck) return okFinding(name, `the source/destination check of ${eni.id} is off`);
   if (options.sourceDestCheck === "disable") {
-    return fine(
+    return okFinding(
       name,
       `the source/destination check of ${eni.id} is on; Baton will turn it off when it moves the VIP to this server`,
     );
   }
-  return broken(
+  return errorFinding(
     name,
     FAULT_CODES.sourceDestCheck,
     `the source/destination check of ${eni.id} is on, so EC2 drops packets for ${options.ip}`,
@@ -128,12 +128,12 @@ function routeFindings(
   });
   if (rows.length === 0 && options.createRoute !== true) {
     const { code, message, remedy } = noTableFault(options);
-    return [broken(name, code, message, remedy)];
+    return [errorFinding(name, code, message, remedy)];
   }
   const findings: Finding[] = [];
   for (const { table, route } of rows) {
     if (route.state === "active" && isForeignEni(route.target, context)) {
-      findings.push(broken(
+      findings.push(errorFinding(
         name,
         FAULT_CODES.foreign,
         `${table.id} routes ${block} to ${route.target || "an unknown target"}, which does not belong to any server ` +
@@ -141,7 +141,7 @@ function routeFindings(
         "check whether another cluster uses the same VIP; if not, point the route to the ENI of one of the servers",
       ));
     } else if (route.state === "blackhole") {
-      findings.push(doubtful(
+      findings.push(warningFinding(
         name,
         FAULT_CODES.routeRow,
         `the route for ${block} in ${table.id} is a blackhole: ${route.target || "its target"} no longer exists, or ` +
@@ -149,7 +149,7 @@ function routeFindings(
         "no action is needed if the route's target is a server that is down on purpose; the next start of the " +
           "group points the route to the active server",
       ));
-    } else findings.push(fine(name, `${table.id} routes ${block} to ${route.target}`));
+    } else findings.push(okFinding(name, `${table.id} routes ${block} to ${route.target}`));
   }
   const hasOwnTable = tables.some(({ subnetIds }) => subnetIds.includes(eni.subnetId));
   for (const table of tables) {
@@ -157,7 +157,7 @@ function routeFindings(
     const step = stepOf(options, table, options.tables);
     if (step === "create") {
       findings.push(
-        fine(
+        okFinding(
           name,
           `${table.id} has no route for ${block}; Baton will add the route when it moves the VIP to this server`,
         ),
@@ -165,7 +165,7 @@ function routeFindings(
     } else if (step === "refused" && options.createRoute === true) findings.push(gatewayFinding(name, table, block));
     // The activation won't add the route to this table, so warn if clients may need it.
     else if (step === "refused" || mayServeClients(options, table, hasOwnTable)) {
-      findings.push(doubtful(
+      findings.push(warningFinding(
         name,
         FAULT_CODES.routeRow,
         `${table.id} has no route for ${block}: clients in ${table.subnetIds.join(", ") || "its subnets"} can't ` +
@@ -190,7 +190,7 @@ function mayServeClients(
 }
 
 function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block: string): Finding {
-  return broken(
+  return errorFinding(
     name,
     FAULT_CODES.requestFailed,
     `${id} is a gateway route table (of ${gatewayIds.join(", ")}), in which EC2 does not allow a route for ${block}`,
@@ -214,10 +214,10 @@ async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: b
       const accessible = tables.filter((table) => table.role === role);
       const routed = accessible.filter(({ routes }) => routes.some(({ destination }) => destination === block));
       if (routed.length > 0 || (accessible.length > 0 && options.createRoute === true)) {
-        const accessFinding = fine(name, `${role} has access to ${accessible.map(({ id }) => id).join(", ")}`);
+        const accessFinding = okFinding(name, `${role} has access to ${accessible.map(({ id }) => id).join(", ")}`);
         return changes ? [accessFinding, ...await rolePermissionFindings(context, role, accessible)] : [accessFinding];
       }
-      return [broken(
+      return [errorFinding(
         name,
         FAULT_CODES.requestFailed,
         `there is no route for ${block} in the route tables accessible to the role ${role}`,
@@ -284,9 +284,9 @@ async function dryRunFindings(
 
 /** The permissions for reading. */
 export const VIP_READ_PERMISSIONS: readonly Permission[] = [
-  everywhere("ec2:DescribeVpcs", "reading the CIDR blocks of the VPC"),
-  everywhere("ec2:DescribeRouteTables", "reading the routes of the VIP"),
-  everywhere("ec2:DescribeNetworkInterfaces", "reading the ENI"),
+  onAllResources("ec2:DescribeVpcs", "reading the CIDR blocks of the VPC"),
+  onAllResources("ec2:DescribeRouteTables", "reading the routes of the VIP"),
+  onAllResources("ec2:DescribeNetworkInterfaces", "reading the ENI"),
 ];
 
 /** Returns the permissions for moving the VIP. */

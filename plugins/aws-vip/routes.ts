@@ -6,7 +6,7 @@
  */
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { PluginLog } from "../../core/plugin/contract.ts";
-import { isHopeless } from "../../core/aws/failure.ts";
+import { isPermanent } from "../../core/aws/failure.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { hostBlock } from "../../core/base/ip_address.ts";
 import { backoff } from "../lib/retry.ts";
@@ -80,7 +80,7 @@ async function readStray(
   try {
     return strayTables(await readVipTables(ec2, route, context), route);
   } catch (error) {
-    if (signal.aborted || isHopeless(error)) throw error;
+    if (signal.aborted || isPermanent(error)) throw error;
     log.debug(`the routes of ${route.ip} could not be read back: ${(error as Fault).message}`);
     return before;
   }
@@ -125,7 +125,7 @@ async function write(ec2: Ec2, route: VipRoute, table: VipTable, signal: AbortSi
  * another round.
  */
 function throwOnPermanentFailure(route: VipRoute, failures: Map<string, unknown>): void {
-  const permanent = [...failures].filter(([, error]) => isHopeless(error));
+  const permanent = [...failures].filter(([, error]) => isPermanent(error));
   const [first] = permanent;
   if (first === undefined) return;
   const [, error] = first;

@@ -8,7 +8,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { defined } from "../../core/base/defined.ts";
 import { delay } from "../../core/base/deadline.ts";
 import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { type Finding, findingOfThrown, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { runCheck } from "../lib/aws_findings.ts";
 import { announcedTo, configure, notIncluded, outdatedFiles, sessionsDown, sessionsOf } from "./bird_client.ts";
 import { LOOPBACK } from "./bird_config.ts";
@@ -91,10 +91,10 @@ async function readiness(context: PluginContext<BgpOptions>): Promise<Finding> {
     const message = `the BIRD configuration in ${directory} (${
       outdated.join(", ")
     }) does not match the options of this resource`;
-    return doubtful(name, FAULT_CODES.bgp, message, remedy, "bird-unusable");
+    return warningFinding(name, FAULT_CODES.bgp, message, remedy, "bird-unusable");
   }
   if (sessions.some(({ state }) => state === null)) throw notIncluded(directory);
-  if (sessions.every(({ isUp }) => isUp)) return fine(name, `BIRD has a BGP session with ${peers.join(", ")}`);
+  if (sessions.every(({ isUp }) => isUp)) return okFinding(name, `BIRD has a BGP session with ${peers.join(", ")}`);
   const finding = findingOfThrown(name, sessionsDown(sessions));
   return sessions.some(({ isUp }) => isUp) ? { ...finding, status: "warning" } : finding;
 }

@@ -8,9 +8,9 @@ import type { InspectedInterface, InspectedTable, RouteServer } from "../../core
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { hostBlock } from "../../core/base/ip_address.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
-import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { type Filters, pathFindings } from "../../core/plugin/packet_filters.ts";
-import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
+import { ec2Arn, onAllResources, type Permission } from "../../core/plugin/permission.ts";
 import type { BgpOptions } from "./options.ts";
 
 type Context = PreflightContext<BgpOptions>;
@@ -54,7 +54,7 @@ export async function routeServerFindings(context: Context, id: string): Promise
   const wrong = new Map(findings.filter(({ status }) => status !== "ok").map((one) => [one.message, one]));
   if (wrong.size > 0) return [...wrong.values()];
   return [
-    fine(
+    okFinding(
       name,
       `the route server ${id} accepts this server as a peer, and propagates routes to ${server.tableIds.join(", ")}`,
     ),
@@ -62,11 +62,11 @@ export async function routeServerFindings(context: Context, id: string): Promise
 }
 
 function error({ name }: Context, message: string, remedy: string): Finding {
-  return broken(name, FAULT_CODES.bgp, message, remedy, "route-server");
+  return errorFinding(name, FAULT_CODES.bgp, message, remedy, "route-server");
 }
 
 function warning({ name }: Context, message: string, remedy: string): Finding {
-  return doubtful(name, FAULT_CODES.bgp, message, remedy, "route-server");
+  return warningFinding(name, FAULT_CODES.bgp, message, remedy, "route-server");
 }
 
 function serverFindings(context: Context, { id, state, asn, persistsRoutes, tableIds }: RouteServer): Finding[] {
@@ -216,7 +216,7 @@ export function preflightPermissions({ routeServer }: { routeServer?: string }):
   ];
   const resources = [ec2Arn(`route-server/${routeServer}`), ec2Arn("route-table/*")];
   return [
-    ...listed.map((things) => everywhere(`ec2:Describe${things}`, purpose)),
+    ...listed.map((things) => onAllResources(`ec2:Describe${things}`, purpose)),
     { action: "ec2:GetRouteServerPropagations", resources, purpose },
     ...monitorPermissions({ routeServer }),
   ];

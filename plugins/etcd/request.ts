@@ -8,7 +8,7 @@
 import { defined } from "../../core/base/defined.ts";
 import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
-import { answeredWithin } from "../../core/aws/aws_call.ts";
+import { withCallDeadline } from "../../core/aws/aws_call.ts";
 import { directRequest } from "../../core/base/direct_request.ts";
 import { withLastGoodAddresses } from "../../core/base/resolver.ts";
 
@@ -38,7 +38,7 @@ const MAX_BYTES = 65_536;
 
 /** Sends a request. Rejects with the error of the operating system, or with the reason of `signal` when that aborts. */
 export function postJson(request: EtcdRequest, ms: number, signal: AbortSignal): Promise<EtcdResponse> {
-  return answeredWithin(signal, ms, (within) => withLastGoodAddresses(() => exchange(request, within)));
+  return withCallDeadline(signal, ms, (within) => withLastGoodAddresses(() => exchange(request, within)));
 }
 
 function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): Promise<EtcdResponse> {

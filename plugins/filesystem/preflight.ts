@@ -6,7 +6,7 @@
  */
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, findingOfThrown, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { type MountedOptions, volumesOf } from "../lib/mounted.ts";
 
 /** File system types that need a mount helper from a separate package. */
@@ -33,7 +33,7 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
   try {
     const block = await volumesOf(context).find(device, signal);
     if (block?.shared) {
-      return broken(
+      return errorFinding(
         name,
         FAULT_CODES.autostart,
         `after a crash, Windows would mount ${device} on this server again at boot, while another server is using it`,
@@ -41,7 +41,7 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
           "serial number); Baton then keeps the disk offline on standby servers",
       );
     }
-    return fine(
+    return okFinding(
       name,
       block === null
         ? `no disk check is needed for ${device}, which is not a local block device`
@@ -52,7 +52,7 @@ async function deviceFinding(context: PreflightContext<MountedOptions>): Promise
     const finding = findingOfThrown(name, thrown);
     const provider = below.find(({ type }) => PROVIDES_DISK.test(type));
     if (finding.symptom !== "not-on-server" || provider === undefined) return finding;
-    return fine(
+    return okFinding(
       name,
       `the disk ${device} is not on this server yet. Baton starts the group's ${provider.type} resource before ` +
         "mounting the file system, and that resource may provide the disk",
@@ -66,7 +66,7 @@ async function programFindings({ name, options, files }: PreflightContext<Mounte
   for (const directory of MOUNT_HELPER_DIRECTORIES) {
     if (await files.stat(`${directory}/mount.${fsType}`) !== null) return [];
   }
-  return [broken(
+  return [errorFinding(
     name,
     FAULT_CODES.fileSystem,
     `this server has no program mount.${fsType}, so it can't mount ${options.device}`,
@@ -86,7 +86,7 @@ async function namespaceFindings({ name, files }: PreflightContext<MountedOption
     return table?.split(" ")[0];
   }));
   if (machine === undefined || machine === own) return [];
-  return [broken(
+  return [errorFinding(
     name,
     FAULT_CODES.fileSystem,
     "the agent runs in a private mount namespace, so no other service on this server would see the file system",
@@ -102,7 +102,7 @@ async function bootFindings({ name, options: { path }, files }: PreflightContext
     !device.startsWith("#") && place === path && !options.split(",").includes("noauto")
   );
   if (listed === undefined) return [];
-  return [doubtful(
+  return [warningFinding(
     name,
     FAULT_CODES.autostart,
     `/etc/fstab mounts ${path} at boot, even when the group is not active on this server`,

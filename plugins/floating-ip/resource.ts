@@ -9,7 +9,7 @@ import type { Nic } from "../../core/os/machine_state.ts";
 import type { ActivateContext, PluginContext, PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { delay } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { findingOfThrown, okFinding } from "../../core/plugin/finding.ts";
 import { unusable } from "../../core/base/ip_address.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { nicOfSubnet } from "../lib/local_address.ts";
@@ -138,7 +138,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
       const denied = usesArp && await os.whoHas(nic.name, options.ip, 1, signal).then(() => false, (thrown) => thrown);
       signal.throwIfAborted();
       if (denied) return [{ ...findingOfThrown(name, denied), status: "warning" }];
-      return [fine(name, `${options.ip} will be added to ${nic.name} when the group starts on this server`)];
+      return [okFinding(name, `${options.ip} will be added to ${nic.name} when the group starts on this server`)];
     } catch (thrown) {
       signal.throwIfAborted();
       return [findingOfThrown(name, thrown)];

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { lacksRights } from "../../core/aws/failure.ts";
+import { lacksPermissions } from "../../core/aws/failure.ts";
 import type { InspectedInterface, InspectedTable, TrialCall } from "../../core/aws/inspection.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { broken, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, findingOfThrown, okFinding } from "../../core/plugin/finding.ts";
 import { nicOfEni, type NicOptions } from "./eni_waiting.ts";
 import { linkFinding } from "./link.ts";
 import { hasItsMac, ownershipOf } from "./own_eni.ts";
@@ -18,7 +18,7 @@ import { hasItsMac, ownershipOf } from "./own_eni.ts";
  * to detect them.
  */
 function thrownFinding(subject: string, thrown: unknown): Finding {
-  return findingOfThrown(subject, thrown, lacksRights(thrown));
+  return findingOfThrown(subject, thrown, lacksPermissions(thrown));
 }
 
 /** The part of the context that EC2 queries need. */
@@ -37,7 +37,7 @@ export async function runCheck(subject: string, work: () => Promise<Finding[]>):
 export async function dryRunFinding(context: InspectContext, call: TrialCall): Promise<Finding> {
   try {
     await (await context.inspect()).attempt(call, { signal: context.signal });
-    return fine(context.name, `ec2:${call.action} is allowed`);
+    return okFinding(context.name, `ec2:${call.action} is allowed`);
   } catch (thrown) {
     return thrownFinding(context.name, thrown);
   }
@@ -67,9 +67,9 @@ export async function ownershipFinding(
   const found = await ownershipOf(eni, nics, context);
   if (found.here === undefined) return thrownFinding(name, found.thrown);
   if (!found.here) {
-    return broken(name, FAULT_CODES.requestFailed, found.description, found.remedy, "interface-elsewhere");
+    return errorFinding(name, FAULT_CODES.requestFailed, found.description, found.remedy, "interface-elsewhere");
   }
-  return linkFinding(name, nicOfEni(nics, options, eni)) ?? fine(name, `${eni.id} is attached to this server`);
+  return linkFinding(name, nicOfEni(nics, options, eni)) ?? okFinding(name, `${eni.id} is attached to this server`);
 }
 
 /**
@@ -84,7 +84,7 @@ export async function ownershipAndNicFinding(
   if (owned.status === "error" || context.options.nic !== undefined) return owned;
   const nics = await context.os.nics(context.signal);
   if (hasItsMac(nics, eni)) return owned;
-  return broken(
+  return errorFinding(
     context.name,
     FAULT_CODES.requestFailed,
     `no network interface of this server has the MAC address ${eni.mac} of ${eni.id}`,
@@ -108,13 +108,13 @@ export function defaultRouteFinding(
   const defaultRoute = table?.routes.find(({ destination }) => destination === "0.0.0.0/0" || destination === "::/0");
   if (table === undefined || defaultRoute === undefined) {
     // A VPC interface endpoint for EC2 needs no route, and EC2 has just responded.
-    return fine(
+    return okFinding(
       subject,
       `${table?.id ?? eni.subnetId} has no default route, but the EC2 API is reachable by another path`,
     );
   }
   if (defaultRoute.state === "blackhole") {
-    return broken(
+    return errorFinding(
       subject,
       FAULT_CODES.wayOut,
       `the default route of ${table.id}, which ${eni.subnetId} uses, points to ${defaultRoute.target}, which no longer ` +
@@ -122,5 +122,5 @@ export function defaultRouteFinding(
       `start the NAT instance again, or point the default route of ${table.id} to a running NAT instance`,
     );
   }
-  return fine(subject, `the default route of ${table.id} points to ${defaultRoute.target}`);
+  return okFinding(subject, `the default route of ${table.id} points to ${defaultRoute.target}`);
 }

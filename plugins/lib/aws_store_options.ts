@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { StoreSettings } from "../../core/aws/store_sdk.ts";
+import type { ServiceSettings } from "../../core/aws/store_sdk.ts";
 import { defined } from "../../core/base/defined.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
@@ -36,7 +36,7 @@ export function endpointOption(what: string): OptionSpec {
 }
 
 /** Returns how to reach the store from this server. */
-export function storeSettings({ options, imds, way }: PluginContext<AwsStoreOptions>): StoreSettings {
+export function storeSettings({ options, imds, way }: PluginContext<AwsStoreOptions>): ServiceSettings {
   const { region, endpoint } = options;
   return {
     ...defined({ region, endpoint, way }),

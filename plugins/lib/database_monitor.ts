@@ -10,7 +10,7 @@ import { duration } from "../../core/base/durations.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
-import { doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
+import { type Finding, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { socketFault } from "../../core/plugin/http.ts";
 import { hostAndPort } from "../../core/plugin/tcp.ts";
 import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
@@ -162,10 +162,11 @@ function validate(options: DatabaseOptions): string[] {
 async function preflight(context: PluginContext<DatabaseOptions>): Promise<Finding[]> {
   const { name, signal, options: { password, caFile } } = context;
   const findings: Finding[] = [];
-  const unusable = (message: string): Finding => doubtful(name, FAULT_CODES.internal, message, "", "file-unusable");
+  const unusable = (message: string): Finding =>
+    warningFinding(name, FAULT_CODES.internal, message, "", "file-unusable");
   if (password !== undefined) {
     const read = await stateOf(context).password?.read(signal) ?? { problem: "reading the password timed out" };
-    findings.push("text" in read ? fine(name, "the password can be read") : unusable(read.problem));
+    findings.push("text" in read ? okFinding(name, "the password can be read") : unusable(read.problem));
   }
   if (caFile !== undefined) {
     await readCa(caFile).catch((error) => findings.push(unusable(unknownVerdict(error).message)));

@@ -7,7 +7,7 @@
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
-import { doubtful, type Finding } from "../../core/plugin/finding.ts";
+import { type Finding, warningFinding } from "../../core/plugin/finding.ts";
 import { ClientCache } from "./aws_store_options.ts";
 
 /** Caches the interface of each address, so that a standby need not list all interfaces every few seconds. */
@@ -30,7 +30,7 @@ export function linkFinding(subject: string, nic: Nic | undefined): Finding | un
   const fault = linkFault(nic);
   return fault === undefined
     ? undefined
-    : doubtful(subject, FAULT_CODES.noLink, fault, `connect ${nic!.name}, and bring it up`, "no-link");
+    : warningFinding(subject, FAULT_CODES.noLink, fault, `connect ${nic!.name}, and bring it up`, "no-link");
 }
 
 function linkFault(nic: Nic | undefined): string | undefined {

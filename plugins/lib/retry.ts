@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isHopeless } from "../../core/aws/failure.ts";
+import { isPermanent } from "../../core/aws/failure.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { delay } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
@@ -41,7 +41,7 @@ export async function retryUntilDeadline<T>(
       return await attempt();
     } catch (error) {
       if (signal.aborted) throw timeoutFault(what, error, latest, signal);
-      if (isHopeless(error)) throw error;
+      if (isPermanent(error)) throw error;
       const fault = error as Fault;
       if (stableMessage(fault) !== stableMessage(latest)) log.warn(`retrying ${what}: ${fault.message}`);
       latest = fault;
@@ -73,7 +73,7 @@ export async function retryUntilVisible(
         await change();
         due = false;
       } catch (error) {
-        if (context.signal.aborted || isHopeless(error)) throw error;
+        if (context.signal.aborted || isPermanent(error)) throw error;
         failure = error;
       }
     }

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { lacksRights } from "../../core/aws/failure.ts";
+import { lacksPermissions } from "../../core/aws/failure.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext, PreflightContext, WitnessPlugin } from "../../core/plugin/contract.ts";
-import { broken, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, findingOfThrown, okFinding } from "../../core/plugin/finding.ts";
 
 /** A key that no group has. It is only read, so such a record never exists. */
 const NO_RECORD = "~preflight";
@@ -23,17 +23,17 @@ export async function witnessPreflight<Options>(
   try {
     if (!context.thorough) {
       await plugin.read(context, NO_RECORD);
-      return [fine(name, "the witness is reachable")];
+      return [okFinding(name, "the witness is reachable")];
     }
     const { honoured, message } = await probeConditions(plugin, context);
     if (honoured) {
-      return [fine(
+      return [okFinding(
         name,
         "the witness is reachable. " +
           `Its store enforces conditional writes: ${message}`,
       )];
     }
-    return [broken(
+    return [errorFinding(
       name,
       FAULT_CODES.conditions,
       "the witness is unsafe. " +
@@ -43,7 +43,7 @@ export async function witnessPreflight<Options>(
     )];
   } catch (thrown) {
     context.signal.throwIfAborted();
-    const denied = lacksRights(thrown);
+    const denied = lacksPermissions(thrown);
     return [findingOfThrown(name, thrown, denied)];
   }
 }

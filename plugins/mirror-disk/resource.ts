@@ -7,7 +7,7 @@
  */
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { DeactivateContext, PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, findingOfThrown, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { normal } from "../../core/plugin/verdict.ts";
 import { bringUp, outdate, readReplicaState, resumeWrites } from "./bring_up.ts";
 import { readState } from "./commands.ts";
@@ -96,7 +96,7 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
   const { name, options, signal } = context;
   const findings: Finding[] = [];
   const wrong = (message: string, remedy: string) =>
-    findings.push(broken(name, FAULT_CODES.mirror, message, remedy, "not-on-server"));
+    findings.push(errorFinding(name, FAULT_CODES.mirror, message, remedy, "not-on-server"));
   const system = systemOf(context);
   try {
     for (const missing of await system.missingPrerequisites(context)) wrong(...missing);
@@ -111,7 +111,7 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
     if (findings.length > 0) return findings;
     const state = await readState(context);
     const { status, message } = assessMirror(state);
-    const found = status === "normal" ? fine(name, message) : doubtful(
+    const found = status === "normal" ? okFinding(name, message) : warningFinding(
       name,
       FAULT_CODES.mirror,
       `the mirror "${name}" has the status "${status}": ${message}`,

@@ -8,7 +8,7 @@ import { measured } from "../../core/base/durations.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { Claim, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
-import { broken, type Finding, fine, unclear } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, okFinding, unknownFinding } from "../../core/plugin/finding.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
 import { isInconclusive } from "../lib/program_verdict.ts";
 import { actionEnvironment, type OcfAgent, runAction } from "./agent.ts";
@@ -96,18 +96,18 @@ function validationFinding(subject: PluginContext["name"], { name }: OcfAgent, r
   const reason = ocfReason(result) ?? ocfStatusName(result.status);
   // Before the activation the resource normally does not run.
   if (result.status === OCF.success || result.status === OCF.notRunning) {
-    return fine(subject, `the OCF agent ${name} accepts its parameters`);
+    return okFinding(subject, `the OCF agent ${name} accepts its parameters`);
   }
   const remedy = `run the OCF agent's validate-all action manually, as the user that runs the Baton agent`;
   if (result.status === OCF.unimplemented || isInconclusive(result.status)) {
-    return unclear(
+    return unknownFinding(
       subject,
       FAULT_CODES.internal,
       `the parameters of the resource "${subject}" were not checked, because the OCF agent ${name} ` +
         `can't validate them: ${reason}`,
     );
   }
-  const finding = broken(
+  const finding = errorFinding(
     subject,
     FAULT_CODES.program,
     `the OCF agent ${name} rejects its parameters (OCF result: ${ocfStatusName(result.status)}): ${reason}`,

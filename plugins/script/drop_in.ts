@@ -13,7 +13,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { nearest } from "../../core/base/nearest.ts";
 import { exposed } from "../../core/base/ownership.ts";
 import { replaceSynced } from "../../core/base/synced_files.ts";
-import { broken, type Finding } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding } from "../../core/plugin/finding.ts";
 import { PluginError } from "../../core/plugin/loader.ts";
 import type { OptionSpec } from "../../core/plugin/options.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
@@ -177,6 +177,6 @@ async function findingOf(subject: string, file: string): Promise<Finding> {
     return await programFinding(subject, "type", [...await interpreterOf(file, await readScript(file)), file]);
   } catch (thrown) {
     if (!(thrown instanceof Fault)) throw thrown;
-    return broken(subject, thrown.code, thrown.message, thrown.remedy);
+    return errorFinding(subject, thrown.code, thrown.message, thrown.remedy);
   }
 }

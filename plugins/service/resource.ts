@@ -7,7 +7,7 @@ import type { PreflightContext, ResourcePlugin } from "../../core/plugin/contrac
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { manualStartCommand, noRecoveryCommand } from "../../core/base/windows_commands.ts";
 import { normal } from "../../core/plugin/verdict.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { errorFinding, type Finding, findingOfThrown, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { healthText, serviceHealth, type ServiceOptions } from "./health.ts";
 
 const service: ResourcePlugin<ServiceOptions> = {
@@ -102,7 +102,7 @@ function maskedText(unit: string): string {
 async function servicePreflight(context: PreflightContext<ServiceOptions>): Promise<Finding[]> {
   const { name, options: { service: unit }, os, signal } = context;
   const autostartWarning = (when: string, command: string) =>
-    doubtful(
+    warningFinding(
       name,
       FAULT_CODES.autostart,
       `the service ${unit} starts automatically ${when}, even when the group is not active on this server`,
@@ -112,7 +112,7 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
   try {
     const state = await os.serviceState(unit, signal);
     if (state === "missing") {
-      return [broken(
+      return [errorFinding(
         name,
         FAULT_CODES.requestFailed,
         `the service ${unit} is not installed on this server`,
@@ -123,7 +123,7 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
     if (os.name === "linux") {
       const enabled = (await context.exec(["systemctl", "is-enabled", "--", unit])).stdout.trim();
       if (enabled.startsWith("masked")) {
-        return [broken(
+        return [errorFinding(
           name,
           FAULT_CODES.requestFailed,
           maskedText(unit),
@@ -146,7 +146,7 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
     );
     const left = (await os.dependentServices?.(unit, signal) ?? []).filter((one) => !later.includes(one.toLowerCase()));
     if (left.length > 0) {
-      found.push(doubtful(
+      found.push(warningFinding(
         name,
         FAULT_CODES.requestFailed,
         `stopping the service ${unit} also stops ${left.join(", ")}, which Baton would not start again`,
@@ -156,7 +156,7 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
     if (found.length > 0) return found;
     const related = await os.relatedUnits?.(unit, signal) ?? [];
     const others = related.length === 0 ? "" : `; these units stop with it: ${related.join(", ")}`;
-    return [fine(name, `the service ${unit} is installed (${state})${others}`)];
+    return [okFinding(name, `the service ${unit} is installed (${state})${others}`)];
   } catch (thrown) {
     signal.throwIfAborted();
     return [findingOfThrown(name, thrown)];

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { askImds } from "../../core/aws/imds_client.ts";
+import { requestImds } from "../../core/aws/imds_client.ts";
 import type { AwsInstead, AwsWay } from "../../core/aws/proxy_settings.ts";
 import type { Sandbox } from "../../sandbox/mod.ts";
 
@@ -44,7 +44,7 @@ export function accessWithStaticKeys(url: string, region: string): AwsWay {
 /** Fetches the role's credentials from the metadata service, as the SDK does. */
 async function roleCredentials(imds: string): ReturnType<AwsInstead["credentials"]> {
   const ask = (path: string, method: "GET" | "PUT", headers: Record<string, string>) =>
-    askImds(imds, path, { method, headers, signal: AbortSignal.timeout(IMDS_TIMEOUT_MS), met: () => {} });
+    requestImds(imds, path, { method, headers, signal: AbortSignal.timeout(IMDS_TIMEOUT_MS), onConnect: () => {} });
   const token = await ask("/latest/api/token", "PUT", { "X-aws-ec2-metadata-token-ttl-seconds": "21600" });
   const headers = { "X-aws-ec2-metadata-token": token };
   const directory = "/latest/meta-data/iam/security-credentials/";

@@ -9,7 +9,7 @@ import { type HeldHeartbeat, World } from "../../core/simulation/world.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { clause } from "../../core/sentences/why.ts";
-import type { Conditions } from "../../core/simulation/conditions.ts";
+import type { WorkConditions } from "../../core/simulation/conditions.ts";
 import { terminationOf } from "../../core/simulation/work.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
 import { clusterOf, exclusionOf, groupOf, monitorOf } from "./cluster_spec.ts";
@@ -18,7 +18,7 @@ import { problemsAt } from "./problems.ts";
 import { statusOf } from "./status.ts";
 import { durationOf, onlyOptions, parseCommand, type ParsedCommand } from "./words.ts";
 
-const STEADY: Conditions = {
+const STEADY: WorkConditions = {
   activateMs: [10, 10],
   activateFails: 0,
   deactivateMs: [10, 10],
@@ -115,7 +115,7 @@ export class ScenarioRunner {
 
 function open(spec: ClusterSpec): World {
   const world = new World(spec, 1, STEADY, new MidpointRandom(1));
-  world.weather = { loss: 0, duplicates: 0, delayMs: [1, 1] };
+  world.networkConditions = { loss: 0, duplicates: 0, delayMs: [1, 1] };
   world.keepTrace = true;
   return world;
 }
@@ -166,7 +166,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   thaw: (world, words) => ask(world, words, { op: "thaw", group: words.plain[0] ?? "", by: "alice" }),
   /** `install server1 1`: its next agent supports this cluster version. */
   install: (world, { plain }) => {
-    for (const machine of machines(world, plain[0])) machine.installed = Number(plain[1]);
+    for (const machine of machines(world, plain[0])) machine.installedVersion = Number(plain[1]);
   },
   "raise-version": (world, words) => ask(world, words, { op: "raise-version", by: "alice" }),
   /**
@@ -216,8 +216,8 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   cut: (world, { plain }) => {
     for (const [from, to] of links(world, plain)) world.cut(from, to);
   },
-  mend: (world, { plain }) => {
-    for (const [from, to] of links(world, plain)) world.mend(from, to);
+  restore: (world, { plain }) => {
+    for (const [from, to] of links(world, plain)) world.restore(from, to);
   },
   heal: (world) => world.heal(),
   /**
@@ -244,7 +244,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     return stateLines(part);
   },
   /** Servers that start for the first time have a stored state, as if they had been in contact before. */
-  acquaint: (world) => world.acquaint(),
+  markAllMet: (world) => world.markAllMet(),
   /**
    * `rekey server2`: puts a different key in its key file, for its next start; `rekey server2 back`: the shared key.
    */
@@ -253,7 +253,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** `narrow a b`, `narrow a > b`: only small packets pass. */
   narrow: (world, { plain }) => {
-    for (const [from, to] of links(world, plain)) world.understanding.narrow(from, to);
+    for (const [from, to] of links(world, plain)) world.delivery.limitPacketSize(from, to);
   },
   /** `impostor server3 server1`: adds a machine that uses the name of an existing server. */
   impostor: (world, { plain }) => {
@@ -263,16 +263,16 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   "tie-breaker": (world, { plain }) => {
     if (plain[1] !== "on" && plain[1] !== "off") throw new Error("usage: tie-breaker SERVER|all on|off");
-    for (const machine of machines(world, plain[0])) world.tieBreakerReach(machine.name, plain[1] === "on");
+    for (const machine of machines(world, plain[0])) world.setTieBreakerReachable(machine.name, plain[1] === "on");
   },
   /** `witness server1 off`: it does not reach the witness; `witness all off`: an outage; `witness takes 2s 1s`: its time and the limit. */
   witness: (world, { plain }) => {
     if (plain[0] === "takes") {
       const ms = durationOf(plain[1]);
-      return void Object.assign(world.witness.manners, { slow: 1, slowMs: [ms, ms], limitMs: durationOf(plain[2]) });
+      return void Object.assign(world.witness.conditions, { slow: 1, slowMs: [ms, ms], limitMs: durationOf(plain[2]) });
     }
     if (plain[1] !== "on" && plain[1] !== "off") throw new Error("usage: witness SERVER|all on|off");
-    for (const machine of machines(world, plain[0])) world.witness.reach(machine.name, plain[1] === "on");
+    for (const machine of machines(world, plain[0])) world.witness.setReachable(machine.name, plain[1] === "on");
   },
   /** An operator deletes the record of a group. */
   forget: (world, { plain }) => world.witness.delete(plain[0] ?? ""),
@@ -280,18 +280,18 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   fence: (world, { plain }) => {
     if (plain[0] === "takes") {
       const ms = durationOf(plain[1]);
-      Object.assign(world.fence.manners, { stopMs: [ms, ms], deadlineMs: 2 * ms });
+      Object.assign(world.fence.conditions, { stopMs: [ms, ms], deadlineMs: 2 * ms });
       return;
     }
     if (plain[1] !== "on" && plain[1] !== "off") throw new Error("usage: fence SERVER|all on|off, fence takes TIME");
-    for (const machine of machines(world, plain[0])) world.fence.reach(machine.name, plain[1] === "on");
+    for (const machine of machines(world, plain[0])) world.fence.setReachable(machine.name, plain[1] === "on");
   },
   /** An operator confirms that a server is off. */
   confirm: (world, words) => ask(world, words, { op: "confirm-stopped", server: words.plain[0] ?? "", by: "alice" }),
   /** A resource goes down without an agent noticing: `lose server1 failover1 app1`. */
   lose: (world, { plain }) => {
     const [server = "", group = "", resource = ""] = plain;
-    world.machine(server).on.get(group)?.delete(resource);
+    world.machine(server).upResources.get(group)?.delete(resource);
   },
   /**
    * `fail activation server2 vip1 2 times`: also deactivation, sweep (the startup cleanup) of a group, script of a
@@ -299,9 +299,9 @@ const COMMANDS: Readonly<Record<string, Act>> = {
    */
   fail: (world, { plain }) => {
     const [what, server = "", name = "", times = "1"] = plain;
-    const { trouble } = world.machine(server);
+    const { injectedFailures } = world.machine(server);
     const { activate: activation, deactivate: deactivation, sweep: startupCleanup, script, stall, guard, cleanup } =
-      trouble;
+      injectedFailures;
     const failures = { activation, deactivation, sweep: startupCleanup, script, stall, guard, cleanup }[what ?? ""];
     if (!failures) {
       throw new Error("usage: fail activation|deactivation|sweep|script|stall|guard|cleanup SERVER NAME N times");
@@ -310,18 +310,18 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** `mistake server1 app2`: this new resource neither starts nor stops there; `mistake server1`: it is fixed. */
   mistake: (world, { plain: [server, ...resources] }) => {
-    for (const machine of machines(world, server)) machine.setMistakes(resources);
+    for (const machine of machines(world, server)) machine.setMisconfigured(resources);
   },
   /** `hang server1`: self-fencing exceeds its time limit; `hang server1 off`: it takes its usual time again. */
   hang: (world, { plain }) => {
-    world.machine(plain[0] ?? "").manners.selfFencingShare = plain[1] === "off" ? STEADY.selfFencingShare : [2, 2];
+    world.machine(plain[0] ?? "").conditions.selfFencingShare = plain[1] === "off" ? STEADY.selfFencingShare : [2, 2];
   },
   /**
    * `stops server1 10s [GROUP]`: its services need that long from the first request to stop, and nothing can kill them.
    */
   stops: (world, { plain }) => {
     for (const machine of machines(world, plain[0])) {
-      Object.assign(machine.manners, { stopsMs: durationOf(plain[1]), slowGroup: plain[2] });
+      Object.assign(machine.conditions, { stopsMs: durationOf(plain[1]), slowGroup: plain[2] });
     }
   },
   /** The configuration of a server has no stop times, from its next start on. */
@@ -332,8 +332,8 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** `blip server1 6s`: it reaches no server, witness or tie-breaker for this time. */
   blip: (world, { plain: [server = "", time] }) => {
     for (const [from, to] of links(world, [server, "all"])) world.cut(from, to);
-    world.tieBreakerReach(server, false);
-    world.witness.reach(server, false);
+    world.setTieBreakerReachable(server, false);
+    world.witness.setReachable(server, false);
     world.run(durationOf(time));
     world.heal();
   },
@@ -341,16 +341,16 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   blackout: (world) => {
     for (const [from, to] of links(world, ["all", "all"])) world.cut(from, to);
     for (const { name } of world.machines) {
-      world.tieBreakerReach(name, false);
-      world.witness.reach(name, false);
+      world.setTieBreakerReachable(name, false);
+      world.witness.setReachable(name, false);
     }
     // The default timeout of the agent's requests.
-    world.witness.manners.limitMs = world.spec.timing.leaseMs / 4;
+    world.witness.conditions.limitMs = world.spec.timing.leaseMs / 4;
   },
   /** `exits server1 20s`: killed processes need that long to exit. */
-  exits: (world, { plain }) => void (world.machine(plain[0] ?? "").manners.exitMs = durationOf(plain[1])),
+  exits: (world, { plain }) => void (world.machine(plain[0] ?? "").conditions.exitMs = durationOf(plain[1])),
   /** `freezes server1 5s`: the cgroup freezer needs that long to pause processes. */
-  freezes: (world, { plain }) => void (world.machine(plain[0] ?? "").manners.freezeMs = durationOf(plain[1])),
+  freezes: (world, { plain }) => void (world.machine(plain[0] ?? "").conditions.freezeMs = durationOf(plain[1])),
   /** An outsider unfreezes the paused services of a server. */
   "foreign-thaw": (world, { plain }) => world.machine(plain[0] ?? "").unfreezeExternally(),
   /** The next agent of a server is release 0.2.0. */
@@ -358,7 +358,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** How long a write to a disk takes from here on: `disk server1 1500ms`, `disk server1 well`. */
   disk: (world, { plain }) => {
     const machine = world.machine(plain[0] ?? "");
-    if (plain[1] === "well") return machine.relieve();
+    if (plain[1] === "well") return machine.healDisk();
     const ms = durationOf(plain[1]);
     machine.syncMs = [ms, ms];
   },
@@ -382,7 +382,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   /** How long resources take to activate and to deactivate. */
   slow: (world, { plain }) => {
     const ms = durationOf(plain[1]);
-    Object.assign(world.machine(plain[0] ?? "").manners, { activateMs: [ms, ms], deactivateMs: [ms, ms] });
+    Object.assign(world.machine(plain[0] ?? "").conditions, { activateMs: [ms, ms], deactivateMs: [ms, ms] });
   },
   verdict: (world, { plain, text }) => {
     const [server = "", monitor = "", status, code] = plain;

@@ -45,7 +45,6 @@ function ofGroup({ name, status, epoch, resources, waiting, why, carrier: active
 export function reallyOn(world: World, group: string): string {
   const activeServers = world.machines.filter((machine) => machine.active(group));
   if (activeServers.length === 0) return "nowhere";
-  return activeServers.map((machine) => `on ${machine.name} (${[...machine.on.get(group) ?? []].join(", ")})`).join(
-    " and ",
-  );
+  return activeServers.map((machine) => `on ${machine.name} (${[...machine.upResources.get(group) ?? []].join(", ")})`)
+    .join(" and ");
 }

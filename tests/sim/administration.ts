@@ -80,11 +80,11 @@ class ManagedService extends CheckedService {
     super(within, check, 500);
   }
 
-  override ordered(machine: Server, command: Command): void {
+  override onCommand(machine: Server, command: Command): void {
     if (command.do === "activate" && command.resource === APP) this.#run();
     if (command.do === "activate" && command.resource === VIP) this.route = "right";
     if (command.do === "repair") return this.#repair(machine);
-    if (command.do !== "monitor" || command.monitor !== ROUTE) return super.ordered(machine, command);
+    if (command.do !== "monitor" || command.monitor !== ROUTE) return super.onCommand(machine, command);
     if (!command.run) return void this.#routeChecks.delete(machine);
     const id = {};
     this.#routeChecks.set(machine, id);
@@ -156,7 +156,7 @@ export class Administration {
 
   /** Throws a `Violation` if a promise is broken. */
   play(): void {
-    this.world.acquaint();
+    this.world.markAllMet();
     this.world.startAll();
     const episodes = [this.#restart, this.#restart, this.#endlessJob, this.#crash, this.#changeRoute, this.#lockRoute];
     for (let count = 0; count < 5; count++) {

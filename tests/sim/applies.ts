@@ -112,7 +112,7 @@ export class Applies {
     const file = edited({ spec: machine.file, place: machine.applied.place }, params);
     const options = { without: params.has("without"), gone: params.has("gone"), lost: params.number("lost", 0) };
     if (params.text("edit") === "typo" && !params.has("works")) {
-      for (const one of this.world.machines) one.trouble.activate.set(TYPO, Infinity);
+      for (const one of this.world.machines) one.injectedFailures.activate.set(TYPO, Infinity);
     }
     const more = { watched: params.has("watched"), unasked: params.has("unasked") };
     return file !== undefined && this.#propose(machine, file, { ...options, ...more });
@@ -130,14 +130,14 @@ export class Applies {
       const also = { edit: params.text("also"), pick: params.number("pick"), name: `${params.text("name")}0` };
       file = edited(file, new Params({ atMs: 0, what: "edit", params: also }));
     }
-    for (const machine of file ? machines : []) this.#edited.set(machine, { file: file!, runId: machine.life });
+    for (const machine of file ? machines : []) this.#edited.set(machine, { file: file!, runId: machine.runId });
   }
 
   /** Applies a manual edit if every remaining server has started with it. */
   #applyManualEdit(machine: Machine): void {
     const presented = (one: Machine | undefined) => {
       const edit = one && this.#edited.get(one);
-      return edit && one.life > edit.runId ? edit.file : undefined;
+      return edit && one.runId > edit.runId ? edit.file : undefined;
     };
     const file = presented(machine);
     const staying = machine.spec.servers.filter((name) => file?.spec.servers.includes(name));
@@ -182,7 +182,7 @@ export class Applies {
     });
     const keepsAll = presented && before.spec.servers.every((server) => servers.includes(server));
     const isReady = (one: Machine) =>
-      one.running && !one.stalled && (one === machine || this.#hears(machine, one)) && !one.poses &&
+      one.running && !one.stalled && (one === machine || this.#hears(machine, one)) && !one.isImpostor &&
       !this.#isHeld(one) && (one.isPrevious || !one.engine!.proposals.whyKeepPrepared([me, ...gone])) &&
       (one.isPrevious || !decision.proposal?.strict || !one.engine!.view().leaving) &&
       (keepsAll || this.#isNear(one, file)) &&
@@ -194,7 +194,9 @@ export class Applies {
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
     if (presented) this.presented += 1;
     if (decision.raisesTo && !presented) {
-      this.world.invariants.announcesVersion(before.spec.servers.filter((server) => !servers.includes(server)));
+      this.world.invariants.recordVersionAnnouncement(
+        before.spec.servers.filter((server) => !servers.includes(server)),
+      );
     }
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
     // Apart from another witness, only that server may have known an epoch.
@@ -216,9 +218,9 @@ export class Applies {
     }
     const untilMs = this.world.nowMs + STAMP_TIMEOUT_MS.all + 1_000;
     for (const one of asked) {
-      this.#prepared.set(one, { version, from: machine, runId: one.life, untilMs });
+      this.#prepared.set(one, { version, from: machine, runId: one.runId, untilMs });
       const { asked, strict } = decision.proposal ?? {};
-      const own = one === machine && { ownInLife: one.life };
+      const own = one === machine && { coordinatedInRun: one.runId };
       one.prepared = asked && { generation: version.generation, servers, asked, strict: strict!, ...own };
       one.reportGeneration();
     }
@@ -258,7 +260,7 @@ export class Applies {
     const { world } = this;
     this.terminate();
     this.#edited.clear();
-    for (const machine of world.machines) machine.trouble.activate.delete(TYPO);
+    for (const machine of world.machines) machine.injectedFailures.activate.delete(TYPO);
     // A freeze may hold up a change, even one that has not taken effect. The status or the refusal asks for the thaw.
     for (const machine of world.machines.filter(({ engine }) => engine?.view().groups.some(({ frozen }) => frozen))) {
       for (const { name: group } of machine.spec.groups) {
@@ -359,7 +361,7 @@ export class Applies {
 
   #isHeld(machine: Machine): boolean {
     const prepared = this.#prepared.get(machine);
-    return prepared?.runId === machine.life && this.world.nowMs < prepared.untilMs;
+    return prepared?.runId === machine.runId && this.world.nowMs < prepared.untilMs;
   }
 
   #drop(machine: Machine, version: Version): void {
@@ -381,7 +383,7 @@ export class Applies {
   }
 
   #stamp(asked: readonly Machine[], version: Version, proposal: Proposal | null, lost: number): void {
-    const { world } = this, machine = asked[0]!, { life: runId } = machine;
+    const { world } = this, machine = asked[0]!, { runId } = machine;
     if (!machine.running) return;
     const untilMs = world.nowMs + (proposal?.strict ? STAMP_TIMEOUT_MS.all : STAMP_TIMEOUT_MS.some);
     if (proposal) machine.deliver({ type: "proposal", proposal });
@@ -392,7 +394,7 @@ export class Applies {
       }
     };
     const poll = (): void => {
-      if (runId !== machine.life) return;
+      if (runId !== machine.runId) return;
       const state = machine.stalled ? "waits" : proposal ? machine.engine!.proposals.stamping : "done";
       if (state === "waits" && (machine.stalled || world.nowMs < untilMs)) {
         return world.after(STAMP_POLL_INTERVAL_MS, poll);
@@ -415,11 +417,11 @@ export class Applies {
         if (state !== "done") return;
       }
       for (const one of asked.slice(1)) {
-        const { life: runId } = one;
+        const { runId } = one;
         if (this.#random.chance(lost)) continue;
         world.after(
           this.#random.between(1, 200),
-          () => one.running && runId === one.life && this.#commit(one, version),
+          () => one.running && runId === one.runId && this.#commit(one, version),
         );
       }
     };
@@ -522,7 +524,9 @@ export class Applies {
   /** Commits or drops a prepared configuration without its coordinator. */
   #rollForward(machine: Machine): void {
     const { version, from } = this.#prepared.get(machine) ?? {};
-    if (version === undefined || machine.prepared === undefined || machine.prepared.ownInLife === machine.life) return;
+    if (
+      version === undefined || machine.prepared === undefined || machine.prepared.coordinatedInRun === machine.runId
+    ) return;
     const { proposals } = machine.engine!;
     const isKnown = machine.engine!.state().durable.editions?.edition.digest === version.revision!.digest;
     if (!isKnown && this.#isHeld(machine) && this.#hears(machine, from!)) return;
@@ -545,7 +549,7 @@ export class Applies {
     if (engine!.state().groups.some((group) => groups.includes(group.name) && isUp(group))) {
       // Now and then an agent is killed during a slow stop, and starts with the new configuration while its switches
       // still run.
-      if (!this.#random.chance(machine.manners.stopsMs ? 0.03 : 0) || !stays || this.isSteady) {
+      if (!this.#random.chance(machine.conditions.stopsMs ? 0.03 : 0) || !stays || this.isSteady) {
         return void machine.deliver({ type: "vacate", groups });
       }
       machine.kill();
@@ -570,7 +574,7 @@ export class Applies {
       return this.world.after(POLL_INTERVAL_MS, again);
     }
     const heard = this.world.machines.filter(({ running }) => running).map(({ as }) => as);
-    if (waitsForServers(view, file, heard) === undefined) machine.adopt();
+    if (waitsForServers(view, file, heard) === undefined) machine.applyConfig();
   }
 }
 

@@ -4,7 +4,7 @@
 import type { Command, EngineVerdict } from "../../core/cluster/events.ts";
 import { GRACE_CHECK_DELAY } from "../../core/cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../../core/cluster/spec.ts";
-import type { Scene, Server } from "../../core/simulation/scene.ts";
+import type { Server, WorldView } from "../../core/simulation/scene.ts";
 import { Services } from "../../core/simulation/services.ts";
 
 /** A monitor with the times that only an agent knows. */
@@ -30,16 +30,16 @@ export class CheckedService extends Services {
   #starting = { untilMs: 0, shows: REFUSED };
   readonly #loops = new Map<Server, { grace: boolean }>();
 
-  constructor(private readonly worldView: Scene, readonly monitor: TimedMonitor, readonly usualMs: number) {
+  constructor(private readonly worldView: WorldView, readonly monitor: TimedMonitor, readonly usualMs: number) {
     super(worldView);
   }
 
   /**
    * The recovery stories (`recovery.ts`) check this service instead, because it may be served without a passed check.
    */
-  override stepped(): void {}
+  override afterStep(): void {}
 
-  override ordered(machine: Server, command: Command): void {
+  override onCommand(machine: Server, command: Command): void {
     if (command.do === "activate" && command.resource === APP) {
       const { takesMs = this.usualMs, shows = REFUSED } = this.recovery ?? {};
       this.recovery = undefined;
@@ -68,14 +68,14 @@ export class CheckedService extends Services {
   }
 
   #loop(machine: Server, loop: { grace: boolean }): void {
-    const { name: monitor, intervalMs, timeoutMs } = this.monitor, { life } = machine;
+    const { name: monitor, intervalMs, timeoutMs } = this.monitor, { runId } = machine;
     this.#loops.set(machine, loop);
     const check = (): void => {
       const fault = this.#faultOn(machine) ?? this.checkFault;
       const took = { ms: fault?.timedOut ? timeoutMs : 0, ofMs: timeoutMs };
       const status = !fault ? "normal" : fault.timedOut ? "unknown" : "error";
       machine.after(took.ms, () => {
-        if (life !== machine.life || this.#loops.get(machine) !== loop) return;
+        if (runId !== machine.runId || this.#loops.get(machine) !== loop) return;
         machine.deliver({ type: "verdict", monitor, verdict: { status, message: status, took, ...fault } });
         machine.after(
           Math.min(Math.max(0, intervalMs - took.ms), loop.grace ? GRACE_CHECK_DELAY.mostMs : Infinity),

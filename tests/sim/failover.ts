@@ -3,11 +3,11 @@
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { CLOCK_DRIFT } from "../../core/cluster/timing.ts";
-import { SURE } from "../../core/simulation/fence.ts";
+import { HEALTHY_FENCE } from "../../core/simulation/fence.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
-import { CLEAR } from "../../core/simulation/network.ts";
-import { PROMPT } from "../../core/simulation/witness_store.ts";
-import { CALM } from "../../core/simulation/conditions.ts";
+import { HEALTHY_NETWORK } from "../../core/simulation/network.ts";
+import { HEALTHY_WITNESS } from "../../core/simulation/witness_store.ts";
+import { HEALTHY_WORK } from "../../core/simulation/conditions.ts";
 import { World } from "../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "./kinds.ts";
 
@@ -31,13 +31,13 @@ const STEP_MS = 10;
  * - the activation of all resources.
  */
 export function failoverBoundMs({ timing, witness, fence, tieBreaker, servers, groups }: ClusterSpec): number {
-  const delayMs = CLEAR.delayMs[1];
+  const delayMs = HEALTHY_NETWORK.delayMs[1];
   const resources = Math.max(...groups.map((group) => group.resources.length));
   const waits = fence !== undefined && (fence.wait === "always" || tieBreaker || servers.length === 2);
   return timing.detectionMs / (1 - CLOCK_DRIFT) + delayMs + 2 * timing.intervalMs + 2 * delayMs +
-    (witness ? timing.leaseMs / 3 + 2 * PROMPT.latencyMs[1] : 0) +
-    (waits ? (servers.length - 1) * fence.headStartMs! + SURE.sendMs[1] + SURE.stopMs[1] : 0) +
-    resources * CALM.activateMs[1];
+    (witness ? timing.leaseMs / 3 + 2 * HEALTHY_WITNESS.latencyMs[1] : 0) +
+    (waits ? (servers.length - 1) * fence.headStartMs! + HEALTHY_FENCE.sendMs[1] + HEALTHY_FENCE.stopMs[1] : 0) +
+    resources * HEALTHY_WORK.activateMs[1];
 }
 
 /** Injects `fault` into the active server of a healthy cluster; returns how long until another server is online. */
@@ -70,9 +70,9 @@ function strike(world: World, activeServer: Machine, fault: ServerFault): void {
       world.cut(activeServer.name, name);
       world.cut(name, activeServer.name);
     }
-    world.tieBreakerReach(activeServer.name, false);
-    world.witness.reach(activeServer.name, false);
-    world.fence.reach(activeServer.name, false);
+    world.setTieBreakerReachable(activeServer.name, false);
+    world.witness.setReachable(activeServer.name, false);
+    world.fence.setReachable(activeServer.name, false);
   }
 }
 

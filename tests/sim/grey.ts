@@ -70,11 +70,11 @@ export function runGreyFailures(world: World): void {
     );
   }
   for (const machine of world.machines) {
-    machine.relieve();
+    machine.healDisk();
     machine.stepMs = 0;
     machine.start();
   }
-  world.network.hurry();
+  world.network.clearDelays();
 }
 
 function chosen(machines: readonly Machine[], count: number, random: Random): Machine[] {

@@ -73,14 +73,14 @@ export function play(
   const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
   const isSteady = plan.actions.some(({ params }) => "or-all-if-acquainted" in params);
   const applies = plan.changes ? new Applies(world, isSteady) : undefined;
-  if (plan.services) world.openServices();
+  if (plan.services) world.enableServices();
   if (previousEngine) world.previousEngine = previousEngine;
   world.keepTrace = keepTrace;
   world.releases = { fails: 0.25, late: 0.2, recorded: 0.3, fires: plan.surprises ? 0.1 : 0 };
   if (plan.overlap) world.unfinishedStarts = 0.7;
   if (plan.surprises) world.terminated = 0.3;
   if (observer) world.observer = () => observer(world);
-  if (cloud) world.openCloud();
+  if (cloud) world.enableCloud();
   if (tolerant) world.tolerated = [];
   const runner = new Runner(world, applies?.acts);
   const resolved: Action[] = [];

@@ -24,7 +24,7 @@ export function tryPause(world: World): void {
   const holder = world.machine(world.online(group.name)[0]!);
   const { killsFirst } = holder.engine!.timing(group.name);
   if (holder.isPrevious || !killsFirst) return;
-  world.witness.manners.limitMs = world.spec.timing.leaseMs / 4;
+  world.witness.conditions.limitMs = world.spec.timing.leaseMs / 4;
   const { witness, tieBreaker, servers } = world.spec;
   const isReady = ({ name, ready }: { name: string; ready: boolean }) => name !== holder.name && ready;
   const hasStandby = holder.engine!.view().groups.find(({ name }) => name === group.name)!.servers.some(isReady);
@@ -49,7 +49,7 @@ const blackout: Trial = (world, holder, { name }, random) => {
   isolate(world, holder);
   world.run(intervalMs);
   world.heal();
-  if (!runUntil(world, intervalMs / 2, () => holder.acts(name)) || epochOn(holder, name) !== before) {
+  if (!runUntil(world, intervalMs / 2, () => holder.canAct(name)) || epochOn(holder, name) !== before) {
     throw new Violation(`${name} does not resume on ${holder.name} as soon as quorum is back`);
   }
 };
@@ -58,7 +58,7 @@ const blackout: Trial = (world, holder, { name }, random) => {
 const deafHolder: Trial = (world, holder, group) => {
   world.log(`trial: ${holder.name} hears nothing, and is still heard`);
   isolate(world, holder);
-  for (const { name } of world.machines) world.mend(holder.name, name);
+  for (const { name } of world.machines) world.restore(holder.name, name);
   expectTakeover(world, holder, group, isMixed(world) ? 2 : 1);
   world.heal();
 };
@@ -73,7 +73,7 @@ const lateReturn: Trial = (world, holder, group) => {
   const isPaused = () => holder.engine?.view().groups.find(({ name }) => name === group.name)?.paused !== undefined;
   world.run(2 * intervalMs);
   if (isPaused()) throw new Violation(`${holder.name} keeps ${group.name} paused beside ${successor.name}`);
-  if (runUntil(world, leaseMs, () => !successor.acts(group.name))) {
+  if (runUntil(world, leaseMs, () => !successor.canAct(group.name))) {
     throw new Violation(`${successor.name} stops ${group.name} when ${holder.name} returns`);
   }
 };
@@ -84,8 +84,8 @@ const weakVote: Trial = (world, holder, { name }) => {
   const [before, waitMs] = [epochOn(holder, name), longestWaitMs(world)];
   for (const machine of world.machines) isolate(world, machine);
   world.run(waitMs);
-  world.tieBreakerReach(holder.name, true);
-  if (!runUntil(world, 1.5 * waitMs, () => holder.acts(name)) || epochOn(holder, name) === before) {
+  world.setTieBreakerReachable(holder.name, true);
+  if (!runUntil(world, 1.5 * waitMs, () => holder.canAct(name)) || epochOn(holder, name) === before) {
     throw new Violation(`${name} does not start anew on ${holder.name} with the tie-breaker`);
   }
   world.heal();
@@ -99,7 +99,7 @@ function longestWaitMs({ machines }: World): number {
 function expectTakeover(world: World, holder: Machine, { name }: GroupSpec, detectionTimes: number): Machine {
   const { intervalMs } = world.spec.timing;
   const detectionMs = longestWaitMs(world);
-  const successor = () => world.machines.find((machine) => machine !== holder && machine.acts(name));
+  const successor = () => world.machines.find((machine) => machine !== holder && machine.canAct(name));
   // Two standbys may claim at once, and try again.
   const slackMs = world.machines.length > 2 ? detectionMs : 2 * intervalMs;
   if (runUntil(world, detectionTimes * detectionMs + slackMs, () => successor() !== undefined)) return successor()!;

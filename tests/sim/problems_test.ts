@@ -101,7 +101,7 @@ for (const file of files) {
       for (const { step, request } of machine.engine === null ? [] : requests(machine.engine.view())) {
         // An operator who checks would see that this server is not off.
         const named = request.op === "confirm-stopped" && last?.machine(request.server);
-        if (named && named.on.size > 0) continue;
+        if (named && named.upResources.size > 0) continue;
         const refused = machine.deliver({ type: "operator", request })?.refused;
         assert.equal(refused, undefined, `${machine.name}: ${step}`);
       }

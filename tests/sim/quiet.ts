@@ -9,13 +9,13 @@ import type { View } from "../../core/cluster/view.ts";
 import type { Discard } from "../../core/problems/problem.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
 import { clause } from "../../core/sentences/why.ts";
-import { CLEAR } from "../../core/simulation/network.ts";
-import { PUNCTUAL } from "../../core/simulation/cloud.ts";
-import { SURE } from "../../core/simulation/fence.ts";
+import { HEALTHY_NETWORK } from "../../core/simulation/network.ts";
+import { HEALTHY_CLOUD } from "../../core/simulation/cloud.ts";
+import { HEALTHY_FENCE } from "../../core/simulation/fence.ts";
 import { applyLatestConfig, settled } from "./rolling.ts";
 import { Violation } from "../../core/simulation/trace.ts";
-import { PROMPT } from "../../core/simulation/witness_store.ts";
-import { CALM } from "../../core/simulation/conditions.ts";
+import { HEALTHY_WITNESS } from "../../core/simulation/witness_store.ts";
+import { HEALTHY_WORK } from "../../core/simulation/conditions.ts";
 import type { World } from "../../core/simulation/world.ts";
 import type { Applies } from "./applies.ts";
 import { isRestart, NO_PIN } from "../../core/cluster/freeze/pin.ts";
@@ -34,27 +34,27 @@ const UPGRADE_MS = 20_000;
 /** Ends all faults. Returns false if the cluster is known to be beyond recovery. */
 export function endFaults(world: World, applies?: Applies): boolean {
   world.heal();
-  world.weather = { ...CLEAR };
-  world.network.hurry();
-  world.witness.manners = { ...PROMPT };
-  world.fence.manners = { ...SURE };
-  if (world.cloud) world.cloud.manners = { ...PUNCTUAL };
+  world.networkConditions = { ...HEALTHY_NETWORK };
+  world.network.clearDelays();
+  world.witness.conditions = { ...HEALTHY_WITNESS };
+  world.fence.conditions = { ...HEALTHY_FENCE };
+  if (world.cloud) world.cloud.conditions = { ...HEALTHY_CLOUD };
   world.serviceFaults.clear();
   if (world.services) {
     world.services.startMs = world.services.firstVerdictMs = [0, 0];
     world.services.flapsUntilMs.clear();
   }
-  world.tearing = 0;
+  world.tornWriteChance = 0;
   if (world.releases) world.releases.fires = 0;
   // Wait until all stalls are over.
   world.runUntil(Math.max(world.nowMs, ...world.machines.map(({ stalledUntilMs }) => stalledUntilMs)));
   for (const machine of world.machines) {
-    machine.manners = { ...CALM };
-    machine.trouble.sweep.clear();
-    machine.trouble.cleanup.clear();
-    if (machine.trouble.mistakes.size > 0) machine.setMistakes([]);
+    machine.conditions = { ...HEALTHY_WORK };
+    machine.injectedFailures.sweep.clear();
+    machine.injectedFailures.cleanup.clear();
+    if (machine.injectedFailures.misconfigured.size > 0) machine.setMisconfigured([]);
     machine.stepMs = 0;
-    machine.relieve();
+    machine.healDisk();
     // All servers have the same key again.
     machine.keyFile = 0;
     if (machine.key !== 0) machine.kill();
@@ -154,8 +154,8 @@ function upgrade({ machines }: World): void {
   const hasStamp = machines.some(({ engine }) => engine?.state().editions.unknown.size);
   const least = hasStamp ? REVISIONS_VERSION : FIRST_VERSION;
   const uses = Math.max(least, ...machines.map(({ disk }) => disk?.version ?? FIRST_VERSION));
-  for (const machine of machines.filter(({ speaks }) => speaks < uses)) {
-    machine.installed = uses;
+  for (const machine of machines.filter(({ supportedVersion }) => supportedVersion < uses)) {
+    machine.installedVersion = uses;
     machine.kill();
     machine.start();
   }
@@ -177,7 +177,7 @@ function firstProblem(world: World): string | undefined {
     const suspended = world.spec.monitors.find((monitor) => engine?.queries.suspended(monitor.name));
     if (suspended) return `${suspended.name} is suspended, as ${name} knows`;
   }
-  const newer = world.machines.filter(({ engine, speaks }) => engine && speaks > FIRST_VERSION);
+  const newer = world.machines.filter(({ engine, supportedVersion }) => engine && supportedVersion > FIRST_VERSION);
   if (new Set(newer.map(({ disk }) => disk?.version)).size > 1) return "the servers use two cluster versions";
   for (const { name, resources } of world.spec.groups) {
     // An operator request that no other server has received may still be on its way.

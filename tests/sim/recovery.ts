@@ -89,7 +89,7 @@ export class RecoveryStories {
   play(): void {
     const random = this.#random;
     if (random.chance(0.1)) random.pick(this.world.machines).hasPrevious = true;
-    this.world.acquaint();
+    this.world.markAllMet();
     this.world.startAll();
     const stories = [() => this.#brokenService(), () => this.#falseAlarm()];
     if (random.chance(0.15)) this.#brokenCheck(undefined);

@@ -62,7 +62,9 @@ export function applyLatestConfig(world: World, machine: Machine): void {
   if (machine.spec === world.spec && machine.running) return;
   // Only `baton apply` gives a running agent other servers or times.
   const isAlike = machine.spec.servers === world.spec.servers && machine.spec.timing === world.spec.timing;
-  if (machine.running && !machine.stalled && isAlike && isReloadable(machine.spec, world.spec)) return machine.adopt();
+  if (machine.running && !machine.stalled && isAlike && isReloadable(machine.spec, world.spec)) {
+    return machine.applyConfig();
+  }
   world.note(machine, `The agent is restarted with the file that names ${world.spec.servers.join(", ")}.`);
   machine.kill();
   machine.start();

@@ -11,15 +11,15 @@ import type { OperatorRequest } from "../../core/cluster/events.ts";
 import { timingFor } from "../../core/cluster/timing.ts";
 import { NEWEST_VERSION } from "../../core/cluster/votes/durable.ts";
 import { OPERATIONS } from "../../core/operations/table.ts";
-import { PUNCTUAL } from "../../core/simulation/cloud.ts";
-import { CALM, TRACKING_STATES } from "../../core/simulation/conditions.ts";
-import { SURE } from "../../core/simulation/fence.ts";
+import { HEALTHY_CLOUD } from "../../core/simulation/cloud.ts";
+import { HEALTHY_WORK, TRACKING_STATES } from "../../core/simulation/conditions.ts";
+import { HEALTHY_FENCE } from "../../core/simulation/fence.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
-import { CLEAR } from "../../core/simulation/network.ts";
+import { HEALTHY_NETWORK } from "../../core/simulation/network.ts";
 import { type Action, formatAction } from "./plan.ts";
 import { addGroup, applyLatestConfig, grow, shrink } from "./rolling.ts";
 import { failService } from "../../core/simulation/services.ts";
-import { PROMPT } from "../../core/simulation/witness_store.ts";
+import { HEALTHY_WITNESS } from "../../core/simulation/witness_store.ts";
 import type { World } from "../../core/simulation/world.ts";
 
 /** The context of an action. */
@@ -138,10 +138,10 @@ const ACTS: Readonly<Record<string, Act>> = {
   down: ({ world, params }) => {
     world.downMs = params.has("for") ? params.range("for") : null;
   },
-  tearing: ({ world, params }) => {
-    world.tearing = params.number("share");
+  tornWriteChance: ({ world, params }) => {
+    world.tornWriteChance = params.number("share");
   },
-  acquaint: ({ world }) => world.acquaint(),
+  markAllMet: ({ world }) => world.markAllMet(),
   start: ({ servers }) => {
     for (const machine of servers()) machine.start();
   },
@@ -160,14 +160,14 @@ const ACTS: Readonly<Record<string, Act>> = {
     for (const machine of servers()) {
       if (!world.invariants.loseDisk(machine.name)) continue;
       machine.crash(false);
-      if (hasRisen(world)) machine.installed = NEWEST_VERSION;
+      if (hasRisen(world)) machine.installedVersion = NEWEST_VERSION;
     }
   },
   /** Installs the release that supports this cluster version, for the next agent. */
   install: ({ world, params, servers }) => {
     for (const machine of servers()) {
       const remembers = machine.disk?.voteTransfer.closed[machine.as] !== undefined;
-      if (remembers || !hasRisen(world)) machine.installed = params.number("speaks");
+      if (remembers || !hasRisen(world)) machine.installedVersion = params.number("speaks");
     }
   },
   /** The agent exits gracefully and another version of it starts. A frozen group is not affected. */
@@ -187,14 +187,14 @@ const ACTS: Readonly<Record<string, Act>> = {
       if (!world.invariants.loseDisk(machine.name)) continue;
       machine.kill();
       machine.disk = null;
-      if (hasRisen(world)) machine.installed = NEWEST_VERSION;
+      if (hasRisen(world)) machine.installedVersion = NEWEST_VERSION;
     }
   },
   /** Sets the duration of each write to the disk; without `sync` the disk is fast again. */
   disk: ({ params, servers }) => {
     for (const machine of servers()) {
       if (params.has("sync")) machine.syncMs = params.range("sync");
-      else machine.relieve();
+      else machine.healDisk();
     }
   },
   /** Sets the duration of each step of the agent; without `step` it is fast again. */
@@ -230,20 +230,20 @@ const ACTS: Readonly<Record<string, Act>> = {
   /** Sets the whole network at once: `cut=a>b,c>d`, and which servers reach the tie-breaker. */
   network: ({ world, params }) => {
     world.network.heal();
-    world.understanding.heal();
+    world.delivery.heal();
     for (const link of params.list("cut")) {
       const [from = "", to = ""] = link.split(">");
       world.cut(from, to);
     }
-    const everybody = params.has("or-all-if-acquainted") && world.acquainted();
+    const everybody = params.has("or-all-if-acquainted") && world.haveAllMet();
     const reach = everybody ? world.machines.map(({ name }) => name) : params.list("reach");
-    for (const { name } of world.machines) world.tieBreakerReach(name, reach.includes(name));
+    for (const { name } of world.machines) world.setTieBreakerReachable(name, reach.includes(name));
   },
   /** Lets only small packets pass on these links: `ways=a>b,c>d`. */
   narrow: ({ world, params }) => {
     for (const link of params.list("ways")) {
       const [from = "", to = ""] = link.split(">");
-      world.understanding.narrow(from, to);
+      world.delivery.limitPacketSize(from, to);
     }
   },
   /** Puts another key into the key file of a server. Its agent takes the key when it restarts. */
@@ -252,20 +252,20 @@ const ACTS: Readonly<Record<string, Act>> = {
   },
   /** Sends an impossible heartbeat in the name of another server. */
   forge: ({ world, params, servers }) => {
-    for (const machine of servers()) world.understanding.forge(params.text("as"), machine);
+    for (const machine of servers()) world.delivery.forge(params.text("as"), machine);
   },
   /** Makes the tie-breaker unreachable for all servers. */
   "tie-breaker-dead": ({ world }) => {
-    for (const { name } of world.machines) world.tieBreakerReach(name, false);
+    for (const { name } of world.machines) world.setTieBreakerReachable(name, false);
   },
   /** This is only for clusters without a tie-breaker, because its effect depends on what was cut before. */
   cut: ({ world, servers }) => {
     if (world.spec.tieBreaker) return;
     for (const from of servers("from")) for (const to of servers("to")) world.cut(from.name, to.name);
   },
-  mend: ({ world, servers }) => {
+  restore: ({ world, servers }) => {
     if (world.spec.tieBreaker) return;
-    for (const from of servers("from")) for (const to of servers("to")) world.mend(from.name, to.name);
+    for (const from of servers("from")) for (const to of servers("to")) world.restore(from.name, to.name);
   },
   /** Cuts the links over which the data of all groups is mirrored, or connects them again. */
   "mirror-link": ({ world, params }) => {
@@ -285,24 +285,24 @@ const ACTS: Readonly<Record<string, Act>> = {
   reach: ({ world, params }) => {
     const target = { witness: world.witness, fence: world.fence, cloud: world.cloud }[params.text("what")];
     const reach = params.list("servers");
-    for (const { name } of world.machines) target?.reach(name, reach.includes(name));
+    for (const { name } of world.machines) target?.setReachable(name, reach.includes(name));
   },
   weather: ({ world, params }) => {
-    world.weather = {
-      loss: params.number("loss", CLEAR.loss),
-      duplicates: params.number("duplicates", CLEAR.duplicates),
-      delayMs: params.range("delay", CLEAR.delayMs),
+    world.networkConditions = {
+      loss: params.number("loss", HEALTHY_NETWORK.loss),
+      duplicates: params.number("duplicates", HEALTHY_NETWORK.duplicates),
+      delayMs: params.range("delay", HEALTHY_NETWORK.delayMs),
     };
   },
-  manners: ({ params, servers }) => {
+  conditions: ({ params, servers }) => {
     for (const machine of servers()) {
-      machine.manners = {
-        ...machine.manners,
-        activateMs: params.range("activate", CALM.activateMs),
-        activateFails: params.number("activate-fails", CALM.activateFails),
-        deactivateMs: params.range("deactivate", CALM.deactivateMs),
-        deactivateFails: params.number("deactivate-fails", CALM.deactivateFails),
-        selfFencingShare: params.range("emergency-stop", CALM.selfFencingShare),
+      machine.conditions = {
+        ...machine.conditions,
+        activateMs: params.range("activate", HEALTHY_WORK.activateMs),
+        activateFails: params.number("activate-fails", HEALTHY_WORK.activateFails),
+        deactivateMs: params.range("deactivate", HEALTHY_WORK.deactivateMs),
+        deactivateFails: params.number("deactivate-fails", HEALTHY_WORK.deactivateFails),
+        selfFencingShare: params.range("emergency-stop", HEALTHY_WORK.selfFencingShare),
       };
     }
   },
@@ -312,7 +312,12 @@ const ACTS: Readonly<Record<string, Act>> = {
     const sight = TRACKING_STATES.find((one) => one === word);
     if (!sight) throw new Error(`slow-stop: sight=${word}; it is one of ${TRACKING_STATES.join(", ")}`);
     for (const machine of servers()) {
-      machine.manners = { ...machine.manners, stopsMs: params.number("for"), returnsEarly: params.has("early"), sight };
+      machine.conditions = {
+        ...machine.conditions,
+        stopsMs: params.number("for"),
+        returnsEarly: params.has("early"),
+        sight,
+      };
     }
   },
   /**
@@ -321,27 +326,27 @@ const ACTS: Readonly<Record<string, Act>> = {
    */
   sweeps: ({ world, params, servers }) => {
     for (const machine of servers()) {
-      machine.manners = { ...machine.manners, startupCleanupMs: params.number("for", 0) };
-      for (const { name } of world.spec.groups) machine.trouble.sweep.set(name, params.number("fails", 0));
+      machine.conditions = { ...machine.conditions, startupCleanupMs: params.number("for", 0) };
+      for (const { name } of world.spec.groups) machine.injectedFailures.sweep.set(name, params.number("fails", 0));
     }
   },
   /** Sets how long killed processes take to `exit` and a `freeze` to take effect, and how many clean-ups fail. */
   "self-fencing": ({ world, params, servers }) => {
     for (const machine of servers()) {
       const freezeMs = params.has("freeze") ? params.number("freeze") : undefined;
-      machine.manners = {
-        ...machine.manners,
+      machine.conditions = {
+        ...machine.conditions,
         exitMs: params.number("exit", 0),
         freezeMs,
         stalls: params.has("stalls"),
       };
-      for (const { name } of world.spec.groups) machine.trouble.cleanup.set(name, params.number("fails", 0));
+      for (const { name } of world.spec.groups) machine.injectedFailures.cleanup.set(name, params.number("fails", 0));
     }
   },
   /** The last resource of the group is new on a server, and neither starts nor stops there. */
   mistake: ({ world, params, servers }) => {
     const resource = world.spec.groups.find(({ name }) => name === params.text("group"))?.resources.at(-1);
-    if (resource) { for (const machine of servers()) machine.setMistakes([resource.name]); }
+    if (resource) { for (const machine of servers()) machine.setMisconfigured([resource.name]); }
   },
   /** An outsider unfreezes the paused services without the agent's knowledge. */
   "foreign-thaw": ({ servers }) => {
@@ -379,12 +384,12 @@ const ACTS: Readonly<Record<string, Act>> = {
     }
   },
   witness: ({ world, params }) => {
-    world.witness.manners = {
-      latencyMs: params.range("latency", PROMPT.latencyMs),
+    world.witness.conditions = {
+      latencyMs: params.range("latency", HEALTHY_WITNESS.latencyMs),
       lost: params.number("lost", 0),
       throttled: params.number("throttled", 0),
       slow: params.number("slow", 0),
-      slowMs: params.range("slow-by", PROMPT.slowMs),
+      slowMs: params.range("slow-by", HEALTHY_WITNESS.slowMs),
       replyLost: params.number("reply-lost", 0),
       stale: params.number("stale", 0),
     };
@@ -395,26 +400,26 @@ const ACTS: Readonly<Record<string, Act>> = {
     if (name !== undefined) world.witness.delete(name);
   },
   fence: ({ world, params }) => {
-    world.fence.manners = {
-      sendMs: params.range("send", SURE.sendMs),
-      stopMs: params.range("stop", SURE.stopMs),
+    world.fence.conditions = {
+      sendMs: params.range("send", HEALTHY_FENCE.sendMs),
+      stopMs: params.range("stop", HEALTHY_FENCE.stopMs),
       fails: params.number("fails", 0),
       slow: params.number("slow", 0),
-      slowMs: params.range("slow-by", SURE.slowMs),
+      slowMs: params.range("slow-by", HEALTHY_FENCE.slowMs),
       answerLost: params.number("answer-lost", 0),
-      answerMs: params.range("answer", SURE.answerMs),
-      deadlineMs: params.number("deadline", SURE.deadlineMs),
+      answerMs: params.range("answer", HEALTHY_FENCE.answerMs),
+      deadlineMs: params.number("deadline", HEALTHY_FENCE.deadlineMs),
     };
   },
   cloud: ({ world, params }) => {
     if (!world.cloud) return;
-    world.cloud.manners = {
-      latencyMs: params.range("latency", PUNCTUAL.latencyMs),
+    world.cloud.conditions = {
+      latencyMs: params.range("latency", HEALTHY_CLOUD.latencyMs),
       throttled: params.number("throttled", 0),
       replyLost: params.number("reply-lost", 0),
       late: params.number("late", 0),
-      lateMs: params.range("late-by", PUNCTUAL.lateMs),
-      deadlineMs: params.number("deadline", PUNCTUAL.deadlineMs),
+      lateMs: params.range("late-by", HEALTHY_CLOUD.lateMs),
+      deadlineMs: params.number("deadline", HEALTHY_CLOUD.deadlineMs),
     };
   },
   /** Writes a different timing into the configuration of one server, which applies it when it restarts. */

@@ -7,7 +7,7 @@ import type { GroupSpec } from "../../core/cluster/spec.ts";
 import { selfFenceBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts";
 import { worstConfirmationMs } from "../../core/cluster/timing.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
-import { CALM } from "../../core/simulation/conditions.ts";
+import { HEALTHY_WORK } from "../../core/simulation/conditions.ts";
 import { failService } from "../../core/simulation/services.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
@@ -104,25 +104,25 @@ function failback(world: World, { name: group, servers: [first, to] }: GroupSpec
   preferred.deliver({ type: "operator", request: { op: "reset", group, by: "operator" } });
   preferred.deliver({ type: "operator", request: { op: "move", group, to: to!, by: "operator" } });
   world.run(MOMENT_MS);
-  world.openServices().firstVerdictMs = [lateMs, lateMs];
+  world.enableServices().firstVerdictMs = [lateMs, lateMs];
   preferred.crash();
   preferred.start();
   world.run(lateMs);
-  world.openServices().firstVerdictMs = [0, 0];
+  world.enableServices().firstVerdictMs = [0, 0];
   if (!runUntil(world, FAILOVER_MS, () => world.online(group).includes(preferred.name))) {
     throw new Violation(`${group} does not go back to ${first}, whose checks have passed`);
   }
 }
 
 function expectMachineStaysOn(world: World, activeServer: Machine, { name }: GroupSpec, fault: () => void): void {
-  activeServer.manners = { ...CALM, stopsMs: STOPS_MS, slowGroup: name };
+  activeServer.conditions = { ...HEALTHY_WORK, stopsMs: STOPS_MS, slowGroup: name };
   fault();
-  const { life: runId } = activeServer;
+  const { runId } = activeServer;
   runUntil(world, 2 * STOPS_MS, () => !activeServer.active(name));
-  if (activeServer.life !== runId) {
+  if (activeServer.runId !== runId) {
     throw new Violation(`${activeServer.name} ends although no other server could have ${name}`);
   }
-  activeServer.manners = { ...CALM };
+  activeServer.conditions = { ...HEALTHY_WORK };
 }
 
 function isOnline({ engine }: Machine, { name }: GroupSpec): boolean {
@@ -135,8 +135,8 @@ export function isolate(world: World, { name }: Machine): void {
     world.cut(name, other.name);
     world.cut(other.name, name);
   }
-  world.tieBreakerReach(name, false);
-  world.witness.reach(name, false);
+  world.setTieBreakerReachable(name, false);
+  world.witness.setReachable(name, false);
 }
 
 /** Lets time pass until a condition is met, for at most `mostMs`. Returns whether it is met. */

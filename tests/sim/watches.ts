@@ -142,8 +142,8 @@ export class Watches {
   }
 
   #agentOf(machine: Machine): Agent {
-    if (this.#agents.get(machine)?.runId !== machine.life) {
-      this.#agents.set(machine, { runId: machine.life, board: new Map() });
+    if (this.#agents.get(machine)?.runId !== machine.runId) {
+      this.#agents.set(machine, { runId: machine.runId, board: new Map() });
     }
     return this.#agents.get(machine)!;
   }

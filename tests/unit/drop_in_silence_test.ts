@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { Silence } from "../../core/drop_ins/silence.ts";
+import { PingTracker } from "../../core/drop_ins/silence.ts";
 
 function silences(waitedPerPingMs) {
   let waitedMs = 9_000;
-  const silence = new Silence(500, () => new Map([["main", 0], ["worker", waitedMs += waitedPerPingMs]]));
+  const silence = new PingTracker(500, () => new Map([["main", 0], ["worker", waitedMs += waitedPerPingMs]]));
   const all = Array.from({ length: 5 }, () => silence.pinged());
   silence.answered();
   return [...all, silence.pinged()];

@@ -10,7 +10,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { directFetch, TooLarge } from "../../base/direct_request.ts";
+import { directFetch, ResponseTooLarge } from "../../base/direct_request.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
@@ -229,7 +229,9 @@ async function request(
   const { status, bytes } = await directFetch(endpoint, "/", { ...asked, from, maxBytes: MAX_RESPONSE_BYTES })
     .catch((error) =>
       Promise.reject(
-        error instanceof TooLarge ? new PermanentError(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`) : error,
+        error instanceof ResponseTooLarge
+          ? new PermanentError(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`)
+          : error,
       )
     );
   if (status !== 200) {

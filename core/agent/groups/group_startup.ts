@@ -19,7 +19,7 @@ import { deadlineMs, inheritedDeadlineMs, overtimeMs, type StopTiming } from "..
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { monitorsOfResource } from "../../config/lookers.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import { soundVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
+import { sanitizeVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import type { Contexts } from "../contexts.ts";
 import type { GroupOrders } from "./group_orders.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
@@ -199,7 +199,7 @@ function runChecks(resource: ResourceConfig, { config, contexts, signal }: Inspe
     check: (context: PluginContext) => Promise<Verdict>,
   ) =>
     bounded(signal, timeoutMs, (within) => check(contexts.of({ ...subject, group }, within)))
-      .then((result) => soundVerdict(subject.type, result)).catch(unknownVerdict);
+      .then((result) => sanitizeVerdict(subject.type, result)).catch(unknownVerdict);
   if (plugin.check) {
     return Promise.all([runCheck({ name, options, type }, activateTimeoutMs, plugin.check.bind(plugin))]);
   }

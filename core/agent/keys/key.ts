@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { type Account, adviceFor, exposed } from "../../base/ownership.ts";
-import { hidingCommand } from "../../base/private_files.ts";
+import { makePrivateCommand } from "../../base/private_files.ts";
 import { previewKeys } from "../../compat/preview_key_file.ts";
 
 /** A problem with the key that keeps the agent from starting. */
@@ -40,7 +40,7 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
   }
   const exposure = await exposed(path, account);
   if (exposure !== undefined) throw new KeyError(`the key file ${adviceFor(exposure)}`);
-  const fixCommand = await hidingCommand(path, account?.sid);
+  const fixCommand = await makePrivateCommand(path, account?.sid);
   if (fixCommand !== undefined) {
     throw new KeyError(`the key file ${path} is readable by other users; run \`${fixCommand}\``);
   }

@@ -13,7 +13,7 @@ import { bounded } from "../../base/deadline.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import { observedBy } from "../../config/coverage.ts";
 import { startingFor } from "../../os/programs.ts";
-import { soundVerdict, type Verdict } from "../../plugin/verdict.ts";
+import { sanitizeVerdict, type Verdict } from "../../plugin/verdict.ts";
 import type { Contexts } from "../contexts.ts";
 
 /** The parts of the agent that the detection uses. */
@@ -44,7 +44,7 @@ export async function findDeath(
       parts.markOf(group),
       () => own.plugin.check(parts.contexts.of({ name: own.name, options: own.options, group }, within)),
     );
-  const verdict = await bounded(signal, own.timeoutMs, runCheck).then((result) => soundVerdict(own.type, result))
+  const verdict = await bounded(signal, own.timeoutMs, runCheck).then((result) => sanitizeVerdict(own.type, result))
     .catch(() => undefined);
   if (verdict?.status !== "error" || (queriesManager && verdict.symptom !== "service-down")) return undefined;
   const message = queriesManager ? verdict.message : `all processes of ${resource} have exited (${verdict.message})`;

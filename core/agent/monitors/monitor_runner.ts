@@ -19,7 +19,7 @@ import type { MonitorConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import { startingFor } from "../../os/programs.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
-import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
+import { sanitizeVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/look.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { failureDetailsOf } from "../fault_text.ts";
@@ -65,7 +65,7 @@ export async function checkOnce(
       timeoutMs,
       (within) => startingFor(groupMark, () => plugin.check(contextOf(within))),
     );
-    return { verdict: soundVerdict(type, result), timedOut: false };
+    return { verdict: sanitizeVerdict(type, result), timedOut: false };
   } catch (error) {
     const timedOut = isTimeout(error);
     const verdict: Verdict = error instanceof DOMException && timedOut
@@ -229,7 +229,7 @@ export class MonitorRunner {
       signal,
       Math.min(timeoutMs, this.#localProbeMs),
       (within) => startingFor(this.parts.groupMark, () => probe(this.contexts.of(this.#subject, within))),
-    ).then((result) => soundVerdict(type, result)).catch(unknownVerdict);
+    ).then((result) => sanitizeVerdict(type, result)).catch(unknownVerdict);
     if (signal.aborted || verdict.status !== "error") return false;
     this.#report(verdict, false, performance.now() - startedMs, { isLocalProbe: true });
     return true;

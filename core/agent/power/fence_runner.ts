@@ -9,7 +9,7 @@ import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { FenceConfig } from "../../config/config.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { Symptom } from "../../base/symptom.ts";
-import { faultVerdict, soundVerdict, type Verdict } from "../../plugin/verdict.ts";
+import { faultVerdict, sanitizeVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { failureDetailsOf, verdictDetailsOf } from "../fault_text.ts";
@@ -241,7 +241,7 @@ export class FenceRunner {
         Math.min(CHECK_TIMEOUT_MS, timeoutMs),
         (signal) => plugin.ready(this.contexts.fence(this.#subject, target, signal)),
       );
-      return soundVerdict(type, result);
+      return sanitizeVerdict(type, result);
     } catch (thrown) {
       return faultVerdict(thrown);
     }

@@ -28,7 +28,7 @@
 import { join } from "node:path";
 import { later } from "../../base/callbacks.ts";
 import { atMost } from "../../base/deadline.ts";
-import { rename, whenFree } from "../../base/held_files.ts";
+import { rename, retryWhileInUse } from "../../base/held_files.ts";
 import { makePrivateDirectory } from "../../base/private_files.ts";
 import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import { type DurableState, emptyDurableState } from "../../cluster/votes/durable.ts";
@@ -222,9 +222,9 @@ export class StateFile {
   /** Writes one file. Returns true if it is new. */
   async #writeFile(path: string, bytes: Uint8Array, synced: boolean): Promise<boolean> {
     const isNew = !await exists(path);
-    using file = await whenFree(() => Deno.open(path, { create: true, write: true, mode: 0o600 }));
+    using file = await retryWhileInUse(() => Deno.open(path, { create: true, write: true, mode: 0o600 }));
     for (let written = 0; written < bytes.length;) written += await file.write(bytes.subarray(written));
-    await whenFree(() => file.truncate(bytes.length));
+    await retryWhileInUse(() => file.truncate(bytes.length));
     if (synced) await file.syncData();
     return isNew;
   }
@@ -272,7 +272,7 @@ export class StateFile {
   async #read(path: string): Promise<LoadedState | UnusableFile | undefined> {
     let text: string;
     try {
-      text = await whenFree(() => Deno.readTextFile(path));
+      text = await retryWhileInUse(() => Deno.readTextFile(path));
     } catch (error) {
       if (error instanceof Deno.errors.NotFound) return undefined;
       return { problem: `${path} can't be read: ${(error as Error).message}`, interrupted: false };
@@ -304,7 +304,7 @@ export async function storedState(dir: string, owner: Owner): Promise<Stored> {
   for (const name of FILES) {
     const path = join(dir, name);
     try {
-      files.push(parseStateFile(await whenFree(() => Deno.readTextFile(path)), path, owner));
+      files.push(parseStateFile(await retryWhileInUse(() => Deno.readTextFile(path)), path, owner));
     } catch (thrown) {
       if (!(thrown instanceof Deno.errors.NotFound)) throw thrown;
       files.push(null);

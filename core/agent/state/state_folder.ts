@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { later } from "../../base/callbacks.ts";
-import { accountName, exposed, exposedAs, exposedOnWindows } from "../../base/ownership.ts";
+import { accountName, exposed, exposedByMode, exposedOnWindows } from "../../base/ownership.ts";
 
 /**
  * Checks the ownership and permissions of the state directory and everything in it, before anything is opened. An
@@ -24,7 +24,7 @@ export async function checkOwnership(dir: string): Promise<string | undefined> {
       return `${path} is a symbolic link owned by ${accountName(info.uid)}, and Baton neither creates nor follows ` +
         `links in its state directory; find out who created the link, and run \`rm ${path}\``;
     }
-    const foreign = Deno.build.os === "windows" ? await exposedOnWindows(path, "itself") : exposedAs(path, info);
+    const foreign = Deno.build.os === "windows" ? await exposedOnWindows(path, "itself") : exposedByMode(path, info);
     if (foreign === undefined) continue;
     return `the state directory can't be used: ${foreign.message}; find out who created the file, or ` +
       foreign.remedy;

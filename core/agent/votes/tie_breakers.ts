@@ -11,7 +11,7 @@ import { formatWithCode } from "../../cluster/numbers.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { ClusterConfig, QuorumConfig } from "../../config/config.ts";
-import { soundVerdict } from "../../plugin/verdict.ts";
+import { sanitizeVerdict } from "../../plugin/verdict.ts";
 import type { Contexts } from "../contexts.ts";
 import { failureDetailsOf, faultText, verdictDetailsOf } from "../fault_text.ts";
 
@@ -228,7 +228,7 @@ class Prober {
         tieBreaker.timeoutMs,
         (signal) => tieBreaker.plugin.probe(this.contexts.of(subject, signal)),
       );
-      const verdict = soundVerdict(tieBreaker.type, result);
+      const verdict = sanitizeVerdict(tieBreaker.type, result);
       const { status, message } = verdict;
       if (status === "normal") return { message, failure: null };
       const failure = verdictDetailsOf(verdict);

@@ -8,20 +8,20 @@ import { COMMON_OPTIONS, type ListedCommand, type OptionNames, print } from "../
 import { configPath } from "../config_file.ts";
 
 /** Prints the candidates for the last word. `words` are those after `baton`. Always returns 0. */
-export async function answer(commands: readonly ListedCommand[], words: readonly string[]): Promise<number> {
+export async function printCompletions(commands: readonly ListedCommand[], words: readonly string[]): Promise<number> {
   // Windows PowerShell drops empty arguments, so its script writes two quotes instead.
   const [first = "", ...rest] = words.map((word) => word === '""' ? "" : word);
-  const found = rest.length === 0 ? matching(first, names(commands)) : await within(commands, first, rest);
+  const found = rest.length === 0 ? matching(first, names(commands)) : await completeArguments(commands, first, rest);
   if (found.length > 0) print(found.map(({ word, about }) => about ? `${word}\t${about}` : word).join("\n"));
   return 0;
 }
 
-async function within(commands: readonly ListedCommand[], name: string, words: readonly string[]) {
+async function completeArguments(commands: readonly ListedCommand[], name: string, words: readonly string[]) {
   const command = await commands.find((each) => each.name === name)?.load();
   if (command === undefined) return [];
   if (name === "help" && words.length === 1) return matching(words[0]!, names(commands));
   const at = words.findIndex((word) => word === "-c" || word === "--config");
-  return candidates(command.options, words, await fileNames(at < 0 ? undefined : words[at + 1]));
+  return candidates(command.options, words, await configuredNames(at < 0 ? undefined : words[at + 1]));
 }
 
 function names(commands: readonly ListedCommand[]): Candidate[] {
@@ -29,7 +29,7 @@ function names(commands: readonly ListedCommand[]): Candidate[] {
 }
 
 /** Returns the names declared in the configuration; none if it can't be read. */
-async function fileNames(path: string | undefined): Promise<Names> {
+async function configuredNames(path: string | undefined): Promise<Names> {
   const text = await configPath(path).then((found) => Deno.readTextFile(found)).catch(() => "");
   const { groups, servers, monitors, resources } = declaredNames(text);
   return { GROUP: groups, SERVER: servers, MONITOR: monitors, RESOURCE: resources };
@@ -50,7 +50,7 @@ export interface Names {
 }
 
 /** Options whose values are names from `cluster.yaml`. The other options take files, or values that can't be listed. */
-const VALUES: Readonly<Record<string, keyof Names>> = {
+const OPTION_VALUE_KINDS: Readonly<Record<string, keyof Names>> = {
   crash: "SERVER",
   group: "GROUP",
   on: "SERVER",
@@ -60,12 +60,14 @@ const VALUES: Readonly<Record<string, keyof Names>> = {
 
 /** Returns the candidates for the last of `words`, which follow the name of the command. */
 export function candidates(options: OptionNames, words: readonly string[], names: Names): Candidate[] {
-  const valued = [...options.string ?? [], ...options.list ?? []];
-  const takesValue = (word: string) => word === "-c" || (word.startsWith("--") && valued.includes(word.slice(2)));
+  const valueOptions = [...options.string ?? [], ...options.list ?? []];
+  const takesValue = (word: string) => word === "-c" || (word.startsWith("--") && valueOptions.includes(word.slice(2)));
   const current = words.at(-1) ?? "";
   const before = words.slice(0, -1);
   const last = before.at(-1);
-  if (last !== undefined && takesValue(last)) return matching(current, namesOf(VALUES[last.slice(2)], names));
+  if (last !== undefined && takesValue(last)) {
+    return matching(current, namesOf(OPTION_VALUE_KINDS[last.slice(2)], names));
+  }
   if (current.startsWith("-")) {
     const once = [...options.string ?? [], ...options.boolean ?? [], ...COMMON_OPTIONS].filter((name) =>
       !before.includes(`--${name}`)

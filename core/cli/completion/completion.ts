@@ -32,9 +32,11 @@ ${JSON_HELP}`,
     const script = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell as keyof typeof SCRIPTS] : undefined;
     if (script === undefined) {
       const known = Object.keys(SCRIPTS);
-      const meant = nearest(shell, known);
+      const suggestion = nearest(shell, known);
       throw new UsageError(
-        `unsupported shell ${shell}: use one of ${known.join(", ")}${meant ? `; did you mean ${meant}?` : ""}`,
+        `unsupported shell ${shell}: use one of ${known.join(", ")}${
+          suggestion ? `; did you mean ${suggestion}?` : ""
+        }`,
       );
     }
     printResult(options, { shell, script: script.trim() }, () => script.trim());

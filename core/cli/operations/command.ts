@@ -7,7 +7,7 @@
 import { localClock } from "../../base/local_time.ts";
 import { monitorsMatching } from "../../cluster/protocol/standing.ts";
 import type { MonitorView, SuspensionView } from "../../cluster/view.ts";
-import { type CommandWords, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
+import { type CommandSpec, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
 import { OPERATIONS } from "../../operations/table.ts";
 import type { DescribedView } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
@@ -23,13 +23,13 @@ import {
   URL_HELP,
   VERBOSE_PROGRESS,
 } from "../options.ts";
-import { withLastWords } from "../last_words.ts";
+import { withJournalOnExit } from "../last_words.ts";
 import { printDone, type Result } from "../result.ts";
-import { type Goal, groupGoal, reach, waitOf } from "./goals.ts";
+import { awaitAndPrintGoals, type Goal, groupGoal, waitOf } from "./goals.ts";
 import { drainProgress, type GroupRequest } from "./progress.ts";
 
 /** How long to wait for all running servers to confirm the suspension of a monitor. */
-const HEARD_MS = 3_000;
+const CONFIRM_TIMEOUT_MS = 3_000;
 const POLL_INTERVAL_MS = 100;
 /** The width of a help text, and the column in which an option's description begins. */
 const WIDTH = 80;
@@ -41,29 +41,29 @@ type Option = readonly [typed: string, help: string];
 /** Returns the command of the operation with this name. */
 export function commandOf(name: string, runFlag: RunFlag): Command {
   const operation = OPERATIONS[name]!;
-  const words = operation.command!;
+  const spec = operation.command!;
   const args = Object.values(operation.fields).flatMap((field) => field.kind === "name" ? [field.arg] : []);
-  const own = optionsOf(operation.fields, words);
-  const named = (valued: boolean) =>
-    own.filter(([typed]) => typed.includes(" ") === valued).map(([typed]) => typed.slice(2).split(" ")[0]!);
+  const own = optionsOf(operation.fields, spec);
+  const named = (takesValue: boolean) =>
+    own.filter(([typed]) => typed.includes(" ") === takesValue).map(([typed]) => typed.slice(2).split(" ")[0]!);
   const options = {
     string: ["config", "url", ...named(true)],
     boolean: named(false),
-    args: words.all ? ["GROUP?"] : args,
+    args: spec.all ? ["GROUP?"] : args,
   };
   return {
-    help: helpOf(name, words, args, own),
+    help: helpOf(name, spec, args, own),
     options,
     run: async (argv) => await run(name, readOptions(name, argv, options), runFlag),
   };
 }
 
-function waits({ waitsFor }: CommandWords): boolean {
+function waits({ waitsFor }: CommandSpec): boolean {
   return waitsFor === "group" || waitsFor === "drain";
 }
 
-function optionsOf(fields: Fields, words: CommandWords): Option[] {
-  const { all, consent, opposite, dryRun, on = "the server that handles the request; default: this server" } = words;
+function optionsOf(fields: Fields, spec: CommandSpec): Option[] {
+  const { all, consent, opposite, dryRun, on = "the server that handles the request; default: this server" } = spec;
   const options: (Option | false | undefined)[] = [
     all && ["--all", "apply the command to all groups"],
     consent && ["--yes", consent.help],
@@ -74,41 +74,41 @@ function optionsOf(fields: Fields, words: CommandWords): Option[] {
       [{ flag: `--${name}`, time: "--for TIME", reason: "--reason TEXT" }[field.kind], field.help]
     ),
     on !== null && ["--on SERVER", on],
-    waits(words) &&
+    waits(spec) &&
     [
       "--wait SECONDS",
       "how long to wait for the result; 0: don't wait. Default:\nwhile groups stop and start, and 60 s more",
     ],
-    waits(words) && ["--verbose", VERBOSE_PROGRESS],
+    waits(spec) && ["--verbose", VERBOSE_PROGRESS],
   ];
   return options.filter((option) => !!option);
 }
 
-function helpOf(name: string, words: CommandWords, args: readonly string[], options: readonly Option[]): string {
+function helpOf(name: string, spec: CommandSpec, args: readonly string[], options: readonly Option[]): string {
   const shown = options.flatMap(([typed]) => typed === "--all" ? [] : typed === "--yes" ? typed : `[${typed}]`);
   const head = `baton ${name}`;
   const usage = [head];
-  for (const part of [...words.all ? ["GROUP|--all"] : args, ...shown, "[-c FILE [--url URL]]", "[--json]"]) {
+  for (const part of [...spec.all ? ["GROUP|--all"] : args, ...shown, "[-c FILE [--url URL]]", "[--json]"]) {
     if (usage.at(-1)!.length + 1 + part.length > WIDTH) usage.push(" ".repeat(head.length));
     usage[usage.length - 1] += ` ${part}`;
   }
   const lines = options.map(([typed, help]) =>
     `  ${typed}`.padEnd(COLUMN) + help.replaceAll("\n", "\n".padEnd(COLUMN + 1))
   );
-  const usual = waits(words)
+  const usual = waits(spec)
     ? "0 done (with --wait 0: accepted); 1 refused or not done in time\n(the reason is printed); 2 usage error."
     : "0 accepted; 1 refused (the reason is printed); 2 usage error.";
   return [
     ...usage,
     "",
-    words.help,
+    spec.help,
     "",
     ...lines,
     CONFIG_HELP,
     URL_HELP,
     JSON_HELP,
     "",
-    `Exit status: ${words.exit ?? usual}`,
+    `Exit status: ${spec.exit ?? usual}`,
   ]
     .join("\n");
 }
@@ -148,14 +148,19 @@ async function run(name: string, options: Options, runFlag: RunFlag): Promise<nu
       ...dryRun && { dryRun },
     });
   const [about = ""] = options.args;
-  return await withLastWords(client, async () => {
+  return await withJournalOnExit(client, async () => {
     if (waitsFor === "group") {
-      return await onGroups(client, { ...values, op: name } as GroupRequest, operate, waitMs, options);
+      return await operateOnGroups(client, { ...values, op: name } as GroupRequest, operate, waitMs, options);
     }
     const { on } = await operate();
     if (waitsFor === "drain") {
-      const fate = (view: DescribedView) => drainProgress(view, about, options.string("wait") !== undefined);
-      return await reach(client, [{ about, missing: `${about} is not drained`, fate }], waitMs, options);
+      const progress = (view: DescribedView) => drainProgress(view, about, options.string("wait") !== undefined);
+      return await awaitAndPrintGoals(
+        client,
+        [{ about, missing: `${about} is not drained`, progress }],
+        waitMs,
+        options,
+      );
     }
     if (waitsFor === "suspension") await printSuspension(client, about, options);
     else if (waitsFor === "resumption") await printResumption(client, about, options);
@@ -170,37 +175,37 @@ async function run(name: string, options: Options, runFlag: RunFlag): Promise<nu
 }
 
 /** Requests the operation for the named group, or for all groups, and waits for the results. */
-async function onGroups(
+async function operateOnGroups(
   client: AgentClient,
-  wish: GroupRequest,
-  operate: (asked: { group: string }) => Promise<unknown>,
+  request: GroupRequest,
+  operate: (fields: { group: string }) => Promise<unknown>,
   waitMs: number,
   options: Options,
 ): Promise<number> {
-  const groups = options.boolean("all") ? inOrder((await client.status()).view.groups) : options.args.slice(0, 1);
+  const groups = options.boolean("all") ? inStopOrder((await client.status()).view.groups) : options.args.slice(0, 1);
   const refused: Result[] = [];
-  const asked: Goal[] = [];
+  const goals: Goal[] = [];
   for (const group of groups) {
     try {
       await operate({ group });
-      asked.push(groupGoal(group, wish));
+      goals.push(groupGoal(group, request));
     } catch (thrown) {
       if (!(thrown instanceof WorkError)) throw thrown;
       const { why } = thrown.details as { why?: { kind: string } };
       // `thaw --all` has reached its goal for a group that is not frozen.
-      if (options.boolean("all") && why?.kind === "not-frozen") asked.push(groupGoal(group, wish));
+      if (options.boolean("all") && why?.kind === "not-frozen") goals.push(groupGoal(group, request));
       else if (groups.length === 1) throw thrown;
       else refused.push({ about: group, state: "refused", text: `${group}: ${thrown.message}` });
     }
   }
-  return await reach(client, asked, waitMs, options, refused);
+  return await awaitAndPrintGoals(client, goals, waitMs, options, refused);
 }
 
 /**
  * Returns the names, each after the groups in its `stopAfter`. The order matters because a group waits only for groups
  * that have also been asked to stop.
  */
-function inOrder(groups: readonly { name: string; stopAfter?: readonly string[] }[]): string[] {
+function inStopOrder(groups: readonly { name: string; stopAfter?: readonly string[] }[]): string[] {
   const [seen, names] = [new Set<string>(), [] as string[]];
   const add = (name: string): void => {
     if (seen.has(name)) return;
@@ -221,46 +226,51 @@ async function printVersion(client: AgentClient, options: Options): Promise<void
 }
 
 async function printResumption(client: AgentClient, name: string, options: Options): Promise<void> {
-  const meant = monitorsMatching((await client.status()).view.monitors, name);
-  const other = meant.find(({ suspended }) => suspended);
+  const affected = monitorsMatching((await client.status()).view.monitors, name);
+  const other = affected.find(({ suspended }) => suspended);
   const text = other?.suspended?.with
     ? `monitor ${other.name} stays suspended, because it is suspended together with monitor ` +
       `${other.suspended.with}; resume ${other.suspended.with} to resume both`
     : other?.suspended && other.name !== name
     ? `${other.name} stays suspended ${suspensionText(other.suspended, Date.now())}`
-    : meant.some((one) => one.name !== name)
+    : affected.some((one) => one.name !== name)
     ? `${name} is monitored again`
     : `monitor ${name} runs again`;
   printDone(options, { about: name, state: "accepted", text });
 }
 
 async function printSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
-  const monitors = await client.waiting.for("all servers to confirm the suspension", () => heard(client, name));
-  const meant = monitorsMatching(monitors, name);
+  const monitors = await client.waiting.for(
+    "all servers to confirm the suspension",
+    () => awaitSuspensionConfirmed(client, name),
+  );
+  const affected = monitorsMatching(monitors, name);
   // Report the shortest suspension: a monitor that another suspension also covers may stay suspended for longer.
   const leftMs = ({ suspended }: MonitorView): number => suspended?.leftMs ?? Number.MAX_VALUE;
-  const suspended = meant.toSorted((a, b) => leftMs(a) - leftMs(b))[0]?.suspended;
+  const suspended = affected.toSorted((a, b) => leftMs(a) - leftMs(b))[0]?.suspended;
   const names = (some: readonly MonitorView[]) => list(some.map((one) => one.name));
   const also = monitors.filter((one) =>
-    one.name !== name && meant.some((other) => other === one || other.name === one.suspended?.with)
+    one.name !== name && affected.some((other) => other === one || other.name === one.suspended?.with)
   );
   const text = suspended === undefined
     ? `${name} is no longer suspended`
     : `${name} is suspended ${suspensionText(suspended, Date.now())}${
       also.length > 0 ? ` (includes ${names(also)})` : ""
     }`;
-  const unheard = [...new Set(meant.flatMap((one) => one.suspended?.unheard ?? []))];
-  printDone(options, { about: name, state: unheard.length === 0 ? "done" : "accepted", text });
-  const resource = meant.find((one) => one.name === name)?.covers?.at(-1);
+  const unconfirmed = [...new Set(affected.flatMap((one) => one.suspended?.unheard ?? []))];
+  printDone(options, { about: name, state: unconfirmed.length === 0 ? "done" : "accepted", text });
+  const resource = affected.find((one) => one.name === name)?.covers?.at(-1);
   const left = resource === undefined ? [] : monitorsMatching(monitors, resource).filter((one) => !one.suspended);
   if (suspended && left.length > 0) {
     printMessage(
       `${names(left)} can still trigger a recovery of ${resource}; to prevent that, run baton suspend ${resource}`,
     );
   }
-  if (unheard.length > 0) {
+  if (unconfirmed.length > 0) {
     printMessage(
-      `the suspension is not yet confirmed by ${list(unheard)}; a server receives it as soon as its agent is reachable`,
+      `the suspension is not yet confirmed by ${
+        list(unconfirmed)
+      }; a server receives it as soon as its agent is reachable`,
     );
   }
 }
@@ -272,8 +282,8 @@ function suspensionText({ by, reason, leftMs }: SuspensionView, nowMs: number): 
 }
 
 /** Waits briefly for all servers to confirm the suspension. Returns the latest state of all monitors. */
-async function heard(client: AgentClient, name: string): Promise<readonly MonitorView[]> {
-  const untilMs = performance.now() + HEARD_MS;
+async function awaitSuspensionConfirmed(client: AgentClient, name: string): Promise<readonly MonitorView[]> {
+  const untilMs = performance.now() + CONFIRM_TIMEOUT_MS;
   for (;;) {
     const { view } = await client.status();
     const waits = monitorsMatching(view.monitors, name).some(({ suspended }) => suspended?.unheard.length !== 0);

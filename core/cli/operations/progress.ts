@@ -7,9 +7,9 @@
 import { mayBeActive } from "../../cluster/groups/status.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import { whereIs } from "../../explain/where.ts";
-import { resetAfter } from "../../sentences/problems/away.ts";
+import { resetStep } from "../../sentences/problems/away.ts";
 import { clause } from "../../sentences/why.ts";
-import type { DescribedDrain, DescribedGroup, DescribedView, Worded } from "../../sentences/view.ts";
+import type { DescribedDrain, DescribedGroup, DescribedView, WithText } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 
 /** The requested operation. */
@@ -29,27 +29,27 @@ export type Progress =
   | { is: "in progress"; text: string; brief?: string; isAdvancing?: true };
 
 /** The reasons for a server not being ready that don't go away by themselves. */
-const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
+const PERSISTENT_REASONS: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
 
 /** Returns the state of `request` for the group `name`. `nowMs` is the wall-clock time of the view. */
-export function progressOf({ groups }: DescribedView, name: string, wish: GroupRequest, nowMs: number): Progress {
+export function progressOf({ groups }: DescribedView, name: string, request: GroupRequest, nowMs: number): Progress {
   const group = groups.find((candidate) => candidate.name === name);
   if (!group) return { is: "over", text: `group ${name} no longer exists: the configuration has changed`, final: true };
   const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
   const where = group.carrier === null ? "" : ` on ${group.carrier}, epoch ${group.epoch}`;
-  if (wish.op === "freeze" || wish.op === "thaw") return freezeProgress(group, wish.op);
-  const cleaning = wish.op === "stop" && !group.intent.run && !group.blocked ? cleaningUp(group) : undefined;
+  if (request.op === "freeze" || request.op === "thaw") return freezeProgress(group, request.op);
+  const cleaning = request.op === "stop" && !group.intent.run && !group.blocked ? cleaningUp(group) : undefined;
   if (cleaning !== undefined) return { is: "in progress", text: `${cleaning} is still cleaning up ${name}` };
-  if (isDone(group, wish, status)) return { is: "done", text: `${name} is ${status}${where}` };
-  const replaced = replacement(group, wish);
+  if (isDone(group, request, status)) return { is: "done", text: `${name} is ${status}${where}` };
+  const replaced = supersededMessage(group, request);
   if (replaced !== undefined) return { is: "over", text: replaced, final: true };
   if (group.blocked) {
     const text = `${name} is blocked on ${group.blocked.server}, where a resource failed to stop: see baton status`;
     return { is: "over", text, final: false };
   }
-  const failed = failure(group, wish, status, nowMs);
+  const failed = failureMessage(group, request, status, nowMs);
   if (failed !== undefined) return { is: "over", text: failed, final: false };
-  const held = wish.op === "stop" || group.carrier !== null ? undefined : heldBy(group, groups);
+  const held = request.op === "stop" || group.carrier !== null ? undefined : blockedMessage(group, groups);
   if (held !== undefined) return { is: "over", text: held, final: false };
   const place = group.carrier === null ? whereIs(group, nowMs) : `${status} on ${group.carrier}`;
   const text = `${place}; ${(group.waiting ?? group.why).text}`;
@@ -76,7 +76,7 @@ function briefState(group: DescribedGroup, status: string): string | undefined {
 }
 
 /** Returns what a group is waiting for; undefined if that only repeats where the group is. */
-function briefWait(waiting: Worded<Why>): string | undefined {
+function briefWait(waiting: WithText<Why>): string | undefined {
   switch (waiting.kind) {
     case "carried":
     case "not-its-server":
@@ -137,54 +137,71 @@ function freezeProgress({ name, frozen, intent, waiting }: DescribedGroup, op: "
 }
 
 /** An operation that changes where the group runs. */
-export type Placing = Exclude<GroupRequest, { op: "freeze" | "thaw" }>;
+export type PlacementRequest = Exclude<GroupRequest, { op: "freeze" | "thaw" }>;
 
-function isDone({ carrier: activeServer, known, intent }: DescribedGroup, wish: Placing, status: string): boolean {
+function isDone(
+  { carrier: activeServer, known, intent }: DescribedGroup,
+  request: PlacementRequest,
+  status: string,
+): boolean {
   // A server without quorum that sees no active server can't know that there is none.
-  if (wish.op === "stop") return activeServer === null && known && !intent.run;
-  return status === "online" && activeServer !== null && (wish.op === "start" || activeServer === wish.to);
+  if (request.op === "stop") return activeServer === null && known && !intent.run;
+  return status === "online" && activeServer !== null && (request.op === "start" || activeServer === request.to);
 }
 
 /** Returns a message if a later request has superseded this one. */
-function replacement({ name, intent: { run, to, by } }: DescribedGroup, wish: Placing): string | undefined {
-  if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} in the meantime`;
-  if (wish.op !== "move" || to === wish.to) return undefined;
+function supersededMessage(
+  { name, intent: { run, to, by } }: DescribedGroup,
+  request: PlacementRequest,
+): string | undefined {
+  if (run !== (request.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} in the meantime`;
+  if (request.op !== "move" || to === request.to) return undefined;
   return to === undefined
     ? `your request was superseded, because ${by} has since asked Baton to start ${name} on any server`
     : `your request was superseded, because ${by} has since asked Baton to move ${name} to ${to}`;
 }
 
 /** Returns a message if the group can't start without further action by an operator. */
-function heldBy({ name, startAfter, servers }: DescribedGroup, groups: DescribedView["groups"]): string | undefined {
+function blockedMessage(
+  { name, startAfter, servers }: DescribedGroup,
+  groups: DescribedView["groups"],
+): string | undefined {
   const stopped = groups.find((other) => startAfter.includes(other.name) && !other.intent.run);
   const waits = groups.find((one) => one.name === name)?.waiting;
   if (stopped && (waits?.kind === "starts-after" || servers.every(({ ready }) => ready))) {
     return `${name} must start after ${stopped.name}, which ${stopped.intent.by} has stopped: ` +
       `run baton start ${stopped.name}`;
   }
-  if (!servers.every(({ ready, why }) => !ready && why !== null && LASTING.includes(why.kind))) return undefined;
+  if (!servers.every(({ ready, why }) => !ready && why !== null && PERSISTENT_REASONS.includes(why.kind))) {
+    return undefined;
+  }
   return `no server can start ${name}: ${servers.map(({ name, why }) => `${name} ${why!.text}`).join("; ")}`;
 }
 
 /** Returns a message if the operation was attempted and can't succeed. */
-function failure(group: DescribedGroup, wish: Placing, status: string, nowMs: number): string | undefined {
+function failureMessage(
+  group: DescribedGroup,
+  request: PlacementRequest,
+  status: string,
+  nowMs: number,
+): string | undefined {
   const { name, carrier: activeServer, servers } = group;
-  if (wish.op === "stop") {
+  if (request.op === "stop") {
     return status === "offline-failure"
       ? `${name} could not be stopped on ${activeServer}: run baton explain ${name} on that server`
       : undefined;
   }
-  if (wish.op === "start") return undefined;
-  const target = servers.find((server) => server.name === wish.to);
+  if (request.op === "start") return undefined;
+  const target = servers.find((server) => server.name === request.to);
   if (!target || target.ready || (target.status !== "unknown" && mayBeActive(target.status))) return undefined;
-  return `${name} can't move to ${wish.to}, which ${target.why?.text ?? "is not ready"}; ${name} is ` +
+  return `${name} can't move to ${request.to}, which ${target.why?.text ?? "is not ready"}; ${name} is ` +
     `${whereIs(group, nowMs)}`;
 }
 
 /**
  * Returns the state of a drain. With `keepWaiting`, it also waits for groups that no other server can take over now.
  */
-export function drainProgress({ servers, groups }: DescribedView, name: string, patient: boolean): Progress {
+export function drainProgress({ servers, groups }: DescribedView, name: string, keepWaiting: boolean): Progress {
   const server = servers.find((each) => each.name === name);
   if (!server?.drained) return { is: "over", text: `${name} has been undrained in the meantime`, final: true };
   const { left, known } = server.drained;
@@ -194,13 +211,13 @@ export function drainProgress({ servers, groups }: DescribedView, name: string, 
       return `${group} stays on ${name} while the group is in maintenance mode: run baton thaw ${group}`;
     }
     if (why === null) return `${group} is moving to another server`;
-    const reset = resetAfter(group, why);
+    const reset = resetStep(group, why);
     return `${group} stays on ${name}: ${why.text}${reset === undefined ? "" : `; ${reset}`}`;
   });
   if (left.length > 0) {
     const text = left.every(({ why }) => why === null) ? movingText(left.map(({ group }) => group)) : lines.join("\n");
     const brief = left.some(({ group }) => isFrozen(group)) ? undefined : briefDrain(left);
-    return !patient && left.every(({ why }) => why?.kind === "no-other-able")
+    return !keepWaiting && left.every(({ why }) => why?.kind === "no-other-able")
       ? { is: "over", text: `${text}\nThe drain continues as soon as another server can take over`, final: false }
       : { is: "in progress", text, brief: brief ?? text, ...advanceOf(groups) };
   }

@@ -5,7 +5,7 @@
  */
 import { AgentClient } from "../agent_client.ts";
 import type { Options } from "../options.ts";
-import { type Goal, reach, waitOf } from "./goals.ts";
+import { awaitAndPrintGoals, type Goal, waitOf } from "./goals.ts";
 import { progressOf } from "./progress.ts";
 
 /** Returns the exit status. */
@@ -16,7 +16,7 @@ export async function restartInPlace(target: string, options: Options): Promise<
   const goal: Goal = {
     about: target,
     missing: `${target} has not restarted`,
-    fate(view, nowMs) {
+    progress(view, nowMs) {
       const group = view.groups.find(({ name, resources }) =>
         name === target || resources.some((one) => one.name === target)
       );
@@ -29,5 +29,5 @@ export async function restartInPlace(target: string, options: Options): Promise<
       return progress.is === "done" ? { is: "done", text: `${target} has restarted on ${on}` } : progress;
     },
   };
-  return await reach(client, [goal], waitMs, options);
+  return await awaitAndPrintGoals(client, [goal], waitMs, options);
 }

@@ -18,12 +18,12 @@ import { renderDropIns } from "../drop_in_text.ts";
 import { folded, type Style } from "../../base/style.ts";
 
 /** The maximum number of journal entries shown. */
-const REASONS = 8;
+const MAX_JOURNAL_LINES = 8;
 /** The maximum number of power actions shown that `--no-power` has suppressed. */
-const WITHHELD = 5;
+const MAX_WITHHELD = 5;
 
 /** The maximum number of output lines of a start program shown below its resource. */
-const START_LINES = 3;
+const MAX_START_LINES = 3;
 /** Returns the lines. `nowMs` is the wall clock time at which the status was received. */
 export function renderDetails(status: Status, style: Style, nowMs = Date.now()): string[] {
   const { view } = status;
@@ -38,7 +38,7 @@ export function renderDetails(status: Status, style: Style, nowMs = Date.now()):
     ...dropIns(status, style),
     "",
     "Recent events:",
-    ...status.reasons.slice(-REASONS).map(({ time, level, text }) => {
+    ...status.reasons.slice(-MAX_JOURNAL_LINES).map(({ time, level, text }) => {
       const line = `  ${bareClock(time)} ${text}`;
       return level === "error" ? style.bad(line) : level === "warning" ? style.warn(line) : line;
     }),
@@ -48,7 +48,7 @@ export function renderDetails(status: Status, style: Style, nowMs = Date.now()):
 /** Lists the actions that `--no-power` has withheld. */
 function withheld({ noPower }: Status, style: Style): string[] {
   if (!noPower) return [];
-  const latest = noPower.withheld.slice(-WITHHELD).map(({ time, text }) => style.bad(`  ${clock(time)} ${text}`));
+  const latest = noPower.withheld.slice(-MAX_WITHHELD).map(({ time, text }) => style.bad(`  ${clock(time)} ${text}`));
   return [
     `${style.bad("Power actions: DISABLED (--no-power)")}: shutdowns, reboots and fencing are only logged; a group ` +
     "that fails to stop here keeps running, so it may be active on two servers (docs/safety.md)",
@@ -152,7 +152,7 @@ function dropIns({ dropIns }: Status, style: Style): string[] {
 /** Shows whether the other servers could be fenced, and the result for those that had to be. */
 function fence({ fence, view }: Status, style: Style): string[] {
   if (!fence) return [];
-  const lines = ["", `Fencing with ${style.bold(fence.type)}: ${waits(fence, view)}`];
+  const lines = ["", `Fencing with ${style.bold(fence.type)}: ${describeFenceWait(fence, view)}`];
   for (const { target, ready, code, message, stopping, checkedAt } of fence.targets) {
     const fenced = view.fence?.targets.find(({ server }) => server === target);
     const [state, show] = stopping
@@ -171,7 +171,7 @@ function fence({ fence, view }: Status, style: Style): string[] {
   return lines;
 }
 
-function waits({ wait }: FenceState, { fence }: DescribedView): string {
+function describeFenceWait({ wait }: FenceState, { fence }: DescribedView): string {
   if (wait === "always" || fence?.required) {
     return "a failover waits until fencing has confirmed that the unreachable server is off";
   }
@@ -196,8 +196,8 @@ function renderGroup(
     lines.push(...renderStart(starts[name]).map(style.dim));
   }
   for (const { name, ready, why, status } of group.servers) {
-    const could = ready ? style.good("ready") : style.warn(why?.text ?? "not ready");
-    lines.push(`  ${name.padEnd(15)} ${status}; ${could}`);
+    const readyText = ready ? style.good("ready") : style.warn(why?.text ?? "not ready");
+    lines.push(`  ${name.padEnd(15)} ${status}; ${readyText}`);
   }
   return lines;
 }
@@ -209,7 +209,7 @@ function renderStart(start: NonNullable<Status["starts"]>[string] | undefined): 
   const how = status === 0 ? "" : `, exit status ${status}`;
   return [
     `${" ".repeat(18)}last output of ${program} (${clock(at)}${how}):`,
-    ...lines.slice(-START_LINES).map((line) => `${" ".repeat(20)}${line}`),
+    ...lines.slice(-MAX_START_LINES).map((line) => `${" ".repeat(20)}${line}`),
   ];
 }
 

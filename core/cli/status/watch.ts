@@ -9,10 +9,10 @@ import { elapsed, until } from "../../base/deadline.ts";
 import { localClock } from "../../base/local_time.ts";
 import type { StatusReport } from "../../status/report.ts";
 import { printMessage, WorkError } from "../command.ts";
-import { onReaderGone, printNews } from "../reader.ts";
+import { onReaderGone, printStreamLine } from "../reader.ts";
 import { onSignals } from "../signals.ts";
 
-const INTERVAL_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 /** Fetches and renders the status. Rejects with a {@linkcode WorkError} if no agent responds. */
 export type PollStatus = () => Promise<{ report: StatusReport; text: string }>;
@@ -32,18 +32,18 @@ export interface Screen {
  */
 export async function watchStatus(poll: PollStatus, json: boolean): Promise<void> {
   const stop = new AbortController();
-  const ignore = onSignals(() => stop.abort());
-  const leave = onReaderGone(() => stop.abort());
+  const removeSignalListeners = onSignals(() => stop.abort());
+  const removePipeListener = onReaderGone(() => stop.abort());
   const terminal = Deno.stdout.isTerminal();
-  const screen = terminal ? openTerminal() : json ? LINES : LOG;
-  const unread = terminal && Deno.stdin.isTerminal() ? onKeys(() => stop.abort()) : () => {};
+  const screen = terminal ? openTerminal() : json ? JSON_SCREEN : TEXT_SCREEN;
+  const restoreInput = terminal && Deno.stdin.isTerminal() ? onKeys(() => stop.abort()) : () => {};
   try {
-    await repeat(poll, screen, stop.signal);
+    await pollAndDraw(poll, screen, stop.signal);
   } finally {
-    unread();
+    restoreInput();
     screen.close();
-    leave();
-    ignore();
+    removePipeListener();
+    removeSignalListeners();
   }
 }
 
@@ -51,11 +51,11 @@ export async function watchStatus(poll: PollStatus, json: boolean): Promise<void
  * Draws the status until `signal` aborts. While no agent responds, the last known status stays under a line that says
  * so.
  */
-export async function repeat(
+export async function pollAndDraw(
   poll: PollStatus,
   screen: Screen,
   signal: AbortSignal,
-  intervalMs = INTERVAL_MS,
+  intervalMs = POLL_INTERVAL_MS,
 ): Promise<void> {
   let last = "";
   let goneMs: number | null = null;
@@ -94,15 +94,15 @@ function keyOf({ groups, problems, servers, monitors }: StatusReport): string {
 }
 
 /** JSON lines, for programs. */
-const LINES: Screen = {
-  draw: (text, changed) => changed ? printNews(text) : undefined,
+const JSON_SCREEN: Screen = {
+  draw: (text, changed) => changed ? printStreamLine(text) : undefined,
   reportNoAgent: printMessage,
   close: () => {},
 };
 
 /** Text, for a pipe or a file. */
-const LOG: Screen = {
-  draw: (text, changed) => changed ? printNews(`${text}\n`) : undefined,
+const TEXT_SCREEN: Screen = {
+  draw: (text, changed) => changed ? printStreamLine(`${text}\n`) : undefined,
   close: () => {},
 };
 
@@ -113,19 +113,19 @@ const OPEN = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const CLOSE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 
 /** The keys that quit: q, and Ctrl-C where the terminal does not turn it into a signal. */
-const END = ["q", "Q", "\x03"];
+const QUIT_KEYS = ["q", "Q", "\x03"];
 
 /** Opens the terminal for drawing. */
 function openTerminal(): { draw(text: string): void; close(): void } {
   write(OPEN);
-  return { draw: (text) => write(picture(text, rows())), close: () => write(CLOSE) };
+  return { draw: (text) => write(renderFrame(text, rows())), close: () => write(CLOSE) };
 }
 
 /**
  * Returns the text as one frame for a terminal with `rows` rows. It overwrites the previous frame line by line and
  * clears only the remainder, so that nothing flickers.
  */
-export function picture(text: string, rows: number): string {
+export function renderFrame(text: string, rows: number): string {
   const lines = text.split("\n");
   const shown = lines.length <= rows
     ? lines
@@ -142,7 +142,7 @@ function onKeys(end: () => void): () => void {
     const decoder = new TextDecoder();
     for (let part = await reader.read(); !part.done; part = await reader.read()) {
       const typed = decoder.decode(part.value);
-      if (END.some((key) => typed.includes(key))) return end();
+      if (QUIT_KEYS.some((key) => typed.includes(key))) return end();
     }
   };
   // If the keyboard can't be read, a signal can still stop the command.

@@ -10,12 +10,12 @@ import { State } from "../words.tsx";
 import { type Action, actionsFor, type Subject } from "./actions.ts";
 
 /** The `localStorage` key for the user's name. */
-const AUTHOR = "baton-author";
+const AUTHOR_KEY = "baton-author";
 
 /** The response fields that the dialog reads. */
 type Answer = { took?: Took; to?: string; text?: string; readiness?: PreflightState["readiness"] };
 
-interface ActProps {
+interface ActionDialogProps {
   subject: Subject;
   summary: Summary;
   lost: boolean;
@@ -26,7 +26,7 @@ interface ActProps {
  * The dialog in which an operator chooses an action, reads the result of its dry run, confirms it, and follows its
  * progress. `lost` is true while the connection to the agent is down.
  */
-export function Act({ subject, summary, lost, onClose }: ActProps) {
+export function ActionDialog({ subject, summary, lost, onClose }: ActionDialogProps) {
   // The choices are fixed when the dialog opens, so that none changes under the pointer.
   const [actions] = useState(() => actionsFor(subject, summary));
   const [action, choose] = useState<Action | null>(null);
@@ -56,20 +56,20 @@ function Confirmation({ action, onAccepted }: { action: Action; onAccepted(answe
   const { label, effect, operation, fields, harmless = false } = action;
   const dryRun = !harmless;
   const [{ waits, foreseen, refusal }, setState] = useState({ waits: dryRun, foreseen: "", refusal: "" });
-  const by = localStorage.getItem(AUTHOR) ?? "";
+  const by = localStorage.getItem(AUTHOR_KEY) ?? "";
   const author = usePrefilled(by);
   useEffect(() => {
     if (!dryRun) return;
     void settle(
       operate<Answer>(operation, { ...fields, by: by || "console", dryRun }),
-      (answer) => setState({ waits: false, foreseen: foreseenText(operation, answer), refusal: "" }),
+      (answer) => setState({ waits: false, foreseen: dryRunText(operation, answer), refusal: "" }),
       (thrown) => setState({ waits: true, foreseen: "", refusal: errorText(thrown) }),
     );
   }, []);
   const submit = (event: Event) => {
     event.preventDefault();
     const { by, reason } = Object.fromEntries(new FormData(event.target as HTMLFormElement));
-    localStorage.setItem(AUTHOR, String(by));
+    localStorage.setItem(AUTHOR_KEY, String(by));
     setState({ waits: true, foreseen, refusal: "" });
     void settle(operate<Answer>(operation, { ...fields, by, ...(reason ? { reason } : {}) }), onAccepted, (thrown) => {
       const unsure = thrown instanceof Refused ? "" : " The operation may still have been executed; check the journal.";
@@ -92,7 +92,7 @@ function Confirmation({ action, onAccepted }: { action: Action; onAccepted(answe
 }
 
 /** Describes the result of a dry run. */
-function foreseenText(operation: string, { took, to, text }: Answer): string {
+function dryRunText(operation: string, { took, to, text }: Answer): string {
   if (text !== undefined) return text;
   const times = [["stop", took?.stopMs], ["start", took?.startMs]] as const;
   const known = times.flatMap(([what, ms]) =>
@@ -104,7 +104,7 @@ function foreseenText(operation: string, { took, to, text }: Answer): string {
 }
 
 function Progress(
-  { action, answer, subject, summary, lost }: Omit<ActProps, "onClose"> & { action: Action; answer: Answer },
+  { action, answer, subject, summary, lost }: Omit<ActionDialogProps, "onClose"> & { action: Action; answer: Answer },
 ) {
   const [done, setDone] = useState(false);
   const isDone = done || (action.isDone?.(summary) ?? true);

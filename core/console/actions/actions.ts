@@ -34,8 +34,8 @@ export function actionsFor({ kind, name }: Subject, summary: Summary): Action[] 
   const subjectIn = (summary: Summary) => named<{ name: string }>(summary[`${kind}s`]) as never[];
   const listed = Object.entries(OPERATIONS).flatMap(([operation, { buttons }]) =>
     subjectIn(summary).flatMap((subject): Button<never>[] => buttons?.[kind]?.(subject) ?? [])
-      .map(({ isDone, fields, ...words }): Action => ({
-        ...words,
+      .map(({ isDone, fields, ...rest }): Action => ({
+        ...rest,
         operation,
         fields: { [kind]: name, ...fields },
         ...isDone && { isDone: (now: Summary) => subjectIn(now).some((subject) => isDone(subject, now)) },

@@ -3,20 +3,20 @@ import type { SearchPage } from "../../features/history/search.ts";
 import type { Summary } from "../../status/summary.ts";
 import { usePrefilled } from "../prefilled.ts";
 import { State, timeText } from "../words.tsx";
-import { useReading } from "./reading.ts";
+import { useQuery } from "./reading.ts";
 
 /**
  * The console's journal view: the entries of all servers, newest first. It shows only entries that contain all `words`.
  */
 export function Journal({ summary, words }: { summary: Summary; words: string }) {
-  const [round, setRound] = useState(0);
+  const [searchCount, setSearchCount] = useState(0);
   const field = usePrefilled(words);
   const submit = (event: Event) => {
     event.preventDefault();
     location.hash = `journal?${new URLSearchParams({
       q: String(new FormData(event.target as HTMLFormElement).get("q")),
     })}`;
-    setRound(round + 1);
+    setSearchCount(searchCount + 1);
   };
   return (
     <section>
@@ -32,15 +32,15 @@ export function Journal({ summary, words }: { summary: Summary; words: string })
         <button type="submit">Search</button>
       </form>
       <div class="card">
-        <Part key={`${round} ${words}`} words={words} to="" today={summary.at} />
+        <JournalPage key={`${searchCount} ${words}`} words={words} to="" today={summary.at} />
       </div>
     </section>
   );
 }
 
 /** One page of entries up to the time `to`, with a button that loads the older ones. */
-function Part({ words, to, today }: { words: string; to: string; today: string }) {
-  const { answer, problem } = useReading<SearchPage>("/console/search", { q: words, to });
+function JournalPage({ words, to, today }: { words: string; to: string; today: string }) {
+  const { answer, problem } = useQuery<SearchPage>("/console/search", { q: words, to });
   const [older, setOlder] = useState(false);
   if (answer === null) return <p role="status">{problem ?? "Loading the history from all servers…"}</p>;
   const { lines, nextMs, missing } = answer;
@@ -65,7 +65,7 @@ function Part({ words, to, today }: { words: string; to: string; today: string }
           </p>
         )
         : older
-        ? <Part words={words} to={String(nextMs)} today={today} />
+        ? <JournalPage words={words} to={String(nextMs)} today={today} />
         : <button type="button" onClick={() => setOlder(true)}>Search before {timeText(nextMs + 1, today)}</button>}
     </div>
   );

@@ -1,11 +1,11 @@
 import { useState } from "hono/jsx/dom";
-import { exactly } from "../../base/durations.ts";
+import { formatPrecise } from "../../base/durations.ts";
 import type { Phase, PhaseCause } from "../../features/history/story/phases.ts";
 import type { DescribedOutage } from "../../features/history/story/text.ts";
 import { timeText } from "../words.tsx";
 
 /** The label of each kind of phase in the diagram. */
-const NAMES: Readonly<Record<Phase["kind"] | PhaseCause, string>> = {
+const LABELS: Readonly<Record<Phase["kind"] | PhaseCause, string>> = {
   "stop": "stop",
   "emergency-stop": "self-fencing",
   "detection": "detection",
@@ -25,9 +25,9 @@ const NAMES: Readonly<Record<Phase["kind"] | PhaseCause, string>> = {
 };
 
 /** The space before and after the outage, in percent of the diagram's width. */
-const MARGIN = 9;
+const MARGIN_PERCENT = 9;
 /** A phase narrower than this, in percent, shows only its number. */
-const NAMED = 11;
+const MIN_LABEL_PERCENT = 11;
 
 /**
  * Shows the phases of an outage as a diagram with one lane per server, and as a list. `outageReport` is the outage report. A
@@ -39,9 +39,10 @@ export function Timeline(
   const [chosen, choose] = useState(-1);
   if (phases.length === 0) return null;
   const [beganMs, endedMs] = [phases[0]!.fromMs, phases.at(-1)!.toMs];
-  const percent = (ms: number) => MARGIN + (100 - 2 * MARGIN) * (ms - beganMs) / Math.max(1, endedMs - beganMs);
+  const percent = (ms: number) =>
+    MARGIN_PERCENT + (100 - 2 * MARGIN_PERCENT) * (ms - beganMs) / Math.max(1, endedMs - beganMs);
   const lanes = new Set([from?.server, ...phases.map(({ server }) => server), to?.server].flatMap((one) => one ?? []));
-  const marks = (index: number) => ({ onMouseEnter: () => choose(index), onMouseLeave: () => choose(-1) });
+  const hoverHandlers = (index: number) => ({ onMouseEnter: () => choose(index), onMouseLeave: () => choose(-1) });
   return (
     <div>
       <div class="timeline" role="group" aria-label="Timeline">
@@ -60,13 +61,13 @@ export function Timeline(
                     role="img"
                     tabindex={0}
                     title={text}
-                    aria-label={`${exactly(toMs - fromMs)}: ${text}`}
+                    aria-label={`${formatPrecise(toMs - fromMs)}: ${text}`}
                     onFocus={() => choose(index)}
                     onBlur={() => choose(-1)}
-                    {...marks(index)}
+                    {...hoverHandlers(index)}
                   >
-                    {width >= NAMED
-                      ? `${index + 1} · ${NAMES[cause ?? kind]} ${resource ?? ""}`
+                    {width >= MIN_LABEL_PERCENT
+                      ? `${index + 1} · ${LABELS[cause ?? kind]} ${resource ?? ""}`
                       : width >= 2
                       ? index + 1
                       : ""}
@@ -80,15 +81,15 @@ export function Timeline(
         <div class="lane">
           <span />
           <p class="outage">
-            {exactly(endedMs - beganMs)} {servedMs === null ? "so far" : from === null ? "to start" : "in total"}
+            {formatPrecise(endedMs - beganMs)} {servedMs === null ? "so far" : from === null ? "to start" : "in total"}
           </p>
         </div>
       </div>
       <ol class="steps">
         {phases.map(({ fromMs, toMs, text, brief = text }, index) => (
-          <li key={index} class={chosen === index ? "chosen" : ""} {...marks(index)}>
+          <li key={index} class={chosen === index ? "chosen" : ""} {...hoverHandlers(index)}>
             <span class="quiet">{index + 1}</span>
-            <strong>{exactly(toMs - fromMs)}</strong>
+            <strong>{formatPrecise(toMs - fromMs)}</strong>
             <span>{brief}</span>
           </li>
         ))}

@@ -2,7 +2,7 @@ import { defined } from "../../base/defined.ts";
 import type { Summary } from "../../status/summary.ts";
 import type { WhyAnswer } from "../../features/history/why_route.ts";
 import { Section, timeText } from "../words.tsx";
-import { useReading } from "./reading.ts";
+import { useQuery } from "./reading.ts";
 import { Timeline } from "./timeline.tsx";
 
 /** Returns the link to a group's latest state change, or to the one at `ms` (milliseconds since 1970). */
@@ -15,14 +15,14 @@ export function whyLink(group: string, ms?: number): string {
  * and as text, followed by the earlier changes.
  */
 export function Why({ summary, query }: { summary: Summary; query: URLSearchParams }) {
-  const asked = defined({ group: query.get("group") ?? undefined, at: query.get("at") ?? undefined });
-  const news = summary.groups.filter(({ name }) => name === (asked.group ?? name))
+  const params = defined({ group: query.get("group") ?? undefined, at: query.get("at") ?? undefined });
+  const refreshKey = summary.groups.filter(({ name }) => name === (params.group ?? name))
     .map(({ state, latestChange }) => `${state} ${latestChange?.what}`).join();
-  const { answer, problem } = useReading<WhyAnswer>("/api/v1/why", asked, news);
+  const { answer, problem } = useQuery<WhyAnswer>("/api/v1/why", params, refreshKey);
   if (answer === null) return <p class="card" role="status">{problem ?? "Loading the history from all servers…"}</p>;
   const { story: outageReport, earlier, missing, present } = answer;
   if (outageReport === null) {
-    return <p class="card">The history has no state change for {asked.group ?? "any group"}.</p>;
+    return <p class="card">The history has no state change for {params.group ?? "any group"}.</p>;
   }
   const beganMs = outageReport.began?.ms ?? outageReport.phases[0]?.fromMs ?? outageReport.servedMs;
   return (

@@ -2,13 +2,13 @@ import { measured } from "../../base/durations.ts";
 import type { GroupSummary, Summary } from "../../status/summary.ts";
 import { whyLink } from "../history/why.tsx";
 import { Section, State, timeText } from "../words.tsx";
-import { ActButton, few, type Offer, Table } from "./table.tsx";
+import { ActionsButton, type OpenActions, shortList, Table } from "./table.tsx";
 
 /**
  * The table of groups, with each one's active server and eligible standbys (`reserve`). Groups that are not serving
  * come first.
  */
-export function Groups({ summary: { groups, at }, act }: { summary: Summary; act: Offer }) {
+export function Groups({ summary: { groups, at }, act }: { summary: Summary; act: OpenActions }) {
   const sorted = groups.toSorted((a, b) => Number(a.serving) - Number(b.serving));
   return (
     <Section title="Groups">
@@ -23,7 +23,7 @@ export function Groups({ summary: { groups, at }, act }: { summary: Summary; act
             {group.frozen && <State word="frozen" />}
           </span>,
           placeText(group),
-          group.state !== "online" ? "" : few(group.reserve) || <State key="none" word="none" tone="warn" />,
+          group.state !== "online" ? "" : shortList(group.reserve) || <State key="none" word="none" tone="warn" />,
           group.leaseMs !== null && <Lease key="lease" ms={group.leaseMs} at={at} />,
           group.latestChange && (
             <a key="why" href={whyLink(group.name)}>
@@ -31,7 +31,7 @@ export function Groups({ summary: { groups, at }, act }: { summary: Summary; act
               {group.latestChange.outageMs !== null && `, down for ${measured(group.latestChange.outageMs)}`}
             </a>
           ),
-          <ActButton key="act" act={act} kind="group" name={group.name} />,
+          <ActionsButton key="act" act={act} kind="group" name={group.name} />,
         ])}
       />
     </Section>

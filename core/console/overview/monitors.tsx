@@ -1,7 +1,7 @@
 import { measured } from "../../base/durations.ts";
 import type { Colour, Summary } from "../../status/summary.ts";
 import { Section, State, type Tone } from "../words.tsx";
-import { ActButton, type Offer, Table } from "./table.tsx";
+import { ActionsButton, type OpenActions, Table } from "./table.tsx";
 
 /** The label and tone for each state of a replica. The states are named after EXPRESSCLUSTER's colours. */
 const REPLICA_STATES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
@@ -12,7 +12,7 @@ const REPLICA_STATES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
 };
 
 /** The table of mirror disks, with the state of both replicas. */
-export function Mirrors({ summary: { monitors, server }, act }: { summary: Summary; act: Offer }) {
+export function Mirrors({ summary: { monitors, server }, act }: { summary: Summary; act: OpenActions }) {
   const mirrors = monitors.flatMap(({ name, group, mirror }) => mirror ? [{ name, group, ...mirror }] : []);
   const replicaState = (colour: Colour) => <State word={REPLICA_STATES[colour][0]} tone={REPLICA_STATES[colour][1]} />;
   return mirrors.length === 0 ? null : (
@@ -37,7 +37,7 @@ export function Mirrors({ summary: { monitors, server }, act }: { summary: Summa
 }
 
 /** The table of monitors on the server that served the page. */
-export function Monitors({ summary: { monitors, server }, act }: { summary: Summary; act: Offer }) {
+export function Monitors({ summary: { monitors, server }, act }: { summary: Summary; act: OpenActions }) {
   return monitors.length === 0 ? null : (
     <Section title={`Monitors on ${server}`}>
       <Table
@@ -49,7 +49,7 @@ export function Monitors({ summary: { monitors, server }, act }: { summary: Summ
             : <State key="state" word={status} />,
           failures > 0 && failures < of ? `${message} (failure ${failures} of ${of})` : message,
           status !== "offline" && recentMs.length > 0 && <Sparkline key="line" values={recentMs} />,
-          <ActButton key="act" act={act} kind="monitor" name={name} />,
+          <ActionsButton key="act" act={act} kind="monitor" name={name} />,
         ])}
       />
     </Section>

@@ -1,5 +1,5 @@
 import type { Summary } from "../../status/summary.ts";
-import type { Offer } from "./table.tsx";
+import type { OpenActions } from "./table.tsx";
 import { Groups } from "./groups.tsx";
 import { Mirrors, Monitors } from "./monitors.tsx";
 import { Resources } from "./resources.tsx";
@@ -7,7 +7,7 @@ import { Servers, Votes } from "./servers.tsx";
 import { Verdict } from "./verdict.tsx";
 
 /** The cluster at a glance, the most urgent first. */
-export function Overview({ summary, act }: { summary: Summary; act: Offer }) {
+export function Overview({ summary, act }: { summary: Summary; act: OpenActions }) {
   return (
     <div>
       <Verdict summary={summary} />

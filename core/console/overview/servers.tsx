@@ -1,10 +1,10 @@
 import { measured } from "../../base/durations.ts";
 import type { ServerSummary, Summary } from "../../status/summary.ts";
-import { capital, Section, State } from "../words.tsx";
-import { ActButton, few, type Offer } from "./table.tsx";
+import { capitalize, Section, State } from "../words.tsx";
+import { ActionsButton, type OpenActions, shortList } from "./table.tsx";
 
 /** The servers, grouped by availability zone. */
-export function Servers({ summary, act }: { summary: Summary; act: Offer }) {
+export function Servers({ summary, act }: { summary: Summary; act: OpenActions }) {
   const zones = [...Map.groupBy(summary.servers, ({ zone }) => zone ?? "")];
   return (
     <Section title="Servers">
@@ -20,10 +20,10 @@ export function Servers({ summary, act }: { summary: Summary; act: Offer }) {
   );
 }
 
-function Server({ server, act }: { server: ServerSummary; act: Offer }) {
+function Server({ server, act }: { server: ServerSummary; act: OpenActions }) {
   const { name, status, left, silentMs, drained, groups, version, file } = server;
   const word = left ? "left" : status === "offline" ? "unreachable" : status;
-  const holds = status === "online"
+  const idleText = status === "online"
     ? "Runs no groups"
     : silentMs === null
     ? "No heartbeat received"
@@ -34,16 +34,16 @@ function Server({ server, act }: { server: ServerSummary; act: Offer }) {
         <h3>{name}</h3>
         <State word={word} />
         {drained && <State word="drained" />}
-        <ActButton act={act} kind="server" name={name} />
+        <ActionsButton act={act} kind="server" name={name} />
       </div>
       <p>
         {groups.length > 0
           ? (
             <span>
-              Runs <strong>{few(groups)}</strong>
+              Runs <strong>{shortList(groups)}</strong>
             </span>
           )
-          : holds}
+          : idleText}
       </p>
       <p class="quiet">Version {version ?? "unknown"} · configuration {file ?? "unknown"}</p>
     </li>
@@ -69,7 +69,7 @@ export function Votes({ summary: { votes: { visible, total, majority, others } }
         {others.map(({ kind, name, reached, message }) => (
           <p key={name} class="bar">
             <span>
-              {capital(kind)} <strong>{name}</strong>
+              {capitalize(kind)} <strong>{name}</strong>
             </span>
             <State
               word={reached ? "reachable" : reached === null ? "not checked yet" : "unreachable"}

@@ -7,9 +7,9 @@ import type { Child } from "hono/jsx/dom";
 import type { Subject } from "../actions/actions.ts";
 
 /** Opens the action dialog for a subject; null if the user may not operate. */
-export type Offer = ((subject: Subject) => void) | null;
+export type OpenActions = ((subject: Subject) => void) | null;
 
-export function ActButton({ act, ...subject }: Subject & { act: Offer }) {
+export function ActionsButton({ act, ...subject }: Subject & { act: OpenActions }) {
   return act && (
     <button type="button" aria-label={`Actions for ${subject.name}`} onClick={() => act(subject)}>Actions</button>
   );
@@ -38,7 +38,7 @@ export function Table({ heads, rows }: { heads: string[]; rows: [name: string, .
 }
 
 /** Joins the first names of a list, and counts the rest. */
-export function few(names: readonly string[], most = 3): string {
+export function shortList(names: readonly string[], most = 3): string {
   return names.length > most + 1
     ? `${names.slice(0, most).join(", ")} and ${names.length - most} more`
     : names.join(", ");

@@ -1,9 +1,9 @@
 import type { Summary } from "../../status/summary.ts";
 import { whyLink } from "../history/why.tsx";
-import { capital, State, timeText, toneOf } from "../words.tsx";
+import { capitalize, State, timeText, toneOf } from "../words.tsx";
 
 /** The number of problems that are shown without expanding the list. */
-const SHOWN = 4;
+const MAX_SHOWN = 4;
 
 /** The cluster's overall health, each problem with its next steps, and the latest change. */
 export function Verdict(
@@ -22,7 +22,7 @@ export function Verdict(
     <section class={`card verdict ${toneOf(verdict)}`}>
       <div class="bar">
         <h2 aria-live="polite">
-          <State word={verdict === "ok" ? "OK" : capital(verdict)} tone={toneOf(verdict)} />
+          <State word={verdict === "ok" ? "OK" : capitalize(verdict)} tone={toneOf(verdict)} />
         </h2>
         <p>
           {count}
@@ -30,11 +30,11 @@ export function Verdict(
           {since && <span class="quiet since">since {timeText(since, at)}</span>}
         </p>
       </div>
-      <Problems problems={problems.slice(0, SHOWN)} at={at} />
-      {problems.length > SHOWN && (
+      <Problems problems={problems.slice(0, MAX_SHOWN)} at={at} />
+      {problems.length > MAX_SHOWN && (
         <details>
-          <summary>{problems.length - SHOWN} more</summary>
-          <Problems problems={problems.slice(SHOWN)} at={at} />
+          <summary>{problems.length - MAX_SHOWN} more</summary>
+          <Problems problems={problems.slice(MAX_SHOWN)} at={at} />
         </details>
       )}
       {latestChange && (

@@ -79,7 +79,7 @@ function Field({ form, path, schema, value, children }: FieldProps & { children?
         {notes}
         {shape.is === "keys"
           ? <Keys form={form} path={path} keys={shape.keys} shown={shape.required} value={value} />
-          : <Named form={form} path={path} schema={shape.each} value={value} />}
+          : <NamedEntries form={form} path={path} schema={shape.each} value={value} />}
       </fieldset>
     );
   }
@@ -97,7 +97,7 @@ function Field({ form, path, schema, value, children }: FieldProps & { children?
 }
 
 /** An editable map of named entries, such as servers. */
-function Named({ form, path, schema, value }: FieldProps) {
+function NamedEntries({ form, path, schema, value }: FieldProps) {
   const values: Values = isValues(value) ? value : {};
   const add = (event: Event) => {
     event.preventDefault();
@@ -145,14 +145,15 @@ function Input({ form, path, schema, value, shape }: FieldProps & { shape: Shape
   useLayoutEffect(() => void (shape.is !== "fixed" && (field.current!.value = textOf(value))), []);
   const onInput = () => form.set(path, valueOf(field.current!.value, shape));
   const common = { id, ref: field, onInput, "aria-describedby": `${id}/about ${id}/notes` };
-  const usual = schema.default === undefined ? "" : `default: ${schema.default}`;
+  const defaultHint = schema.default === undefined ? "" : `default: ${schema.default}`;
   if (shape.is === "fixed") return <input id={id} readonly value={JSON.stringify(value) ?? "edit in cluster.yaml"} />;
   if (shape.is === "lines") return <textarea {...common} rows={2} />;
-  if (shape.is !== "choice") return <input {...common} placeholder={usual} />;
+  if (shape.is !== "choice") return <input {...common} placeholder={defaultHint} />;
   return (
     <select {...common}>
-      {["", ...shape.choices].map(String).map((choice) => <option key={choice} value={choice}>{choice || usual}
-      </option>)}
+      {["", ...shape.choices].map(String).map((choice) => (
+        <option key={choice} value={choice}>{choice || defaultHint}</option>
+      ))}
     </select>
   );
 }

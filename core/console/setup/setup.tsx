@@ -18,21 +18,22 @@ const STEPS: Readonly<Record<string, string[]>> = {
   "Monitors": ["monitors"],
   "Review": [],
 };
-const NAMES = Object.keys(STEPS);
+const STEP_NAMES = Object.keys(STEPS);
 /** The delay after the last keystroke before the configuration is validated. */
-const TYPING_MS = 400;
+const DEBOUNCE_MS = 400;
 
-async function ask<Answer>(what: string, body = {}): Promise<Answer> {
+async function post<Answer>(what: string, body = {}): Promise<Answer> {
   const headers = { "Baton-Proof": location.hash.slice(1) };
   return await (await request(`/setup/${what}`, { method: "POST", headers, body: JSON.stringify(body) })).json();
 }
 
 const errorMessage = (thrown: unknown) => thrown instanceof Refused ? thrown.message : "baton setup is not responding.";
-const stepOf = (keyPath: string) => NAMES.find((name) => STEPS[name]!.includes(keyPath.split(".")[0]!)) ?? NAMES[0]!;
+const stepOf = (keyPath: string) =>
+  STEP_NAMES.find((name) => STEPS[name]!.includes(keyPath.split(".")[0]!)) ?? STEP_NAMES[0]!;
 
 export function Setup() {
   const [start, setStart] = useState<SetupStart | string>("");
-  useEffect(() => void settle(ask<SetupStart>("start"), setStart, (thrown) => setStart(errorMessage(thrown))), []);
+  useEffect(() => void settle(post<SetupStart>("start"), setStart, (thrown) => setStart(errorMessage(thrown))), []);
   document.title = "Set up · Baton";
   return (
     <div>
@@ -48,7 +49,7 @@ export function Setup() {
 
 function Wizard({ start }: { start: SetupStart }) {
   const [values, setValues] = useState(start.values as Values);
-  const [step, setStep] = useState(NAMES[0]!);
+  const [step, setStep] = useState(STEP_NAMES[0]!);
   // Each response is stored with the values that it applies to (`of`).
   const [review, setReview] = useState<Review & { of: Values } | null>(null);
   const [found, setFound] = useState<{ of: Values; notes: Note[] } | null>(null);
@@ -57,7 +58,7 @@ function Wizard({ start }: { start: SetupStart }) {
   useEffect(() => {
     let isLatest = true;
     const reviewed = (answer: Review) => isLatest && setReview({ ...answer, of: values });
-    const timer = setTimeout(() => void settle(ask<Review>("review", { values }), reviewed, failed), TYPING_MS);
+    const timer = setTimeout(() => void settle(post<Review>("review", { values }), reviewed, failed), DEBOUNCE_MS);
     return () => {
       isLatest = false;
       clearTimeout(timer);
@@ -65,7 +66,7 @@ function Wizard({ start }: { start: SetupStart }) {
   }, [values]);
   const preflight = () => {
     setStatus({ text: "Running the preflight check…", busy: true });
-    void settle(ask<Note[]>("preflight", { values }), (notes) => {
+    void settle(post<Note[]>("preflight", { values }), (notes) => {
       setFound({ of: values, notes });
       setStatus({ text: "The results are shown next to each field and under Review.", busy: false });
     }, failed);
@@ -74,7 +75,7 @@ function Wizard({ start }: { start: SetupStart }) {
     event.preventDefault();
     const mayRestart = new FormData(event.target as HTMLFormElement).has("restart");
     setStatus({ text: "Saving the configuration…", busy: true });
-    void settle(ask<string>("finish", { values, mayRestart }), (text) => setStatus({ text, busy: true }), failed);
+    void settle(post<string>("finish", { values, mayRestart }), (text) => setStatus({ text, busy: true }), failed);
   };
   const notes = [...review?.notes ?? [], ...found?.of === values ? found.notes : []];
   const isReady = review?.of === values && review.valid && !status.busy;
@@ -92,7 +93,7 @@ function Wizard({ start }: { start: SetupStart }) {
   return (
     <div>
       <nav aria-label="Steps">
-        {NAMES.map((name, index) => (
+        {STEP_NAMES.map((name, index) => (
           <button
             key={name}
             type="button"
@@ -112,7 +113,7 @@ function Wizard({ start }: { start: SetupStart }) {
               form={{ notes, set }}
               path={[]}
               keys={keys}
-              shown={STEPS[step]!.slice(0, step === NAMES[0] ? 2 : 1)}
+              shown={STEPS[step]!.slice(0, step === STEP_NAMES[0] ? 2 : 1)}
               value={values}
             />
           )

@@ -2,19 +2,19 @@ import { useEffect, useRef } from "hono/jsx/dom";
 import { measured } from "../../base/durations.ts";
 import type { Summary } from "../../status/summary.ts";
 import type { WhatIfResult } from "../../features/whatif/question.ts";
-import { useReading } from "../history/reading.ts";
+import { useQuery } from "../history/reading.ts";
 import { Timeline } from "../history/timeline.tsx";
 import { Section, State, toneOf } from "../words.tsx";
 
 /** With more servers than this, only the links of the server that served the page are offered. */
-const ALL_LINKS = 6;
+const MAX_SERVERS_FOR_ALL_LINKS = 6;
 
 /** Returns the faults to choose from, by heading, as pairs of an identifier (which `faultsIn` parses) and a label. */
 function choicesOf({ servers, server: me, votes }: Summary): [string, [word: string, label: string][]][] {
   const names = servers.map(({ name }) => name);
   const each = (kind: string) => names.map((name): [string, string] => [`${kind}:${name}`, name]);
   const links = names.flatMap((from, at) => names.slice(at + 1).map((to) => [from, to]))
-    .filter((ends) => names.length <= ALL_LINKS || ends.includes(me))
+    .filter((ends) => names.length <= MAX_SERVERS_FOR_ALL_LINKS || ends.includes(me))
     .map((ends): [string, string] => [`cut:${ends.join(":")}`, ends.join(" – ")]);
   const third = votes.others.slice(0, 1).map(({ kind }): [string, string] => ["third-vote", `all servers – ${kind}`]);
   return [
@@ -61,13 +61,13 @@ export function WhatIf({ summary, query }: { summary: Summary; query: URLSearchP
           </p>
         </form>
       </Section>
-      {faults !== "" && <Answer faults={faults} group={query.get("group") ?? ""} />}
+      {faults !== "" && <SimulationResult faults={faults} group={query.get("group") ?? ""} />}
     </div>
   );
 }
 
-function Answer({ faults, group }: { faults: string; group: string }) {
-  const { answer, problem } = useReading<WhatIfResult>("/console/what-if", { faults, group });
+function SimulationResult({ faults, group }: { faults: string; group: string }) {
+  const { answer, problem } = useQuery<WhatIfResult>("/console/what-if", { faults, group });
   if (answer === null) return <p class="card" role="status">{problem ?? "Simulating…"}</p>;
   const { question, groups, chosen } = answer;
   const cutOffMs = chosen?.story?.began?.cutOffMs ?? 0;

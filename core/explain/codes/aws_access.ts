@@ -14,7 +14,7 @@ export const TOO_EARLY: Cause = {
 };
 
 /** A response that AWS would not send. */
-export const ANSWER_STRANGE: Cause = {
+export const UNEXPECTED_RESPONSE: Cause = {
   what: "The response came from something other than AWS, or a proxy modified it.",
   symptoms: ["answer-strange"],
   check: "`baton check --here` shows the endpoint and the proxy in use",
@@ -105,5 +105,5 @@ export const AWS_ACCESS: readonly Cause[] = [
     check: "see the AWS Health Dashboard for the region",
     remedy: "wait; Baton retries automatically",
   },
-  ANSWER_STRANGE,
+  UNEXPECTED_RESPONSE,
 ];

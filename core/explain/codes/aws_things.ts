@@ -6,7 +6,7 @@
 import type { Cause } from "../entry.ts";
 
 /** Causes in AWS resources that don't exist, or differ from what cluster.yaml describes. */
-export const AWS_THINGS: readonly Cause[] = [
+export const AWS_RESOURCES: readonly Cause[] = [
   {
     what: "The VPC ID is wrong, or the VPC is in another region or account.",
     symptoms: ["no-vpc"],

@@ -55,7 +55,7 @@ export const PATH: CodeEntry = {
 };
 
 /** Code 42, specific to Baton. */
-export const FILTER: CodeEntry = {
+export const PACKET_FILTER: CodeEntry = {
   code: 42,
   title: "a security group or network ACL rule is missing",
   meaning: "An AWS security group or network ACL blocks traffic that the cluster needs.",
@@ -98,7 +98,7 @@ export const BOOT: CodeEntry = {
 };
 
 /** Code 44, specific to Baton. */
-export const FOREIGN: CodeEntry = {
+export const FOREIGN_OWNER: CodeEntry = {
   code: 44,
   title: "a machine outside the cluster uses the same address or record",
   meaning: "One of this cluster's routes, Elastic IPs or DNS records points to a machine outside the cluster. Two " +
@@ -131,7 +131,7 @@ export const FOREIGN: CodeEntry = {
 };
 
 /** Code 45, specific to Baton. */
-export const DIFFERS: CodeEntry = {
+export const SERVERS_DIFFER: CodeEntry = {
   code: 45,
   title: "servers have different configurations or Baton versions",
   meaning: "The servers run different versions of cluster.yaml or of Baton, so they may disagree about where a group " +

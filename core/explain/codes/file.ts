@@ -6,7 +6,7 @@
 import type { CodeEntry } from "../entry.ts";
 
 /** Code 300, specific to Baton. */
-export const FILE_TEXT: CodeEntry = {
+export const CONFIG_SYNTAX: CodeEntry = {
   code: 300,
   title: "cluster.yaml can't be read, or is not valid YAML",
   meaning: "The configuration file is missing, unreadable or not valid YAML. An agent can't start with this file. An " +
@@ -40,7 +40,7 @@ export const FILE_TEXT: CodeEntry = {
 };
 
 /** Code 301, specific to Baton. */
-export const FILE_VALUE: CodeEntry = {
+export const CONFIG_VALUE: CodeEntry = {
   code: 301,
   title: "a key or value in cluster.yaml is invalid",
   meaning: "A key is missing or unknown, or its value has the wrong format. The error message gives the file, line, " +
@@ -68,7 +68,7 @@ export const FILE_VALUE: CodeEntry = {
 };
 
 /** Code 302, specific to Baton. */
-export const FILE_NAME: CodeEntry = {
+export const CONFIG_NAME: CodeEntry = {
   code: 302,
   title: "a name in cluster.yaml is unknown or used twice",
   meaning: "cluster.yaml refers to a server, group, resource or monitor that it does not define, or two entries " +
@@ -97,7 +97,7 @@ export const FILE_NAME: CodeEntry = {
 };
 
 /** Code 303, specific to Baton. */
-export const FILE_TIMES: CodeEntry = {
+export const CONFIG_TIMING: CodeEntry = {
   code: 303,
   title: "the timing settings in cluster.yaml are inconsistent",
   meaning: "With these timing settings, two servers could run a group at once, or a healthy server could lose its " +
@@ -124,7 +124,7 @@ export const FILE_TIMES: CodeEntry = {
 };
 
 /** Code 304, specific to Baton. */
-export const FILE_TYPE: CodeEntry = {
+export const CONFIG_TYPE: CodeEntry = {
   code: 304,
   title: "a `type` in cluster.yaml is invalid, or has invalid options",
   meaning: "A resource, monitor, quorum or fence type in cluster.yaml is unknown, is used in the wrong section, " +
@@ -165,7 +165,7 @@ export const FILE_TYPE: CodeEntry = {
 };
 
 /** Code 305, specific to Baton. */
-export const FILE_SENSE: CodeEntry = {
+export const CONFIG_CONFLICT: CodeEntry = {
   code: 305,
   title: "two settings in cluster.yaml contradict each other",
   meaning:

@@ -30,7 +30,7 @@ export const CREDENTIALS: CodeEntry = {
 };
 
 /** Code 47, specific to Baton. */
-export const WAY_OUT: CodeEntry = {
+export const AWS_API_PATH: CodeEntry = {
   code: 47,
   title: "access to the AWS API depends on an address that moves in a failover",
   meaning: "This server reaches the regional AWS endpoint through an address or route that a failover changes, or " +
@@ -59,7 +59,7 @@ export const WAY_OUT: CodeEntry = {
 };
 
 /** Code 48, specific to Baton. */
-export const ROUTE_ROW: CodeEntry = {
+export const ROUTE_MISSING: CodeEntry = {
   code: 48,
   title: "a route table has no working route for the VIP",
   meaning: "Clients in the subnets that use this route table can't reach the VIP, whichever server is active. Other " +
@@ -84,7 +84,7 @@ export const ROUTE_ROW: CodeEntry = {
 };
 
 /** Code 49, specific to Baton. */
-export const CONDITIONS: CodeEntry = {
+export const CONDITIONAL_WRITES: CodeEntry = {
   code: 49,
   title: "the store used for quorum does not enforce conditional writes",
   meaning: "The cluster uses an external store, such as an S3 bucket, as a quorum vote (the witness). This " +

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Cause, CodeEntry } from "../entry.ts";
-import { ANSWER_STRANGE } from "./aws_access.ts";
+import { UNEXPECTED_RESPONSE } from "./aws_access.ts";
 
 const FAILED: Cause = {
   what: "The script or program reported a failure.",
@@ -28,7 +28,7 @@ const NOT_EXECUTABLE: Cause = {
   remedy: "make the program executable with `chmod +x`",
 };
 
-const NO_RIGHTS: Cause = {
+const NO_PRIVILEGES: Cause = {
   what: "The agent lacks the required privileges.",
   symptoms: ["no-rights"],
   check: "find out which user the agent runs as",
@@ -83,7 +83,7 @@ export const INTERNAL: CodeEntry = {
   causes: [
     MISSING,
     NOT_EXECUTABLE,
-    NO_RIGHTS,
+    NO_PRIVILEGES,
     {
       what: "A service did not start, or a system command failed.",
       symptoms: ["command-failed"],
@@ -140,7 +140,7 @@ export const INTERNAL: CodeEntry = {
       check: "run `uname`",
       remedy: "use Linux or Windows",
     },
-    { area: "aws", ...ANSWER_STRANGE },
+    { area: "aws", ...UNEXPECTED_RESPONSE },
     {
       what: "Baton has a bug.",
       symptoms: ["baton-failed"],

@@ -6,7 +6,7 @@
 import { inArea } from "../areas.ts";
 import type { Cause, CodeEntry } from "../entry.ts";
 import { AWS_ACCESS } from "./aws_access.ts";
-import { AWS_THINGS } from "./aws_things.ts";
+import { AWS_RESOURCES } from "./aws_things.ts";
 
 /** Causes in the store that holds the witness. */
 const STORES: readonly Cause[] = [
@@ -137,7 +137,7 @@ export const REQUEST: CodeEntry = {
     "fence aws-stop",
   ],
   causes: [
-    ...inArea("aws", [...AWS_ACCESS, ...AWS_THINGS]),
+    ...inArea("aws", [...AWS_ACCESS, ...AWS_RESOURCES]),
     ...inArea("network", NETWORK),
     ...inArea("stores", STORES),
   ],

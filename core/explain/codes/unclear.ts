@@ -6,7 +6,7 @@
 import type { CodeEntry } from "../entry.ts";
 
 /** Code 51, specific to Baton. */
-export const UNCLEAR: CodeEntry = {
+export const UNREADABLE_PACKETS: CodeEntry = {
   code: 51,
   title: "packets arrive from a server, but can't be read",
   meaning: "Packets arrive from another server's address or under its name, but Baton can't read them. That server " +

@@ -5,7 +5,7 @@
  */
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { downText } from "../../sentences/file.ts";
+import { mustStopText } from "../../sentences/file.ts";
 
 const REACH_TEXT: Readonly<Record<Change["reach"], string>> = {
   nothing: "The change has no effect on the cluster, and nothing restarts.",
@@ -43,7 +43,9 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig, hasN
       ]
       : []),
     ...(change.timing ? ["The new timing settings take effect while the groups keep running."] : []),
-    ...change.down.map(({ groups, why }) => `Stop ${groups.join(", ")} before applying this change: ${downText(why)}.`),
+    ...change.down.map(({ groups, why }) =>
+      `Stop ${groups.join(", ")} before applying this change: ${mustStopText(why)}.`
+    ),
     ...change.warnings.map((text) => `Warning: ${text}.`),
     ...change.refusals.map((text) => `Can't be applied: ${text}.`),
   ].join("\n");

@@ -8,7 +8,7 @@ import { folded } from "../../base/style.ts";
 import { type Command, printToStderr } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
 import { JSON_HELP, readOptions } from "../../cli/options.ts";
-import { printResult, printWhole } from "../../cli/result.ts";
+import { printFinalJson, printResult } from "../../cli/result.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import {
   agentOf,
@@ -56,7 +56,12 @@ ${OPTIONS_HELP}`,
     printPlan(options, plan);
     const { description, warnings: fileWarnings } = plan;
     if (options.boolean("dry-run")) {
-      printWhole(options, { ...description?.data, fileWarnings, applied: null, ...await dryRunApply(options, plan) });
+      printFinalJson(options, {
+        ...description?.data,
+        fileWarnings,
+        applied: null,
+        ...await dryRunApply(options, plan),
+      });
       return 0;
     }
     const { client, status } = await agentOf(options, plan.before?.config);
@@ -68,7 +73,7 @@ ${OPTIONS_HELP}`,
     }
     const applied = await send(options, plan, client, status);
     const results = await followRollout(options, plan, { client, status, applied }, waitMs);
-    printWhole(options, { ...description?.data, fileWarnings, changed: applied.changed, applied, results });
+    printFinalJson(options, { ...description?.data, fileWarnings, changed: applied.changed, applied, results });
     return 0;
   },
 };

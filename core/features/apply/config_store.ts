@@ -27,7 +27,7 @@ import { count, failedChange, revision, undoBar } from "../../agent/schemas.ts";
 import { rename } from "../../base/held_files.ts";
 import { exposed } from "../../base/ownership.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import { digestOf, replaceSynced, sameRights, syncDirectory } from "../../base/synced_files.ts";
+import { copyOwnerAndMode, digestOf, replaceSynced, syncDirectory } from "../../base/synced_files.ts";
 import {
   type DropInFiles,
   dropInFilesSchema,
@@ -210,7 +210,7 @@ export class ConfigStore {
       // If `cluster.yaml` already has this text, it is not written: it may be read-only.
       if (!keepsFile && await this.#readClusterYaml() !== next.text) {
         await writePrivate(`${this.path}.next`, next.text);
-        if (existsSync(this.path)) await sameRights(`${this.path}.next`, this.path);
+        if (existsSync(this.path)) await copyOwnerAndMode(`${this.path}.next`, this.path);
       }
       const files = [[`${this.#appliedPath}.next`, JSON.stringify(applied)], [
         this.#preparedPath,

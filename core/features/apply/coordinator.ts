@@ -21,7 +21,7 @@ import type { View } from "../../cluster/view.ts";
 import { WITNESS_VOTE } from "../../cluster/votes/vote_names.ts";
 import type { Change, ChangeImpact } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
-import { cannotStartText, fileRefusalText, mistakeText } from "../../sentences/file.ts";
+import { cannotStartText, configRefusalText, mistakeText } from "../../sentences/file.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import type { Applied } from "./config_store.ts";
 import { interruptedGroups, unmetPreconditions } from "./demands.ts";
@@ -64,7 +64,7 @@ export class ApplyRefused extends Error {
   override name = "ApplyRefused";
 
   constructor(readonly why: ApplyRefusal) {
-    super(fileRefusalText(why));
+    super(configRefusalText(why));
   }
 }
 
@@ -234,7 +234,7 @@ export class Coordinator {
     }
     for (const server of request.gone ?? []) host.handle({ type: "gone", server });
     const committed = await this.#callAll(others, commitFile, applied, COMMIT_TIMEOUT_MS, signal);
-    for (const [server, { why }] of committed) if (why) late.push({ server, why: fileRefusalText(why) });
+    for (const [server, { why }] of committed) if (why) late.push({ server, why: configRefusalText(why) });
     return { ...outcome, late };
   }
 

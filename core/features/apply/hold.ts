@@ -6,14 +6,14 @@
  * @module
  */
 import type { ApplyObstacle, ApplyRefusal } from "../../cluster/reasons/file.ts";
-import { fileRefusalText } from "../../sentences/file.ts";
+import { configRefusalText } from "../../sentences/file.ts";
 
 /** A server refuses to prepare a configuration because of a conflict with another one. */
 export class Occupied extends Error {
   override name = "Occupied";
 
   constructor(readonly why: ApplyRefusal) {
-    super(fileRefusalText(why));
+    super(configRefusalText(why));
   }
 }
 

@@ -28,7 +28,7 @@ import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
 import { differenceBetween } from "../../config/outline.ts";
-import { fileWaitText, rollbackAuthor } from "../../sentences/file.ts";
+import { configWaitText, rollbackAuthor } from "../../sentences/file.ts";
 import { ChangeWatch } from "./change_watch.ts";
 import { type Applied, type Content, MAX_AUTHOR_LENGTH } from "./config_store.ts";
 import type { DropInFiles } from "./drop_in_files.ts";
@@ -220,7 +220,7 @@ export class Participant {
 
   get view(): FileView {
     const wait = this.#undoing?.waits ?? this.#waits;
-    const waits = wait && { ...wait, text: fileWaitText(wait, this.host.server) };
+    const waits = wait && { ...wait, text: configWaitText(wait, this.host.server) };
     const { by, undoes } = this.versions.applied;
     return { ...this.news, by, ...undoes && { undoes }, waits, others: this.peerConfigs.all() };
   }
@@ -478,7 +478,7 @@ export class Participant {
       this.#notBeforeMs = performance.now() + RETRY_DELAY_MS;
       const failed = { kind: "failed" as const, message: firstLineOf(thrown) };
       const why = versions.rejected ? rejectedWait(versions.rejected, failed) : failed;
-      const failureText = fileWaitText(why);
+      const failureText = configWaitText(why);
       if (this.#lastFailure !== failureText) this.host.record([warning({ kind: "file-not-taken-up", why })]);
       this.#lastFailure = failureText;
       this.#waits = why;

@@ -11,7 +11,7 @@ import { dirname, join, parse } from "node:path";
 import { Contexts } from "../../agent/contexts.ts";
 import { checkOnce } from "../../agent/monitors/monitor_runner.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
-import { openConfig, SILENT } from "../../cli/config_file.ts";
+import { openConfig, SILENT_LOG } from "../../cli/config_file.ts";
 import { trustDropIn } from "../../cli/trust.ts";
 import { serves } from "../../cluster/files/undo.ts";
 import type { ConfigMistake } from "../../cluster/reasons/file.ts";
@@ -58,7 +58,7 @@ export async function pretest(
   stack.defer(() => Deno.remove(dir, { recursive: true }).catch(() => {}));
   await writeDropIns(dir, next.dropIns);
   const types = await differingTypes(path, dir, next.dropIns);
-  const dropIns = new DropInsOnDemand({ log: () => SILENT, trust: trustDropIn });
+  const dropIns = new DropInsOnDemand({ log: () => SILENT_LOG, trust: trustDropIn });
   stack.defer(() => dropIns.close());
   const after = await openConfig(path, dropIns, { text: next.text, staged: { dir, types } });
   const within = AbortSignal.any([signal, AbortSignal.timeout(PRETEST_TIMEOUT_MS)]);
@@ -107,7 +107,7 @@ class Pretest {
     private readonly signal: AbortSignal,
   ) {
     this.#before = host.running();
-    this.#contexts = new Contexts(host.server, host.os, after.aws, () => SILENT, () => 0);
+    this.#contexts = new Contexts(host.server, host.os, after.aws, () => SILENT_LOG, () => 0);
   }
 
   async run(): Promise<Found[]> {

@@ -8,8 +8,8 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { type Command, WorkError } from "../../cli/command.ts";
 import { configPath } from "../../cli/config_file.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
-import { printStep, printWhole } from "../../cli/result.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { printFinalJson, printStep } from "../../cli/result.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 import type { ApplyRefusal } from "../../cluster/reasons/file.ts";
 import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { ConfigStore } from "./config_store.ts";
@@ -63,7 +63,7 @@ ${OPTIONS_HELP}`,
     const outcome = isDry
       ? { applied: null, stops, raisesVersion }
       : { applied: sent.applied, results: await followRollout(options, plan, sent, waitMs) };
-    printWhole(options, {
+    printFinalJson(options, {
       ...plan.description?.data,
       file: resolve(path),
       fileWarnings: plan.warnings,
@@ -107,7 +107,7 @@ function supersededError(by: string | undefined, kept: string, own: string): Wor
  */
 async function reloadWhenFree(options: Options, path: string): Promise<Sent & { plan: Plan }> {
   const committed = (await committedVersion(options))?.config;
-  const waiting = new Waiting(options.boolean("json"));
+  const waiting = new WaitReporter(options.boolean("json"));
   let base: string | undefined;
   for (const untilMs = performance.now() + CONTENTION_MS.total;;) {
     try {

@@ -8,7 +8,7 @@ import { plainText } from "../../base/plain_text.ts";
 import { type Command, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
-import { printResult, printStep, printWhole } from "../../cli/result.ts";
+import { printFinalJson, printResult, printStep } from "../../cli/result.ts";
 import { keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { endingWith, type LogEntry, readLog } from "./config_log.ts";
@@ -59,12 +59,12 @@ ${OPTIONS_HELP}`,
     printPlan(options, plan);
     const data = { ...description?.data, restores: entry.generation };
     if (options.boolean("dry-run")) {
-      printWhole(options, { ...data, applied: null, ...await dryRunApply(options, plan) });
+      printFinalJson(options, { ...data, applied: null, ...await dryRunApply(options, plan) });
       return 0;
     }
     const { client, status } = await agentOf(options, before?.config);
     const applied = await send(options, plan, client, status, { ifChangedSince: entries.at(-1)!.generation });
-    printWhole(options, {
+    printFinalJson(options, {
       ...data,
       applied,
       results: await followRollout(options, plan, { client, status, applied }, waitMs),

@@ -9,7 +9,7 @@ import { basename, dirname, join } from "node:path";
 import { lacksIds } from "../../aws/own_interfaces.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { WorkError } from "../../cli/command.ts";
-import { neighbourOf } from "../../cli/config_file.ts";
+import { findRelativeFile } from "../../cli/config_file.ts";
 import { secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { editedText, valuesIn } from "../../config/edited_text.ts";
@@ -123,7 +123,7 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
         "Secrets Manager, and refer to them as aws:NAME in cluster.yaml",
     );
   }
-  const extraFile = [join(dirname(path), "plugins")].find(existsSync) ?? await neighbourOf(config) ??
+  const extraFile = [join(dirname(path), "plugins")].find(existsSync) ?? await findRelativeFile(config) ??
     (dirname(keyFile) !== dirname(path) || basename(keyFile) !== "baton.key" ? keyFile : undefined);
   if (extraFile !== undefined) {
     refuse(`the configuration needs ${extraFile}, which would not be copied to the instances`);

@@ -8,7 +8,7 @@ import { AUTO_ENI, AUTO_VPC } from "../../aws/own_interfaces.ts";
 import { partitionOf } from "../../aws/region.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { secretsOf } from "../../config/receiver.ts";
-import { everywhere, type Permission, secretPermission } from "../../plugin/permission.ts";
+import { onAllResources, type Permission, secretPermission } from "../../plugin/permission.ts";
 import { isLoopback } from "../../base/ip_address.ts";
 import { allPermissions } from "../preflight/plugins.ts";
 
@@ -96,9 +96,9 @@ function clusterPermissions({ servers, ...config }: ClusterConfig): Permission[]
     servers.some(({ interconnect }) => interconnect.some(({ host }) => !isLoopback(host)));
   if (!uses || !spansMachines) return [];
   return [
-    everywhere("ec2:DescribeNetworkInterfaces", "preflight: finding the interface of each interconnect address"),
-    everywhere("ec2:DescribeSecurityGroups", "preflight: detecting blocked traffic between the servers"),
-    everywhere("ec2:DescribeNetworkAcls", "preflight: detecting blocked traffic between the servers"),
+    onAllResources("ec2:DescribeNetworkInterfaces", "preflight: finding the interface of each interconnect address"),
+    onAllResources("ec2:DescribeSecurityGroups", "preflight: detecting blocked traffic between the servers"),
+    onAllResources("ec2:DescribeNetworkAcls", "preflight: detecting blocked traffic between the servers"),
   ];
 }
 

@@ -5,7 +5,7 @@
  */
 import type { Took } from "../../agent/operations.ts";
 import type { DrillMethod } from "../../cluster/reasons/drill.ts";
-import { duration, noLess } from "../../base/durations.ts";
+import { duration, formatMinimum } from "../../base/durations.ts";
 import { longestOutage } from "../../config/longest_outage.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../../cli/command.ts";
@@ -164,8 +164,8 @@ async function dryDrill(client: AgentClient, params: DrillParams, options: Optio
   const { carrier: activeServer, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
   const text =
     `${group} would ${EFFECT_TEXT[how](activeServer)}, and ${to} would take over. The outage would last at most ` +
-    `${noLess(promisedMs)} (from baton check --verbose), and the drill passes within ${
-      noLess(limitMs)
+    `${formatMinimum(promisedMs)} (from baton check --verbose), and the drill passes within ${
+      formatMinimum(limitMs)
     }. Nothing was done; add --yes to start the drill.`;
   printResult(
     options,

@@ -11,9 +11,9 @@ import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { longestOutage } from "../../config/longest_outage.ts";
-import type { PassedRequest } from "../../operations/operation.ts";
+import type { ForwardableRequest } from "../../operations/operation.ts";
 import { type DrillPlan, type DrillRefusal, drillRefusalText, planDrill } from "./refusals.ts";
-import type { Seen } from "../../problems/seen.ts";
+import type { ObservedState } from "../../problems/seen.ts";
 import { type AnyRpc, type Ask, Declined, done, type Handler, handler } from "../../agent/channel/question.ts";
 import type { FenceAnswer } from "../../agent/power/fence_runner.ts";
 import { clockMs, name, operatorText } from "../../agent/schemas.ts";
@@ -80,9 +80,9 @@ export interface DrillPorts {
   /** Resolves after `ms`; with false if the agent stops first. */
   after(ms: number): Promise<boolean>;
   /** Returns this server's view of the cluster. */
-  seen(): Seen;
+  seen(): ObservedState;
   /** Passes a request to the engine. Returns the reason if it is refused. */
-  request(request: PassedRequest): Why | undefined;
+  request(request: ForwardableRequest): Why | undefined;
   ask: Ask;
   record(reasons: readonly Reason[]): void;
   isolation: Pick<Isolation, "begin">;

@@ -11,7 +11,7 @@ import type { GroupView } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import { eligibleStandbysOf, withoutVoteObstacles } from "../../problems/reserve.ts";
-import type { Seen } from "../../problems/seen.ts";
+import type { ObservedState } from "../../problems/seen.ts";
 import { describeProblem } from "../../sentences/problems/tell.ts";
 import { clause } from "../../sentences/why.ts";
 import { list } from "../../sentences/words.ts";
@@ -63,7 +63,7 @@ const SERVER_LOSS_PROBLEMS: readonly ProblemKind[] = [
 ];
 
 /** Returns the servers of a drill, or why it may not begin. */
-export function planDrill(all: Seen, name: string, how: DrillMethod): DrillPlan | DrillRefusal {
+export function planDrill(all: ObservedState, name: string, how: DrillMethod): DrillPlan | DrillRefusal {
   const seen = how === "move" ? withoutVoteObstacles(all) : all;
   const { groups } = seen.view;
   const group = groups.find((each) => each.name === name);
@@ -89,7 +89,10 @@ export function planDrill(all: Seen, name: string, how: DrillMethod): DrillPlan 
 }
 
 /** Returns a refusal if too few votes are left without the active server. Fencing makes up for a missing vote. */
-function votesWithout({ view: { votes, servers, fence } }: Seen, activeServer: string): DrillRefusal | undefined {
+function votesWithout(
+  { view: { votes, servers, fence } }: ObservedState,
+  activeServer: string,
+): DrillRefusal | undefined {
   const lost = servers.find(({ name }) => name === activeServer)?.votes ?? [];
   const left = votes.visible.filter((vote) => !lost.includes(vote));
   if (fence !== null || left.length >= votes.majority) return undefined;

@@ -6,7 +6,7 @@
  */
 import { delay, until } from "../../base/deadline.ts";
 import { defined } from "../../base/defined.ts";
-import { duration, measured, noLess } from "../../base/durations.ts";
+import { duration, formatMinimum, measured } from "../../base/durations.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
 import type { DrillMethod } from "../../cluster/reasons/drill.ts";
@@ -95,7 +95,7 @@ export async function runDrill(
     const { carrier: activeServer, to, isolationMs, shortened } = begun;
     printMessage(`The drill of ${group} has started: ${to} is expected to take over from ${activeServer}.`);
     const begunMs = performance.now();
-    const what = `${group} to serve clients again (at most ${noLess(params.promisedMs)})`;
+    const what = `${group} to serve clients again (at most ${formatMinimum(params.promisedMs)})`;
     await client.waiting.for(what, () => untilBack(client, params, { epoch, activeServer, probe, progress, signal }));
     await probe?.stop();
     // An isolated server can send its records only after the isolation.

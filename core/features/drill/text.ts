@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { duration, exactly, noLess } from "../../base/durations.ts";
+import { duration, formatMinimum, formatPrecise } from "../../base/durations.ts";
 import type { Took } from "../../agent/operations.ts";
 import type { DrillMethod } from "../../cluster/reasons/drill.ts";
 import type { LongestOutage } from "../../config/longest_outage.ts";
@@ -65,7 +65,7 @@ export function drillText(params: DrillParams, run: DrillRun, style: Style, verb
     : maxOutageMs === null
     ? "the group's recent times suggest"
     : "--max-outage allows";
-  const found = outageMs === null ? "The actual outage is unknown" : `The actual outage was ${exactly(outageMs)}`;
+  const found = outageMs === null ? "The actual outage is unknown" : `The actual outage was ${formatPrecise(outageMs)}`;
   const paragraphs = [
     ...(outageReport ? [] : [
       `The drill's timeline is not available on this server. ` +
@@ -77,7 +77,7 @@ export function drillText(params: DrillParams, run: DrillRun, style: Style, verb
           ? "The probe is still failing"
           : probe.outageMs === 0
           ? "The probe saw no outage"
-          : `The probe saw an outage of ${exactly(probe.outageMs)}`
+          : `The probe saw an outage of ${formatPrecise(probe.outageMs)}`
       }: ${probe.failed} of ${probe.checks} attempts failed.`,
     ]),
     ...(movedBack
@@ -95,7 +95,7 @@ export function drillText(params: DrillParams, run: DrillRun, style: Style, verb
     ...(how === "power" ? [powerText(run)] : []),
   ];
   const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +
-    `${noLess(limitMs)}. ${found}.`;
+    `${formatMinimum(limitMs)}. ${found}.`;
   return [
     ...(outageReport ? [renderWhyReport(whyReport!, missing, group, style, null, verbose), ""] : []),
     ...[...paragraphs, verdict].flatMap((text) => wrapped(text, "")),

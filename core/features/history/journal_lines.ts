@@ -6,12 +6,12 @@
  */
 import { elapsed } from "../../base/deadline.ts";
 import { defined } from "../../base/defined.ts";
-import { writtenMs } from "../../base/durations.ts";
+import { parseDurationMs } from "../../base/durations.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { print, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
-import { onReaderGone, printNews } from "../../cli/reader.ts";
+import { onReaderGone, printStreamLine } from "../../cli/reader.ts";
 import { folded, type Style, styleFor } from "../../base/style.ts";
 import { messageOf } from "../../sentences/reason.ts";
 import { ALL_RECORDS, fetchHistory, historyOf } from "./client.ts";
@@ -46,7 +46,7 @@ export async function printJournal(options: Options): Promise<void> {
     const latest = sinceMs === undefined ? lines.slice(-DEFAULT_LINES) : lines;
     const terminal = Deno.stdout.isTerminal();
     const style = styleFor(terminal);
-    const write = options.boolean("follow") ? printNews : print;
+    const write = options.boolean("follow") ? printStreamLine : print;
     for (const line of latest) {
       if (options.boolean("json")) write(JSON.stringify(line.record));
       // Lines are wrapped only on a terminal, so that programs get one line per entry.
@@ -114,7 +114,7 @@ function lineText({ record, ms }: PlacedRecord, style: Style): string {
  * {@linkcode UsageError} for anything else.
  */
 export function timeOption(option: string, text: string, nowMs = Date.now()): number {
-  const agoMs = writtenMs(text);
+  const agoMs = parseDurationMs(text);
   if (agoMs !== undefined) return nowMs - agoMs;
   const [, hours, minutes, seconds = "0"] = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/.exec(text) ?? [];
   if (hours !== undefined) {
@@ -139,7 +139,7 @@ const PARTS = /^(?:\d{4}-\d\d-\d\d)?[T ]?(\d\d?:\d\d)?(:\d\d)?(\.\d+)?/;
  */
 export function wholeTimeOption(option: string, text: string, nowMs = Date.now()): number {
   const ms = timeOption(option, text, nowMs);
-  if (writtenMs(text) !== undefined) return ms;
+  if (parseDurationMs(text) !== undefined) return ms;
   const [, minutes, seconds, fraction] = PARTS.exec(text) ?? [];
   if (fraction !== undefined) return ms;
   return ms + (seconds !== undefined ? 1_000 : minutes !== undefined ? 60_000 : 86_400_000) - 1;

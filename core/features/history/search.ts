@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { may } from "../../http/access.ts";
+import { hasRight } from "../../http/access.ts";
 import { Refused } from "../../http/refusal.ts";
 import type { ConsoleQuery } from "../../http/feature.ts";
 import type { JoinedHistory } from "./joined_history.ts";
@@ -19,7 +19,7 @@ const RECORDS_PER_PAGE = 1_000;
 
 /** Handles the query of the console's search panel. */
 export const searchQuery: ConsoleQuery = async ({ agent, caller, historyQueryLimit }, { to = "", q = "" }) => {
-  if (!may(caller, "operate") && !historyQueryLimit.take(performance.now())) {
+  if (!hasRight(caller, "operate") && !historyQueryLimit.take(performance.now())) {
     throw new Refused(429, "too many searches at once; try again in 5 s", { headers: { "Retry-After": "5" } });
   }
   const toMs = /^\d{1,15}$/.test(to) ? Number(to) : Number.MAX_SAFE_INTEGER;

@@ -10,8 +10,8 @@ import { briefTitle, outageTitle } from "../../sentences/outage.ts";
 import { type DescribedOutage, describeOutage } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { FoundOutageReport } from "./find_story.ts";
-import { may } from "../../http/access.ts";
-import { type Present, presentOf } from "../../http/present.ts";
+import { hasRight } from "../../http/access.ts";
+import { currentStateOf, type Present } from "../../http/present.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, route } from "../../http/route.ts";
 import { text } from "../../http/fields.ts";
@@ -53,7 +53,7 @@ export function whyAnswer(
 ): WhyAnswer {
   const { story: outageReport } = whyReport;
   const open = outageReport === null || outageReport.to === null;
-  const present = open && status ? presentOf(status, outageReport?.group ?? group) : null;
+  const present = open && status ? currentStateOf(status, outageReport?.group ?? group) : null;
   const earlier = whyReport.earlier.map((change) => ({
     group: change.group,
     ms: change.began?.ms ?? change.servedMs,
@@ -95,7 +95,7 @@ export const why = route({
   answers: { 200: json("The cause and timeline of the change.", shape<WhyAnswer>("Why")) },
   async handle({ agent, caller, historyQueryLimit, query: { group, at } }) {
     // Rate-limited for viewers, because all servers have to read their histories for it.
-    if (!may(caller, "operate") && !historyQueryLimit.take(performance.now())) {
+    if (!hasRight(caller, "operate") && !historyQueryLimit.take(performance.now())) {
       throw new Refused(429, "too many history queries at once; try again in 5 s", { headers: { "Retry-After": "5" } });
     }
     const found = await agent.history.why(defined({ group, atMs: at === undefined ? undefined : Number(at) }));

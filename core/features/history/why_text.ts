@@ -7,7 +7,7 @@ import { briefTitle, outageTitle } from "../../sentences/outage.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { findOutageReport, type OutageSelector } from "./find_story.ts";
 import { defined } from "../../base/defined.ts";
-import { exactly, measured as rounded } from "../../base/durations.ts";
+import { formatPrecise, measured as rounded } from "../../base/durations.ts";
 import { bareClock, localTime } from "../../base/local_time.ts";
 import { buildWhyReport, type OutageReport, type WhyReport } from "./story/story.ts";
 import type { Present } from "../../http/present.ts";
@@ -159,15 +159,17 @@ function timesOf(outageReport: OutageReport, style: Style, verbose: boolean): st
   // The ends of the phases are rounded, not their durations, so that the durations add up to the last line.
   const sinceMs = (ms: number) => DISPLAY_PRECISION_MS * Math.round((ms - (beganMs ?? 0)) / DISPLAY_PRECISION_MS);
   for (const phase of phases) {
-    lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, describe(phase, outageReport)));
+    lines.push(
+      ...line(`+ ${formatPrecise(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, describe(phase, outageReport)),
+    );
   }
   if (servedMs !== null) {
     const measured = beganMs !== undefined && (outageReport.outageMs !== null || outageReport.from === null);
-    const total = measured ? `= ${exactly(sinceMs(servedMs))}` : bareClock(servedMs);
+    const total = measured ? `= ${formatPrecise(sinceMs(servedMs))}` : bareClock(servedMs);
     const confirmedMs = (onlineMs ?? servedMs) - servedMs;
     const confirmed = confirmedMs < MIN_CONFIRM_DELAY_MS
       ? ""
-      : ` Baton reported the group as online ${exactly(confirmedMs)} later.`;
+      : ` Baton reported the group as online ${formatPrecise(confirmedMs)} later.`;
     const served = outageReport.without.length > 0 ? `${outageReport.group} was online` : "Clients were served";
     const again = outageReport.from === null ? "" : " again";
     const brief = outageReport.without.length > 0 ? `${outageReport.group} online` : "clients served";

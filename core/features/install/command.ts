@@ -11,7 +11,7 @@ import { noteInstallation, runningServices } from "../../agent/groups/preexistin
 import { identify } from "../../agent/identity.ts";
 import { readKeys } from "../../agent/keys/key.ts";
 import { createImds } from "../../aws/imds_client.ts";
-import { FORM, ownCommand } from "../../base/own_command.ts";
+import { DISTRIBUTION, ownCommand } from "../../base/own_command.ts";
 import { SERVICE_ACCOUNT } from "../../base/ownership.ts";
 import { powerShellWord } from "../../base/powershell.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -26,7 +26,7 @@ import { configPath, openConfig } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, SYSTEM_FILE } from "../../cli/options.ts";
 import { printDone } from "../../cli/result.ts";
 import { trustFile } from "../../cli/trust.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { readConfigText } from "../../config/load.ts";
 import { addMissingDropIns } from "../apply/drop_in_files.ts";
@@ -83,10 +83,10 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const wasPlaced = existsSync(SYSTEM_FILE);
     const originals = now ? await installConfigFiles(given) : [];
     const path = now ? SYSTEM_FILE : given;
-    const program = now && FORM === "executable" ? await installExecutable() : Deno.execPath();
+    const program = now && DISTRIBUTION === "executable" ? await installExecutable() : Deno.execPath();
     // The service runs these files with full privileges, so check them against its account, not the one that runs this
     // command.
-    const scripts = FORM === "package" ? [fileURLToPath(Deno.mainModule)] : [];
+    const scripts = DISTRIBUTION === "package" ? [fileURLToPath(Deno.mainModule)] : [];
     for (const file of [program, ...scripts, path]) await trustFile(file, SERVICE_ACCOUNT);
     const contact = await contactCluster(path, await readConfigText(path), options.string("server"));
     const fetched = await addMissingDropIns(path, contact?.dropIns ?? {});
@@ -150,7 +150,7 @@ Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
       const config = await openConfig(undefined).catch(() => undefined);
       for (const note of removalNotes(status.view, config?.groups)) printMessage(note);
     }
-    const found = await new Waiting(options.boolean("json")).for(
+    const found = await new WaitReporter(options.boolean("json")).for(
       "the agent to stop",
       () => INSTALLER.uninstall(signal),
     );
@@ -177,7 +177,7 @@ async function start(
   await new Discovery(me, createImds({ endpoint: config.aws.way?.instead?.imds })).find(config, false);
   if (Deno.build.os === "windows") {
     await openFirewall(config, within());
-    if (FORM === "executable") await setInPath(dirname(program), true);
+    if (DISTRIBUTION === "executable") await setInPath(dirname(program), true);
   }
   if (!await isRunning()) {
     await printPreflightWarnings(config, options, how === "joins");
@@ -198,7 +198,7 @@ async function isRunning(): Promise<boolean> {
  * servers run, and the agent keeps reporting them.
  */
 async function printPreflightWarnings({ path }: ClusterConfig, options: Options, joins: boolean): Promise<void> {
-  const waiting = new Waiting(options.boolean("json"));
+  const waiting = new WaitReporter(options.boolean("json"));
   const { own } = await waiting.for("the preflight checks of this server", () => preflightAlone(path, options));
   for (const { status, code, subject, message, remedy } of own?.findings ?? []) {
     // The witness records look foreign, but belong to the running cluster that this server is joining.
@@ -209,12 +209,12 @@ async function printPreflightWarnings({ path }: ClusterConfig, options: Options,
 
 /** On Windows, uses the full path, because the current terminal does not have the updated PATH. */
 function statusCommand(program: string): string {
-  const isUnknown = Deno.build.os === "windows" && FORM === "executable";
+  const isUnknown = Deno.build.os === "windows" && DISTRIBUTION === "executable";
   return isUnknown ? `& ${powerShellWord(program)} status` : "baton status";
 }
 
 function needExecutable(command: string): void {
-  if (FORM === "source") {
+  if (DISTRIBUTION === "source") {
     throw new UsageError(
       `baton ${command} can't run from source; use the executable or the npm package (see README.md)`,
     );

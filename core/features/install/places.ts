@@ -11,7 +11,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { rename } from "../../base/held_files.ts";
 import { writePrivate } from "../../base/private_files.ts";
 import { UsageError, WorkError } from "../../cli/command.ts";
-import { neighbourOf, openConfig } from "../../cli/config_file.ts";
+import { findRelativeFile, openConfig } from "../../cli/config_file.ts";
 import { SYSTEM_FILE } from "../../cli/options.ts";
 import { readConfigText } from "../../config/load.ts";
 import { dropInsOf } from "../apply/drop_in_files.ts";
@@ -39,7 +39,7 @@ export async function installConfigFiles(path: string): Promise<string[]> {
     if (!mayLackDropIns(thrown)) throw thrown;
     return await outlineOf(path, await readConfigText(path)).catch(() => Promise.reject(thrown));
   });
-  const other = await neighbourOf(config);
+  const other = await findRelativeFile(config);
   if (other !== undefined && from !== CONFIG_DIR) {
     throw new UsageError(
       `${path} depends on ${other}, which this command does not copy. Copy ${path} and all the files ` +

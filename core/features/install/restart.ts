@@ -20,7 +20,7 @@ import { printDone } from "../../cli/result.ts";
 import { stateFindings } from "../preflight/stored_files.ts";
 import { trustFile } from "../../cli/trust.ts";
 import { VERSION } from "../../cli/version.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 
 /** If this command leaves a group frozen for longer than this, the status shows a warning. */
 const FREEZE_WARNING_MS = 15 * 60_000;
@@ -89,7 +89,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
       await os.startService(SERVICE_NAME, signal);
     };
     const work = () => restartFrozen({ client, restartAgent, waitMs, options });
-    const kept = await new Waiting(options.boolean("json")).for("the new agent", work);
+    const kept = await new WaitReporter(options.boolean("json")).for("the new agent", work);
     const text = `the agent has restarted${kept.length === 0 ? "" : `; ${list(kept)} kept running`}`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
@@ -180,7 +180,7 @@ function detectedGoal(group: string, me: string): Goal {
   return {
     about: group,
     missing: `the new agent has not detected ${group} as running`,
-    fate({ groups }) {
+    progress({ groups }) {
       const status = groups.find(({ name }) => name === group)?.status ?? "unknown";
       return { is: status === "online" ? "done" : "in progress", text: `${group} is ${status} on ${me}` };
     },

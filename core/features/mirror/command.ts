@@ -16,11 +16,11 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { nearest } from "../../base/nearest.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printToStderr, UsageError, WorkError } from "../../cli/command.ts";
-import { openConfig, SILENT } from "../../cli/config_file.ts";
+import { openConfig, SILENT_LOG } from "../../cli/config_file.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printDone, printResult } from "../../cli/result.ts";
 import { folded } from "../../base/style.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 import { createOs } from "../../os/mod.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { mirroredIn, mirrorHome } from "./context.ts";
@@ -148,7 +148,7 @@ async function execute(task: MirrorTask, context: SelectedMirror["context"], opt
       AgentClient.find(options).then((agent) => hasAllData(agent, context.group!, other)).catch(() => false),
   };
   announce(await task.will(context, consent), options);
-  const waiting = new Waiting(options.boolean("json"));
+  const waiting = new WaitReporter(options.boolean("json"));
   return await waiting.for(`the disks of ${context.name}`, () => task.run(context, consent));
 }
 
@@ -185,7 +185,7 @@ async function discardWrites(
     ),
   ];
   announce(will.join(" "), options);
-  const waiting = new Waiting(options.boolean("json"));
+  const waiting = new WaitReporter(options.boolean("json"));
   const snapshots: string[] = [];
   for (const one of saved) {
     snapshots.push(await waiting.for("EC2", () => takeSnapshot(one, context.name, ec2, context.signal)));
@@ -244,7 +244,7 @@ async function withMirror(
     throw new WorkError(`${server} has no replica of mirror disk "${resource.name}"`);
   }
   const [key] = await readKeys(config.keyFile);
-  const contexts = new Contexts(server, os, config.aws, () => SILENT, () => 0);
+  const contexts = new Contexts(server, os, config.aws, () => SILENT_LOG, () => 0);
   try {
     contexts.mirrors.set(resource.name, mirrorHome(config, () => key!, group, resource));
     const subject = { name: resource.name, options: resource.options, group: group.name, servers: group.servers };

@@ -6,7 +6,7 @@
  */
 import type { JournalLine } from "../../agent/journal.ts";
 import { authorOf } from "../../problems/place.ts";
-import type { Seen } from "../../problems/seen.ts";
+import type { ObservedState } from "../../problems/seen.ts";
 import { type Alert, EVENT_TTL_MS } from "./alert.ts";
 
 /** A failover or move to this server that is in progress: it has acquired the group, which is not online yet. */
@@ -19,7 +19,7 @@ export interface Arrival {
   time: string;
 }
 
-type Groups = Pick<Seen["view"], "groups">;
+type Groups = Pick<ObservedState["view"], "groups">;
 
 /** What the classification of events needs from the agent. */
 export interface EventsParts {

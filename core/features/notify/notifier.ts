@@ -11,7 +11,7 @@ import { plainValue } from "../../base/plain_text.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import { problemsOf } from "../../problems/problems.ts";
-import type { Seen } from "../../problems/seen.ts";
+import type { ObservedState } from "../../problems/seen.ts";
 import { type Alert, alertOf, withoutLog } from "./alert.ts";
 import { EventDetector, type EventsParts } from "./events.ts";
 import type { SavedState } from "./memory.ts";
@@ -37,7 +37,7 @@ export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
   server: string;
   /** Returns the running configuration. */
   config(): Pick<ClusterConfig, "cluster" | "notify">;
-  view(): Seen;
+  view(): ObservedState;
   ask: Ask;
   /** The state that the previous agent saved. */
   savedState: SavedState;
@@ -135,7 +135,7 @@ export class Notifier {
   }
 
   /** Omits the failures that other servers have only just reported, to give those servers their head start. */
-  #withHeadStart(seen: Seen): Seen {
+  #withHeadStart(seen: ObservedState): ObservedState {
     const [before, nowMs] = [this.#firstSeenMs, performance.now()];
     this.#firstSeenMs = new Map();
     const troubles = (seen.troubles ?? []).filter(({ server, kind, name }) => {
@@ -148,7 +148,7 @@ export class Notifier {
   }
 
   /** Returns whether a problem of the previous agent may still exist, although this agent does not see it yet. */
-  #isUnsure({ subject }: Alert, { view: { monitors, groups } }: Seen): boolean {
+  #isUnsure({ subject }: Alert, { view: { monitors, groups } }: ObservedState): boolean {
     const ageMs = performance.now() - this.#startedMs;
     if (ageMs < REDISCOVERY_MS) return true;
     if (ageMs >= MONITOR_REDISCOVERY_MS) return false;

@@ -7,7 +7,7 @@
 import type { GroupView } from "../../cluster/view.ts";
 import { authorOf } from "../../problems/place.ts";
 import type { Problem } from "../../problems/problem.ts";
-import type { Seen } from "../../problems/seen.ts";
+import type { ObservedState } from "../../problems/seen.ts";
 
 /** A move is over, or was dropped, once its group has stayed online for this many observations. */
 const SETTLED_OBSERVATIONS = 5;
@@ -26,7 +26,7 @@ export class RequestedOutages {
     }
   }
 
-  includes(problem: Problem, { view: { groups }, troubles = [] }: Seen): boolean {
+  includes(problem: Problem, { view: { groups }, troubles = [] }: ObservedState): boolean {
     const group = groups.find(({ name }) => name === problem.subject.name);
     if (problem.kind !== "group-down" || group === undefined) return false;
     const { cause } = problem.facts;

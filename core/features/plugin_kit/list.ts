@@ -10,7 +10,7 @@ import type { PluginKind } from "../../plugin/contract.ts";
 import { dropInDirs, dropInFiles } from "../../plugin/loader.ts";
 import { yieldsToDropIn } from "../../plugin/registry.ts";
 import { isScriptFile, mayBeScript } from "../../plugin/script_types.ts";
-import { dropInsPath, SILENT } from "../../cli/config_file.ts";
+import { dropInsPath, SILENT_LOG } from "../../cli/config_file.ts";
 import { readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { folded, styleFor } from "../../base/style.ts";
@@ -61,7 +61,7 @@ async function builtInTypes(): Promise<Listed[]> {
 }
 
 async function dropInTypes(configPath: string): Promise<Listed[]> {
-  const dropIns = new DropIns({ log: () => SILENT });
+  const dropIns = new DropIns({ log: () => SILENT_LOG });
   const listed: Listed[] = [];
   try {
     for (const dir of dropInDirs(configPath, Deno.build.standalone ? Deno.execPath() : undefined)) {

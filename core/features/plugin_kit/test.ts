@@ -9,7 +9,7 @@ import { UsageError } from "../../cli/command.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
 import { folded, type Style, styleFor } from "../../base/style.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 import { createOs } from "../../os/mod.ts";
 import { parseOptions } from "../../plugin/option_values.ts";
 import type { OptionSpec, OptionSpecs } from "../../plugin/options.ts";
@@ -43,7 +43,7 @@ export async function testPlugin(argv: string[]): Promise<number> {
     if (problems.length > 0) throw new UsageError(problems.join("\n"));
     const style = styleFor(Deno.stdout.isTerminal());
     const show = (result: object, lines: string[]) => printResult(options, result, () => folded(lines.join("\n")));
-    const waiting = new Waiting(options.boolean("json"));
+    const waiting = new WaitReporter(options.boolean("json"));
     if (options.boolean("conformance")) {
       const results = await waiting.for("the tests", () => conformance(bench, written, helpersOf(options)));
       const lines = [...results.map((each) => caseLine(each, style)), summary(results)];

@@ -9,7 +9,7 @@ import { faultText } from "../../agent/fault_text.ts";
 import { activateContext, deactivateContext } from "../../plugin/context.ts";
 import type { ResourcePlugin } from "../../plugin/contract.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { soundVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
+import { sanitizeVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import type { PluginBench } from "./bench.ts";
 
 /** A call and its result. */
@@ -41,7 +41,7 @@ export async function runOnce(bench: PluginBench, options: Record<string, unknow
   ): Promise<CallResult[]> => {
     const startedMs = performance.now();
     const verdict = await bounded(new AbortController().signal, timeoutMs, invoke)
-      .then((returned) => soundVerdict(call, returned)).catch(verdictOf);
+      .then((returned) => sanitizeVerdict(call, returned)).catch(verdictOf);
     return [{ call, elapsedMs: performance.now() - startedMs, verdict }];
   };
   switch (plugin.kind) {

@@ -6,7 +6,7 @@
 import { duration, measured } from "../../base/durations.ts";
 import type { Timing } from "../../cluster/timing.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { doubtful, type Finding, fine } from "../../plugin/finding.ts";
+import { type Finding, okFinding, warningFinding } from "../../plugin/finding.ts";
 
 /** An agent that starts later than this after the boot was not started by the boot. */
 const LONGEST_BOOT_MS = 900_000;
@@ -29,14 +29,14 @@ export function bootFindings(server: string, { detectionMs }: Timing, bootMs: nu
   if (bootMs === null) return [];
   if (bootMs >= detectionMs) {
     return [
-      fine(
+      okFinding(
         server,
         `the server takes ${measured(bootMs)} to boot, and the other servers detect a crash in ` +
           `${duration(detectionMs)}, so a quick reboot can't hide a crash`,
       ),
     ];
   }
-  return [doubtful(
+  return [warningFinding(
     server,
     FAULT_CODES.boot,
     `the server boots in ${measured(bootMs)}, less than the ${duration(detectionMs)} that the other servers need to ` +

@@ -11,9 +11,9 @@
  */
 import { connect } from "node:net";
 import type { ReportedFinding } from "../../agent/reports.ts";
-import { lacksRights } from "../../aws/failure.ts";
+import { lacksPermissions } from "../../aws/failure.ts";
 import type { Ec2Inspection, InspectedInterface } from "../../aws/inspection.ts";
-import { isDirect, proxySettings, shownProxy, trusted } from "../../aws/proxy_settings.ts";
+import { formatProxy, isDirect, proxySettings, trustedCertificates } from "../../aws/proxy_settings.ts";
 import { tryTunnel } from "../../aws/tunnel.ts";
 import { later, onAbort } from "../../base/callbacks.ts";
 import { defined } from "../../base/defined.ts";
@@ -22,7 +22,14 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { isLoopback } from "../../base/ip_address.ts";
 import { localTime } from "../../base/local_time.ts";
 import type { AwsConfig, GroupConfig, ServerConfig } from "../../config/config.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine, unclear } from "../../plugin/finding.ts";
+import {
+  errorFinding,
+  type Finding,
+  findingOfThrown,
+  okFinding,
+  unknownFinding,
+  warningFinding,
+} from "../../plugin/finding.ts";
 import { type Filters, type PathEnd, pathFindings } from "../../plugin/packet_filters.ts";
 import type { PreflightParts } from "./parts.ts";
 import { usesAws, usesEc2 } from "./plugins.ts";
@@ -51,7 +58,7 @@ export async function cloudFindings(parts: PreflightParts): Promise<ReportedFind
     work: (signal: AbortSignal) => Promise<Finding[]>,
   ): Promise<ReportedFinding[]> => {
     const findings = await parts.bounded(CHECK_TIMEOUT_MS, work).catch((thrown) => {
-      const denied = lacksRights(thrown);
+      const denied = lacksPermissions(thrown);
       return [findingOfThrown(subject, thrown, denied)];
     });
     return findings.map((finding) => ({ ...finding, group }));
@@ -82,7 +89,7 @@ export async function powerOffFindings(
   const message = "if this server loses quorum and can't stop its groups in time (self-fencing), Baton powers the " +
     `instance off, and ${fate}`;
   return [
-    doubtful(
+    warningFinding(
       "emergencyStop",
       FAULT_CODES.unit,
       message,
@@ -98,7 +105,7 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
   if (leftMs <= 0) {
     const message = `the AWS credentials (key ID ending in ${hint}) expired at ${localTime(expiresAtMs!)}`;
     return [
-      broken(
+      errorFinding(
         subject,
         FAULT_CODES.credentials,
         message,
@@ -108,20 +115,23 @@ async function credentialFindings(inspection: Ec2Inspection, signal: AbortSignal
   }
   if (kind === "role") {
     return [
-      fine(subject, `the credentials come from an IAM role and are renewed automatically (key ID ending in ${hint})`),
+      okFinding(
+        subject,
+        `the credentials come from an IAM role and are renewed automatically (key ID ending in ${hint})`,
+      ),
     ];
   }
   if (kind === "assumed") {
-    return [fine(subject, `the credentials come from an assumed role (key ID ending in ${hint})`)];
+    return [okFinding(subject, `the credentials come from an assumed role (key ID ending in ${hint})`)];
   }
   if (kind === "other") {
     const message =
       `the AWS credentials (key ID ending in ${hint}) are temporary, and may expire without being renewed`;
     const remedy = "attach an IAM role to the instance instead";
-    const makeFinding = leftMs < MIN_CREDENTIAL_LIFETIME_MS ? broken : doubtful;
+    const makeFinding = leftMs < MIN_CREDENTIAL_LIFETIME_MS ? errorFinding : warningFinding;
     return [makeFinding(subject, FAULT_CODES.credentials, message, remedy)];
   }
-  return [doubtful(
+  return [warningFinding(
     subject,
     FAULT_CODES.credentials,
     `a long-term access key is in use (key ID ending in ${hint}): it never expires, and anyone who obtains it ` +
@@ -151,10 +161,10 @@ async function endpointFindings(
       CONNECT_TIMEOUT_MS,
       signal,
     );
-    return [fine(subject, `connected to ${host}:${port} (${region})${from} in ${measured(connectMs)}`)];
+    return [okFinding(subject, `connected to ${host}:${port} (${region})${from} in ${measured(connectMs)}`)];
   } catch (error) {
     signal.throwIfAborted();
-    return [broken(
+    return [errorFinding(
       subject,
       FAULT_CODES.timeout,
       `can't connect to ${host}:${port} (${region})${from}: ${(error as Error).message}`,
@@ -169,12 +179,12 @@ async function proxiedFinding(way: Parameters<typeof tryTunnel>[0], host: string
   const subject = "EC2 endpoint";
   try {
     const connectMs = await tryTunnel(way, host, port);
-    return fine(
+    return okFinding(
       subject,
-      `connected to ${host}:${port} through the proxy ${shownProxy(way.proxy)} in ${measured(connectMs)}`,
+      `connected to ${host}:${port} through the proxy ${formatProxy(way.proxy)} in ${measured(connectMs)}`,
     );
   } catch (error) {
-    return broken(
+    return errorFinding(
       subject,
       FAULT_CODES.wayOut,
       (error as Error).message,
@@ -196,7 +206,7 @@ async function filterFindings(
   const known = servers.flatMap((one) => endsOf(one, enis));
   const missing = privateIps.filter((ip) => !known.some((end) => end.ip === ip));
   const findings: Finding[] = missing.map((ip) =>
-    unclear(
+    unknownFinding(
       `interconnect ${ip}`,
       FAULT_CODES.filter,
       `no EC2 network interface in this region has ${ip}, so its security groups and network ACLs can't be checked`,
@@ -289,14 +299,14 @@ const SUBJECT = "route to AWS";
 function awsAccessFindings({ way }: Pick<AwsConfig, "way">): Finding[] {
   try {
     const found = proxySettings(way);
-    trusted(found);
+    trustedCertificates(found);
     const without = found.exceptions.length === 0 ? "" : `, except for ${found.exceptions.join(", ")} (NO_PROXY)`;
     const route = found.proxy === undefined
       ? "AWS is reached directly, without a proxy"
-      : `AWS is reached through the proxy ${shownProxy(found.proxy)}${without}`;
+      : `AWS is reached through the proxy ${formatProxy(found.proxy)}${without}`;
     const bundles = found.bundles.map(({ file, source }) => `${file} (${source})`);
     const also = bundles.length === 0 ? "" : ` and those in ${bundles.join(" and ")}`;
-    return [fine(SUBJECT, `${route}; the well-known CAs${also} are trusted`)];
+    return [okFinding(SUBJECT, `${route}; the well-known CAs${also} are trusted`)];
   } catch (thrown) {
     return [findingOfThrown(SUBJECT, thrown, true)];
   }

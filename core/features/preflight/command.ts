@@ -19,7 +19,7 @@ import { readRecord } from "../../agent/votes/witness_record.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { DropIns } from "../../drop_ins/drop_ins.ts";
 import { createOs } from "../../os/mod.ts";
-import { unclear } from "../../plugin/finding.ts";
+import { unknownFinding } from "../../plugin/finding.ts";
 import { latencyText, type MachineLatency, measureLatency, sustainableDetectionMs } from "./pace.ts";
 import type { PreflightParts } from "./parts.ts";
 import { usesEc2, witnessRecordFindings } from "./plugins.ts";
@@ -28,11 +28,11 @@ import { runPreflight } from "./run.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
-import { openConfig, SILENT } from "../../cli/config_file.ts";
+import { openConfig, SILENT_LOG } from "../../cli/config_file.ts";
 import { type Options, SYSTEM_FILE } from "../../cli/options.ts";
 import { withStoredFiles } from "./stored_files.ts";
 import { trustDropIn, trustFile, trustSudoUser } from "../../cli/trust.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exitStatus, renderReport } from "./text.ts";
 
@@ -95,7 +95,7 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
   // The installed configuration must pass the same ownership checks as in the agent, so don't trust the sudo user for
   // it.
   if (resolve(config.path) !== SYSTEM_FILE) await trustSudoUser();
-  const waiting = new Waiting(options.boolean("json"));
+  const waiting = new WaitReporter(options.boolean("json"));
   const found = await waiting.for(
     "the preflight checks of this server",
     () => preflightAlone(config.path, options, status),
@@ -175,7 +175,7 @@ async function readRecords({ path, witness }: ClusterConfig, server: string): Pr
       (thrown as Error).message
     }`;
     const remedy = "run the command again as the user that runs the agent";
-    return [{ ...unclear(witness.name, FAULT_CODES.requestFailed, message, remedy), group: "*" }];
+    return [{ ...unknownFinding(witness.name, FAULT_CODES.requestFailed, message, remedy), group: "*" }];
   }
 }
 
@@ -187,7 +187,7 @@ type Work<Result> = (parts: PreflightParts, contexts: Contexts) => Promise<Resul
  */
 async function withParts<Result>(path: string, named: string | undefined, work: Work<Result>): Promise<Result> {
   await trustFile(path);
-  const dropIns = new DropIns({ log: () => SILENT, trust: trustDropIn });
+  const dropIns = new DropIns({ log: () => SILENT_LOG, trust: trustDropIn });
   try {
     return await withLocalParts(await openConfig(path, dropIns), named, work);
   } finally {
@@ -205,7 +205,7 @@ async function withLocalParts<Result>(
   const addresses = nics.flatMap((nic) => nic.addresses.map(({ ip }) => ip));
   const server = identify(config.servers, { hostname: os.hostname(), addresses }, named);
   const { signal } = new AbortController();
-  const contexts = new Contexts(server, os, config.aws, () => SILENT, () => 0);
+  const contexts = new Contexts(server, os, config.aws, () => SILENT_LOG, () => 0);
   const keys = await readKeys(config.keyFile).catch(() => []);
   const marks = await ClusterMark.open(() => config, () => keys, true);
   try {

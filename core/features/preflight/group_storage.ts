@@ -9,7 +9,7 @@
  */
 import { dirname, isAbsolute, relative, resolve, sep } from "node:path";
 import type { MonitorConfig, ResourceConfig } from "../../config/config.ts";
-import { type Finding, fine } from "../../plugin/finding.ts";
+import { type Finding, okFinding } from "../../plugin/finding.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { PreflightParts } from "./parts.ts";
 
@@ -69,7 +69,7 @@ async function downgradeIfUnmounted(
     const mounts = occupies?.kind === "mount" ? [mountPoint ?? occupies.name].flat().map(String) : [];
     const file = (path === undefined ? values : [path]).find((one) => mounts.some((mount) => isWithin(one, mount)));
     if (file !== undefined) {
-      return fine(
+      return okFinding(
         finding.subject,
         `${file} is on the volume of resource "${resource.name}", so it is checked only on the server where that ` +
           "volume is mounted",

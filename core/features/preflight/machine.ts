@@ -11,8 +11,8 @@ import { dirname, join } from "node:path";
 import type { ClusterConfig } from "../../config/config.ts";
 import { exposed } from "../../base/ownership.ts";
 import { FAULT_CODES, type FaultCode } from "../../base/fault.ts";
-import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
-import { hidingCommand, makePrivateDirectory } from "../../base/private_files.ts";
+import { errorFinding, type Finding, okFinding, unknownFinding, warningFinding } from "../../plugin/finding.ts";
+import { makePrivateCommand, makePrivateDirectory } from "../../base/private_files.ts";
 
 /** With less free space than this, the journal may be truncated. It keeps its current file and four old ones. */
 const WANTED_BYTES = 64 * 1024 * 1024;
@@ -46,7 +46,7 @@ export async function machineFindings(
 async function permissionFindings(path: string): Promise<Finding[]> {
   const findings = [
     await exposedFinding(path, path, FAULT_CODES.fileText) ??
-      fine(path, "the configuration file has safe permissions: only its owner can modify it"),
+      okFinding(path, "the configuration file has safe permissions: only its owner can modify it"),
   ];
   const directory = join(dirname(path), "plugins");
   const names: string[] = [];
@@ -66,9 +66,9 @@ async function permissionFindings(path: string): Promise<Finding[]> {
 async function exposedFinding(what: string, path: string, code: FaultCode): Promise<Finding | undefined> {
   try {
     const open = await exposed(path);
-    return open && broken(what, code, open.message, open.remedy);
+    return open && errorFinding(what, code, open.message, open.remedy);
   } catch (error) {
-    return unclear(what, code, `the owner of this file can't be determined (${(error as Error).message})`);
+    return unknownFinding(what, code, `the owner of this file can't be determined (${(error as Error).message})`);
   }
 }
 
@@ -96,7 +96,7 @@ async function writeTestFindings(directory: string, limitMs: number, mustCreate:
     await file.syncData();
     tookMs = performance.now() - startedMs;
   } catch (error) {
-    return [broken(
+    return [errorFinding(
       what,
       FAULT_CODES.stateDirectory,
       `the state directory is not writable (${(error as Error).message}); a server that can't persist its state ` +
@@ -112,7 +112,7 @@ async function writeTestFindings(directory: string, limitMs: number, mustCreate:
 /** Reports a slow disk: a vote is written to disk before it is sent. */
 export function speedFindings(what: string, tookMs: number, limitMs: number): Finding[] {
   if (tookMs <= limitMs) return [];
-  return [doubtful(
+  return [warningFinding(
     what,
     FAULT_CODES.stateDirectory,
     `a synced disk write took ${measured(tookMs)}, above the limit of ${measured(limitMs)} for the configured ` +
@@ -127,11 +127,11 @@ async function spaceFinding(what: string, directory: string): Promise<Finding> {
     const free = Number(bavail) * Number(bsize);
     const shown = `the file system has ${Math.floor(free / 1024 / 1024)} MiB free`;
     const remedy = "free up space, or set `state` in cluster.yaml to a directory on another file system";
-    if (free < NEEDED_BYTES) return broken(what, FAULT_CODES.stateDirectory, shown, remedy);
-    if (free < WANTED_BYTES) return doubtful(what, FAULT_CODES.stateDirectory, shown, remedy);
-    return fine(what, `the state directory is writable, and ${shown}`);
+    if (free < NEEDED_BYTES) return errorFinding(what, FAULT_CODES.stateDirectory, shown, remedy);
+    if (free < WANTED_BYTES) return warningFinding(what, FAULT_CODES.stateDirectory, shown, remedy);
+    return okFinding(what, `the state directory is writable, and ${shown}`);
   } catch (error) {
-    return unclear(
+    return unknownFinding(
       what,
       FAULT_CODES.stateDirectory,
       `can't determine the free space in the state directory: ${(error as Error).message}`,
@@ -144,23 +144,28 @@ async function keyFinding(path: string): Promise<Finding> {
   const open = await exposedFinding(what, path, FAULT_CODES.key);
   if (open !== undefined) return open;
   try {
-    const fixCommand = await hidingCommand(path);
+    const fixCommand = await makePrivateCommand(path);
     const length = (await Deno.readTextFile(path)).trim().length;
     if (fixCommand !== undefined) {
-      return broken(what, FAULT_CODES.key, "other users can read the cluster key", `to fix this, run: ${fixCommand}`);
+      return errorFinding(
+        what,
+        FAULT_CODES.key,
+        "other users can read the cluster key",
+        `to fix this, run: ${fixCommand}`,
+      );
     }
     if (length < KEY_CHARACTERS) {
-      return broken(
+      return errorFinding(
         what,
         FAULT_CODES.key,
         `the cluster key has ${length} characters, but needs at least ${KEY_CHARACTERS}`,
         "create one with `baton key`, and copy it to every server",
       );
     }
-    return fine(what, "only the owner can read the cluster key");
+    return okFinding(what, "only the owner can read the cluster key");
   } catch (error) {
     const missing = error instanceof Deno.errors.NotFound;
-    return broken(
+    return errorFinding(
       what,
       FAULT_CODES.key,
       missing ? "the cluster key file does not exist" : `can't read the cluster key: ${(error as Error).message}`,

@@ -12,7 +12,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { GroupConfig } from "../../config/config.ts";
 import { obstacleRemedy } from "../../sentences/obstacle.ts";
-import { broken } from "../../plugin/finding.ts";
+import { errorFinding } from "../../plugin/finding.ts";
 
 /** The error codes that mean that a server can't call AWS. */
 const NO_AWS: readonly unknown[] = [FAULT_CODES.credentials, FAULT_CODES.timeout, FAULT_CODES.wayOut];
@@ -45,7 +45,7 @@ export function withWriteFailure(report: PreflightReport, [probed]: readonly Obs
   if (probed?.kind !== "write") return report;
   const { name: subject, code = FAULT_CODES.requestFailed, message = "" } = probed;
   const remedy = obstacleRemedy(probed, report.server);
-  const finding: ReportedFinding = { ...broken(subject, code, message, remedy), code, group: null };
+  const finding: ReportedFinding = { ...errorFinding(subject, code, message, remedy), code, group: null };
   return { ...report, findings: [finding, ...report.findings] };
 }
 

@@ -10,7 +10,7 @@ import { duration } from "../../base/durations.ts";
 import type { ServerConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../plugin/finding.ts";
+import { errorFinding, type Finding, findingOfThrown, okFinding, warningFinding } from "../../plugin/finding.ts";
 import { canonicalIp, isLoopback } from "../../base/ip_address.ts";
 import { programFinding } from "../../plugin/program_finding.ts";
 import { withGroupStorage } from "./group_storage.ts";
@@ -54,9 +54,9 @@ function addressFinding(
   nics: Awaited<ReturnType<Os["nics"]>>,
 ): Finding {
   const nic = nics.find(({ addresses }) => addresses.some(({ ip }) => canonicalIp(ip) === canonicalIp(host)));
-  if (nic !== undefined) return fine(subject, `${host} is on ${nic.name}`);
+  if (nic !== undefined) return okFinding(subject, `${host} is on ${nic.name}`);
   const has = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)).filter((ip) => !isLoopback(ip));
-  return broken(
+  return errorFinding(
     subject,
     FAULT_CODES.port,
     `${host} is not an address of this machine (it has ${has.join(", ") || "none"}), so the agent can't start`,
@@ -74,11 +74,11 @@ async function watchdogFindings({ config: { watchdog }, os, bounded }: Preflight
     ? "or set `watchdog.required` to false in cluster.yaml, so that the agent starts without the watchdog"
     : "until then the agent runs without a watchdog";
   const missing = (message: string, remedy: string) =>
-    (required ? broken : doubtful)(subject, FAULT_CODES.watchdog, message, remedy);
+    (required ? errorFinding : warningFinding)(subject, FAULT_CODES.watchdog, message, remedy);
   const finding = device === null
     ? missing(`${os.name} has no watchdog devices`, "remove the key `watchdog` from cluster.yaml")
     : await bounded(OS_QUERY_TIMEOUT_MS, () => device.facts()).then(
-      ({ identity, timeoutMs }) => fine(subject, `the device exists (${identity}, ${duration(timeoutMs)})`),
+      ({ identity, timeoutMs }) => okFinding(subject, `the device exists (${identity}, ${duration(timeoutMs)})`),
       (thrown) =>
         missing(
           (thrown as Error).message,

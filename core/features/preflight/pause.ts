@@ -5,12 +5,12 @@
  * @module
  */
 import type { ReportedFinding } from "../../agent/reports.ts";
-import { noMore } from "../../base/durations.ts";
+import { formatMaximum } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { groupTiming } from "../../cluster/timing.ts";
 import type { GroupConfig } from "../../config/config.ts";
 import { toleratedOutageMs } from "../../config/group_times.ts";
-import { doubtful } from "../../plugin/finding.ts";
+import { warningFinding } from "../../plugin/finding.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { PreflightParts } from "./parts.ts";
 
@@ -43,11 +43,11 @@ function findingOf({ config }: Parts, { name: group }: GroupConfig, resource: st
   const machine = config.emergencyStop === "stop-service"
     ? ""
     : ". If that stop is too slow, Baton reboots or shuts down this server";
-  const finding = doubtful(
+  const finding = warningFinding(
     resource,
     FAULT_CODES.unpausable,
     `the group ${group} can't count on a pause on this server (${why}). It may run for only ` +
-      `${noMore(toleratedOutageMs(groupTiming(config, {})))} without quorum, and is then stopped${machine}`,
+      `${formatMaximum(toleratedOutageMs(groupTiming(config, {})))} without quorum, and is then stopped${machine}`,
     `allow time for the stop: add \`stopTime: 30s\` to the group ${group} in cluster.yaml`,
   );
   return { ...finding, group };

@@ -7,7 +7,7 @@
 import type { PreflightReport } from "../../agent/reports.ts";
 import { measured } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
+import { errorFinding, type Finding, okFinding, unknownFinding, warningFinding } from "../../plugin/finding.ts";
 
 /** A path of the interconnect that this server should receive heartbeats on. */
 export interface InboundPath {
@@ -72,14 +72,14 @@ export function peerFindings(survey: PeerSurvey): Finding[] {
 function noResponseFinding(survey: PeerSurvey, server: string, why: string): Finding {
   const unknown = "its clock, configuration and interconnect paths can't be checked";
   if (!survey.paths.some((path) => path.server === server && !isDead(survey, path))) {
-    return unclear(
+    return unknownFinding(
       server,
       FAULT_CODES.path,
       `${server} did not respond (${why}), so ${unknown}`,
       `run baton status on ${server} to see whether its agent is running`,
     );
   }
-  return doubtful(
+  return warningFinding(
     server,
     FAULT_CODES.path,
     `heartbeats from ${server} arrive, but requests to it fail (${why}), so ${unknown}, and no configuration ` +
@@ -95,7 +95,7 @@ function unusablePacketFindings(survey: PeerSurvey, server: string): Finding[] {
   const remedy = `fix this soon: ${server} does not count towards quorum while its packets can't be used. If quorum ` +
     `relies on a tie-breaker, the groups on ${server} also can't fail over, because ` +
     "they might still be running there";
-  return [broken(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
+  return [errorFinding(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
 }
 
 function pathFindings(survey: PeerSurvey, server: string, answer: PeerAnswer | string): Finding[] {
@@ -111,11 +111,11 @@ function pathFindings(survey: PeerSurvey, server: string, answer: PeerAnswer | s
   return [...inbound, ...outbound].map(([from, to, path]) => {
     const subject = `${from} -> ${to}`;
     const pathName = `interconnect path ${path.path + 1} (from ${path.address}, UDP)`;
-    if (!isDead(survey, path)) return fine(subject, `${pathName} is up`);
+    if (!isDead(survey, path)) return okFinding(subject, `${pathName} is up`);
     const since = path.silentMs === null
       ? "no heartbeat has ever arrived"
       : `no heartbeat has arrived for ${measured(path.silentMs)}`;
-    return doubtful(
+    return warningFinding(
       subject,
       FAULT_CODES.path,
       `${pathName} is down: ${since}`,
@@ -134,7 +134,7 @@ function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding 
   const shown = `the clock of ${server} is ${measured(Math.abs(offsetMs))} ${offsetMs >= 0 ? "ahead" : "behind"}`;
   const remedy = "run an NTP client on both servers; on EC2 the time service is at 169.254.169.123";
   if (minSkewMs >= SKEW_ERROR_MS) {
-    return broken(
+    return errorFinding(
       server,
       FAULT_CODES.clock,
       `${shown}; AWS rejects requests from a machine whose clock is off by 5 minutes`,
@@ -143,24 +143,26 @@ function clockFinding({ server, offsetMs, uncertaintyMs }: PeerAnswer): Finding 
   }
   if (minSkewMs >= SKEW_WARNING_MS) {
     const harmless = "Baton's decisions are not affected, but the servers' journal timestamps can't be compared";
-    return doubtful(server, FAULT_CODES.clock, `${shown}; ${harmless}`, remedy);
+    return warningFinding(server, FAULT_CODES.clock, `${shown}; ${harmless}`, remedy);
   }
-  return fine(server, `${shown} (measurement uncertainty ${measured(uncertaintyMs)})`);
+  return okFinding(server, `${shown} (measurement uncertainty ${measured(uncertaintyMs)})`);
 }
 
 function configAndVersionFindings(survey: PeerSurvey, { server, digest, version }: PeerAnswer): Finding[] {
   return [
-    digest === survey.digest ? fine(server, `${server} has the same cluster.yaml as ${survey.server}`) : doubtful(
-      server,
-      FAULT_CODES.differs,
-      `cluster.yaml differs between ${server} (checksum ${digest.slice(0, 12)}) and ${survey.server} ` +
-        `(checksum ${survey.digest.slice(0, 12)})`,
-      "copy the same cluster.yaml to all servers and restart their agents; put options that differ between servers " +
-        "under `individually`",
-    ),
+    digest === survey.digest
+      ? okFinding(server, `${server} has the same cluster.yaml as ${survey.server}`)
+      : warningFinding(
+        server,
+        FAULT_CODES.differs,
+        `cluster.yaml differs between ${server} (checksum ${digest.slice(0, 12)}) and ${survey.server} ` +
+          `(checksum ${survey.digest.slice(0, 12)})`,
+        "copy the same cluster.yaml to all servers and restart their agents; put options that differ between servers " +
+          "under `individually`",
+      ),
     version === survey.version
-      ? fine(server, `${server} runs the same version of Baton as ${survey.server} (${version})`)
-      : doubtful(
+      ? okFinding(server, `${server} runs the same version of Baton as ${survey.server} (${version})`)
+      : warningFinding(
         server,
         FAULT_CODES.differs,
         `${server} runs Baton ${version}, but ${survey.server} runs ${survey.version}`,

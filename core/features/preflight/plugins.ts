@@ -9,8 +9,15 @@ import { isTimeout } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { ClusterConfig, ResourceConfig } from "../../config/config.ts";
 import type { PreflightContext } from "../../plugin/contract.ts";
-import { broken, doubtful, type Finding, findingOfThrown, findingOfVerdict, unclear } from "../../plugin/finding.ts";
-import { everywhere } from "../../plugin/permission.ts";
+import {
+  errorFinding,
+  type Finding,
+  findingOfThrown,
+  findingOfVerdict,
+  unknownFinding,
+  warningFinding,
+} from "../../plugin/finding.ts";
+import { onAllResources } from "../../plugin/permission.ts";
 import { FOREIGN_REMEDY, foreignHolder, UNKNOWN_MARK_REMEDY } from "../../sentences/witness.ts";
 import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
@@ -92,7 +99,11 @@ async function execute(parts: ResourceParts, { name, group, withinMs, work }: Ch
   } catch (thrown) {
     const late = isTimeout(thrown);
     const finding = late
-      ? unclear(name, FAULT_CODES.timeout, `the preflight check of "${name}" did not finish in time: ${thrown.message}`)
+      ? unknownFinding(
+        name,
+        FAULT_CODES.timeout,
+        `the preflight check of "${name}" did not finish in time: ${thrown.message}`,
+      )
       : findingOfThrown(name, thrown);
     return [{ ...finding, group }];
   }
@@ -219,7 +230,7 @@ export function allPermissions(config: ClusterConfig) {
   return [
     ...used.flatMap(({ plugin, options }) => [...options.values()].flatMap((one) => plugin.permissions?.(one) ?? [])),
     ...aws.watchInstances
-      ? [everywhere("ec2:DescribeInstanceStatus", "monitoring the instance status of the other servers")]
+      ? [onAllResources("ec2:DescribeInstanceStatus", "monitoring the instance status of the other servers")]
       : [],
   ];
 }
@@ -251,7 +262,7 @@ export async function recordFindings(
   if (text === undefined) return [];
   const read = readRecord(text);
   if ("problem" in read) {
-    return [broken(
+    return [errorFinding(
       context.name,
       FAULT_CODES.requestFailed,
       `this Baton version can't read the witness record ${key} (${read.problem}), so no server would get the ` +
@@ -264,6 +275,6 @@ export async function recordFindings(
   const wrong = foreignHolder({ ...read, isOwn }, cluster, group, servers.map(({ name }) => name));
   if (wrong === undefined) return [];
   return isOwn === undefined
-    ? [doubtful(context.name, FAULT_CODES.foreign, wrong, UNKNOWN_MARK_REMEDY)]
-    : [broken(context.name, FAULT_CODES.foreign, wrong, FOREIGN_REMEDY)];
+    ? [warningFinding(context.name, FAULT_CODES.foreign, wrong, UNKNOWN_MARK_REMEDY)]
+    : [errorFinding(context.name, FAULT_CODES.foreign, wrong, FOREIGN_REMEDY)];
 }

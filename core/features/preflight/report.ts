@@ -11,7 +11,7 @@ import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Finding, FindingStatus } from "../../plugin/finding.ts";
 import { obstacleText } from "../../sentences/obstacle.ts";
-import { predicate } from "../../sentences/why.ts";
+import { conditionText } from "../../sentences/why.ts";
 
 /** From the worst to the best. */
 const RANK: readonly FindingStatus[] = ["error", "unknown", "warning", "ok"];
@@ -99,7 +99,7 @@ export function readyNow(
     ...aged,
     ready: false,
     message: `${server} can't take over ${group.name} now: it ${
-      now.why === null ? "is not ready" : predicate(now.why)
+      now.why === null ? "is not ready" : conditionText(now.why)
     }`,
   };
 }

@@ -8,7 +8,14 @@
  */
 import type { PreflightReport, ReportedFinding } from "../../agent/reports.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { broken, doubtful, type Finding, findingOfThrown, fine, type VolumeSize } from "../../plugin/finding.ts";
+import {
+  errorFinding,
+  type Finding,
+  findingOfThrown,
+  okFinding,
+  type VolumeSize,
+  warningFinding,
+} from "../../plugin/finding.ts";
 import { bootFindings } from "./boot.ts";
 import { cloudFindings } from "./cloud.ts";
 import { machineFindings } from "./machine.ts";
@@ -70,7 +77,7 @@ async function idFindings({ config, discovery, inspection, bounded }: PreflightP
     await bounded(PEER_DISCOVERY_TIMEOUT_MS, (signal) => discovery!.findOthers(config, inspection, signal)).catch(
       () => {},
     );
-    return [fine("found", `this server has ${ids.join(" in ")}`)];
+    return [okFinding("found", `this server has ${ids.join(" in ")}`)];
   } catch (thrown) {
     return [{ ...findingOfThrown("found", thrown), status: "error" }];
   }
@@ -94,9 +101,9 @@ export function volumeFindings(own: readonly ReportedFinding[], answers: PeerSur
 
 function compare(name: string, own: VolumeSize, server: string, other: VolumeSize): Finding[] {
   const differenceKiB = own.sizeKiB - other.sizeKiB;
-  if (differenceKiB === 0) return [fine(name, `the data partition is the same size as on ${server}`)];
+  if (differenceKiB === 0) return [okFinding(name, `the data partition is the same size as on ${server}`)];
   if (differenceKiB > 0) {
-    return [doubtful(
+    return [warningFinding(
       name,
       FAULT_CODES.mirror,
       `the data partition is ${differenceKiB} KiB larger than on ${server}, and the mirror can't use the extra space`,
@@ -105,7 +112,7 @@ function compare(name: string, own: VolumeSize, server: string, other: VolumeSiz
   }
   // The mirror already fits in the smaller partition, and the server with the larger one reports the warning.
   if (own.usedKiB > 0 && other.usedKiB <= own.sizeKiB) return [];
-  return [broken(
+  return [errorFinding(
     name,
     FAULT_CODES.mirror,
     `the data partition is ${-differenceKiB} KiB smaller than on ${server}, so it may be too small for a replica`,

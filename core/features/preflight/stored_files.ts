@@ -13,7 +13,7 @@ import { storedState } from "../../agent/state/state_file.ts";
 import { isInForce, NO_PIN } from "../../cluster/freeze/pin.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { broken, doubtful, type Finding, unclear } from "../../plugin/finding.ts";
+import { errorFinding, type Finding, unknownFinding, warningFinding } from "../../plugin/finding.ts";
 import { readinessOf, sorted } from "./report.ts";
 import { VERSION } from "../../cli/version.ts";
 
@@ -54,10 +54,10 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
     const remedy =
       "at its next start, the agent would set the damaged file aside and recover the lost state from the " +
       "other servers";
-    return damage.map((problem) => doubtful(subject, FAULT_CODES.stateDirectory, problem, remedy));
+    return damage.map((problem) => warningFinding(subject, FAULT_CODES.stateDirectory, problem, remedy));
   } catch (thrown) {
     if (!(thrown instanceof StateError)) return unreadableFindings(subject, thrown, version);
-    return [broken(subject, FAULT_CODES.stateDirectory, thrown.what, thrown.remedy)];
+    return [errorFinding(subject, FAULT_CODES.stateDirectory, thrown.what, thrown.remedy)];
   }
 }
 
@@ -69,7 +69,7 @@ function historyFindings(stateDir: string, version: string): Finding[] {
     if (versionProblem === undefined) return [];
     const remedy = "rename or move this history file, so that this version of Baton can create a new one. Until " +
       "then, this version can't record any history";
-    return [doubtful(subject, FAULT_CODES.stateDirectory, versionProblem, remedy)];
+    return [warningFinding(subject, FAULT_CODES.stateDirectory, versionProblem, remedy)];
   } catch (thrown) {
     return unreadableFindings(subject, thrown, version);
   }
@@ -84,7 +84,7 @@ function unreadableFindings(subject: string, thrown: unknown, version: string): 
   const message = `can't check whether this version of Baton can use the files in the agent's state directory: ` +
     (thrown as Error).message;
   return [
-    unclear(
+    unknownFinding(
       subject,
       FAULT_CODES.stateDirectory,
       message,

@@ -9,7 +9,7 @@
 import { duration } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { SERVICE_NAME } from "../../os/service_manager.ts";
-import { doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
+import { type Finding, okFinding, unknownFinding, warningFinding } from "../../plugin/finding.ts";
 import type { PreflightParts } from "./parts.ts";
 
 /** The unit that is checked when no agent runs. The example unit has this name. */
@@ -43,9 +43,14 @@ async function windowsFindings(os: PreflightParts["os"], signal: AbortSignal): P
   if (await os.serviceState(SERVICE_NAME, signal) === "missing") return [];
   const subject = `service ${SERVICE_NAME}`;
   return (await os.selfStarts?.(SERVICE_NAME, signal))?.afterFailure
-    ? [fine(subject, "Windows restarts the agent after a failure")]
+    ? [okFinding(subject, "Windows restarts the agent after a failure")]
     : [
-      doubtful(subject, FAULT_CODES.unit, "Windows would not restart an agent that fails", "run baton install again"),
+      warningFinding(
+        subject,
+        FAULT_CODES.unit,
+        "Windows would not restart an agent that fails",
+        "run baton install again",
+      ),
     ];
 }
 
@@ -74,7 +79,11 @@ export async function unitFindings(
     return checkUnitProperties(unit, propertiesIn(stdout), longestMs);
   } catch (error) {
     return [
-      unclear(unit, FAULT_CODES.unit, `can't read the unit's settings from systemd: ${(error as Error).message}`),
+      unknownFinding(
+        unit,
+        FAULT_CODES.unit,
+        `can't read the unit's settings from systemd: ${(error as Error).message}`,
+      ),
     ];
   }
 }
@@ -86,7 +95,7 @@ export function checkUnitProperties(unit: string, properties: UnitProperties, lo
   const wrong: Finding[] = [];
   const warn = (line: string, message: string, correctSetting: string) =>
     wrong.push(
-      doubtful(
+      warningFinding(
         unit,
         FAULT_CODES.unit,
         `with \`${line}\`, ${message}`,
@@ -145,7 +154,7 @@ export function checkUnitProperties(unit: string, properties: UnitProperties, lo
     );
   }
   return wrong.length > 0 ? wrong : [
-    fine(
+    okFinding(
       unit,
       "the unit settings are correct: systemd stops the agent without killing its child processes, gives it " +
         "enough time to stop, and does not restart it after a deliberate exit (`finalAction: stop-service`)",

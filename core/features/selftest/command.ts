@@ -11,7 +11,7 @@ import { plainText } from "../../base/plain_text.ts";
 import { makePrivateDirectory } from "../../base/private_files.ts";
 import { type Command, print } from "../../cli/command.ts";
 import { JSON_HELP, readOptions } from "../../cli/options.ts";
-import { printWhole } from "../../cli/result.ts";
+import { printFinalJson } from "../../cli/result.ts";
 import { versionText } from "../../cli/version.ts";
 import { createOs } from "../../os/mod.ts";
 import { MACHINE_TESTS, type SelfTest, type TestEnvironment } from "./machine.ts";
@@ -80,7 +80,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
         printLine(`\n${scratch} could not be deleted; remove it manually.`)
       );
     }
-    printWhole(options, { system, trials: rows });
+    printFinalJson(options, { system, trials: rows });
     return rows.every(({ ok }) => ok) ? 0 : 1;
   },
 };

@@ -22,7 +22,7 @@ import type { InitPlan } from "./init/plan.ts";
 import { refuseExisting, writeCluster, type Written } from "./init/write.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
 import { printResult, printStep } from "../../cli/result.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 import { scriptData, stackCommands } from "./witness_stack.ts";
 import { folded } from "../../base/style.ts";
 
@@ -106,7 +106,7 @@ Exit status: 0 success, 1 failure, 2 a value is missing or invalid.`,
     await refuseExisting(path);
     const recipe = options.string("recipe");
     if (recipe !== undefined) return await fromRecipe(recipe, path, options);
-    const waiting = new Waiting(options.boolean("json"));
+    const waiting = new WaitReporter(options.boolean("json"));
     const survey = await waiting.for("the inventory of your AWS account", () => surveyAccount(options));
     const plan = await withPrompter(options, (prompter, show) => askPlan(prompter, survey, show));
     const text = fileText(plan);

@@ -5,7 +5,7 @@
  */
 import { Hono } from "hono";
 import { hashOf } from "../../http/tokens.ts";
-import { fileAnswer } from "../../http/console/files.ts";
+import { fileResponse } from "../../http/console/files.ts";
 
 /** The initial data for the page. */
 export interface SetupStart {
@@ -50,10 +50,10 @@ export interface SetupParts {
 /** Returns the routes. */
 export function setupRoutes({ draft, start, secret, finished, errorMessageOf }: SetupParts): Hono {
   const app = new Hono();
-  app.get("/setup", ({ req }) => fileAnswer("index.html", req.raw.headers)!);
+  app.get("/setup", ({ req }) => fileResponse("index.html", req.raw.headers)!);
   app.get(
     "/console/:name",
-    (context) => fileAnswer(context.req.param("name"), context.req.raw.headers) ?? context.notFound(),
+    (context) => fileResponse(context.req.param("name"), context.req.raw.headers) ?? context.notFound(),
   );
   app.post("/setup/*", async (context, next) => {
     if (hashOf(context.req.header("Baton-Proof") ?? "") === hashOf(secret)) return await next();

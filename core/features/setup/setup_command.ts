@@ -8,7 +8,7 @@
 import { builtIns } from "../../../plugins/mod.ts";
 import { jsonSchema } from "../../config/json_schema.ts";
 import { setupRoutes, type SetupStart } from "./routes.ts";
-import { type Command, printFolded, UsageError, WorkError } from "../../cli/command.ts";
+import { type Command, printWrapped, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath } from "../../cli/config_file.ts";
 import { CONFIG_HELP, readOptions } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
@@ -66,7 +66,7 @@ Exit status: 0 written or applied, 1 exited without saving, 2 usage error.`,
     const done = await ended.promise;
     stopListening();
     await server.shutdown();
-    if (done !== undefined && !options.boolean("json")) printFolded(done);
+    if (done !== undefined && !options.boolean("json")) printWrapped(done);
     return done === undefined ? 1 : 0;
   },
 };

@@ -12,7 +12,7 @@ import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { ownProgram } from "../../os/own_program.ts";
-import { may } from "../../http/access.ts";
+import { hasRight } from "../../http/access.ts";
 import type { ConsoleQuery } from "../../http/feature.ts";
 import { faultsIn, type WhatIf, type WhatIfResult } from "./question.ts";
 import { Refused } from "../../http/refusal.ts";
@@ -33,7 +33,7 @@ const busy = new WeakSet<object>();
 /** Handles the query of the console's what-if panel. */
 export const whatIfQuery: ConsoleQuery = async ({ agent, caller, historyQueryLimit }, { faults: text = "", group }) => {
   const faults = faultsIn(text, agent.layout().servers.map(({ name }) => name));
-  if (busy.has(agent) || (!may(caller, "operate") && !historyQueryLimit.take(performance.now()))) {
+  if (busy.has(agent) || (!hasRight(caller, "operate") && !historyQueryLimit.take(performance.now()))) {
     throw new Refused(429, "too many simulations at once; try again in 5 s", { headers: { "Retry-After": "5" } });
   }
   busy.add(agent);

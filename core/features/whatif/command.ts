@@ -13,7 +13,7 @@ import { type StartingState, startingStateOf } from "./model/present.ts";
 import type { Scenario } from "./model/question.ts";
 import { type Report, report } from "./model/report.ts";
 import { MAX_FULLY_SIMULATED, simulatedServers, standardFaults } from "./model/standard.ts";
-import { presentOptions, previewScenario } from "../../compat/commands.ts";
+import { previewScenario, withCurrentOptions } from "../../compat/commands.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, print, printMessage, UsageError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
@@ -21,7 +21,7 @@ import { CONFIG_HELP, type Options, readOptions } from "../../cli/options.ts";
 import { FAULT_FLAGS, FAULT_OPTIONS, optionalDuration, readFaults, readTimes } from "./options.ts";
 import { renderList, renderReport, reportData, type SimulatedFile } from "./text.ts";
 import { folded, type Style, styleFor } from "../../base/style.ts";
-import { Waiting } from "../../cli/waiting.ts";
+import { WaitReporter } from "../../cli/waiting.ts";
 
 /** Options with times that have no meaning without a fault. */
 const WITHOUT_FAULTS = ["at", "after", "heal", "for"] as const;
@@ -101,7 +101,7 @@ export async function simulated(
   options: Options,
   style: Style,
 ): Promise<{ text: string; note?: string; status: number }> {
-  const argv = presentOptions("simulate", written);
+  const argv = withCurrentOptions("simulate", written);
   const config = await openConfig(options.string("config"));
   const present = options.boolean("running")
     ? startingStateOf((await (await AgentClient.find(options)).status()).view)
@@ -114,7 +114,7 @@ export async function simulated(
   // With many servers each simulation is slow, so each piece of advice is tested only with the first scenario in which
   // it helps.
   const givenAdvice = config.servers.length > MAX_FULLY_SIMULATED ? new Set<string>() : undefined;
-  const reports = await new Waiting(options.boolean("json")).for(
+  const reports = await new WaitReporter(options.boolean("json")).for(
     "the simulation",
     () => reportsOf(scenarios, givenAdvice),
   );
@@ -162,7 +162,7 @@ async function reportsOf(scenarios: readonly Scenario[], givenAdvice: Set<string
 
 /** Parses the options of the command. */
 export function simulateOptions(argv: readonly string[]): Options {
-  return readOptions("simulate", presentOptions("simulate", argv), simulate.options);
+  return readOptions("simulate", withCurrentOptions("simulate", argv), simulate.options);
 }
 
 function scenariosOf(

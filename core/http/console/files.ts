@@ -33,7 +33,11 @@ const FILES = new Map(
  * Returns the response for a file; undefined if there is none with this name. `others` are the URLs of the other
  * servers' consoles, which the page may probe.
  */
-export function fileAnswer(name: string, asked: Headers, others: readonly string[] = []): Response | undefined {
+export function fileResponse(
+  name: string,
+  requestHeaders: Headers,
+  others: readonly string[] = [],
+): Response | undefined {
   const file = FILES.get(name);
   if (file === undefined) return undefined;
   // This file needs no token, so the policy must not reveal host names.
@@ -48,6 +52,6 @@ export function fileAnswer(name: string, asked: Headers, others: readonly string
     "Cache-Control": "no-cache",
     "Vary": "Accept-Encoding",
   };
-  if (!/\bgzip\b/.test(asked.get("Accept-Encoding") ?? "")) return new Response(file.text, { headers });
+  if (!/\bgzip\b/.test(requestHeaders.get("Accept-Encoding") ?? "")) return new Response(file.text, { headers });
   return new Response(file.packed, { headers: { ...headers, "Content-Encoding": "gzip" } });
 }

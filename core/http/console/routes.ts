@@ -7,7 +7,7 @@
 import { Hono } from "hono";
 import type { TokenBucket } from "../../base/token_bucket.ts";
 import { plainValue } from "../../base/plain_text.ts";
-import { type Caller, may } from "../access.ts";
+import { type Caller, hasRight } from "../access.ts";
 import type { HttpFeature } from "../feature.ts";
 import { Refused } from "../refusal.ts";
 import type { StatusSource } from "../source.ts";
@@ -17,8 +17,8 @@ import type { Sessions } from "./sessions.ts";
  * The summary is cached for all clients for this long, or for this multiple of the time that it took to build,
  * whichever is longer.
  */
-const SHARED_MS = 200;
-const SHARED_TIMES = 20;
+const CACHE_MIN_MS = 200;
+const CACHE_BUILD_TIME_FACTOR = 20;
 
 /**
  * The dependencies of the routes. `historyQueryLimit` limits how often read-only callers can make all servers read
@@ -37,22 +37,25 @@ export function consoleRoutes(
   { agent, version, sessions, historyQueryLimit, features }: ConsoleParts,
 ): Hono<{ Bindings: Caller }> {
   const app = new Hono<{ Bindings: Caller }>();
-  let shared = { text: "", untilMs: 0 };
+  let cached = { text: "", untilMs: 0 };
 
   app.get("/console/summary", async ({ env: caller }) => {
-    if (!may(caller, "view")) throw caller.denial();
+    if (!hasRight(caller, "view")) throw caller.denial();
     const { summaryOf } = await import("../../status/summary.ts");
     const startedMs = performance.now();
-    if (startedMs >= shared.untilMs) {
+    if (startedMs >= cached.untilMs) {
       const text = JSON.stringify(plainValue(summaryOf(agent.view(), version, agent.layout(), Date.now())));
-      shared = { text, untilMs: startedMs + Math.max(SHARED_MS, SHARED_TIMES * (performance.now() - startedMs)) };
+      cached = {
+        text,
+        untilMs: startedMs + Math.max(CACHE_MIN_MS, CACHE_BUILD_TIME_FACTOR * (performance.now() - startedMs)),
+      };
     }
-    return json(shared.text, { "Baton-Token": caller.token });
+    return json(cached.text, { "Baton-Token": caller.token });
   });
 
   for (const [name, answer] of features.flatMap(({ queries = {} }) => Object.entries(queries))) {
     app.get(`/console/${name}`, async ({ req, env: caller }) => {
-      if (!may(caller, "view")) throw caller.denial();
+      if (!hasRight(caller, "view")) throw caller.denial();
       return json(JSON.stringify(plainValue(await answer({ agent, caller, historyQueryLimit }, req.query()))));
     });
   }
@@ -61,7 +64,7 @@ export function consoleRoutes(
     if (!headers.has("Authorization")) {
       throw new Refused(400, "logging in requires a token in the Authorization header");
     }
-    if (!may(caller, "view")) throw caller.denial();
+    if (!hasRight(caller, "view")) throw caller.denial();
     const { cookie, proof } = sessions.open(headers, caller.right);
     return json(JSON.stringify({ proof }), { "Set-Cookie": cookie });
   });
@@ -69,10 +72,10 @@ export function consoleRoutes(
   app.post("/console/logout", ({ req }) => json("{}", { "Set-Cookie": sessions.close(req.raw.headers) }));
 
   app.get("/console/:name?", async (context) => {
-    const { fileAnswer } = await import("./files.ts");
+    const { fileResponse } = await import("./files.ts");
     const name = context.req.param("name");
     const others = name === undefined ? agent.layout().servers.flatMap(({ console }) => console ?? []) : [];
-    return fileAnswer(name ?? "index.html", context.req.raw.headers, others) ?? context.notFound();
+    return fileResponse(name ?? "index.html", context.req.raw.headers, others) ?? context.notFound();
   });
 
   app.get("/", async (context, next) => {

@@ -5,7 +5,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import { may } from "../access.ts";
+import { hasRight } from "../access.ts";
 import { Refused } from "../refusal.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
@@ -18,15 +18,15 @@ const UNHEALTHY: readonly ProblemKind[] = ["no-majority", "state-folder", "leavi
 
 /**
  * Declares a health check. It responds 503 with the kind of the first problem for which `counts` is true, or else 200
- * with the word in `well`.
+ * with the word in `okWord`.
  */
-function word(
-  { well, counts, ...declared }: {
+function healthRoute(
+  { okWord, counts, ...declared }: {
     id: string;
     path: string;
     summary: string;
     description: string;
-    well: string;
+    okWord: string;
     counts: (problem: Problem) => boolean;
   },
 ): Route {
@@ -36,36 +36,36 @@ function word(
     method: "GET",
     right: "none",
     answers: {
-      200: answer(`\`${well}\``),
+      200: answer(`\`${okWord}\``),
       503: answer("The check failed. The body is a keyword that identifies the problem."),
     },
     handle({ agent }) {
       const found = problemsOf(agent.view()).find(counts);
-      return found ? reply(503, `${found.kind}\n`) : reply(200, `${well}\n`);
+      return found ? reply(503, `${found.kind}\n`) : reply(200, `${okWord}\n`);
     },
   });
 }
 
 const HEALTHY = {
   description: "Returns 503 if the agent is shutting down, has no quorum, or cannot write its state.",
-  well: "healthy",
+  okWord: "healthy",
   counts: ({ kind }: Problem) => UNHEALTHY.includes(kind),
 };
 
-const healthz = word({
+const healthz = healthRoute({
   id: "getHealth",
   path: "/healthz",
   summary: "check whether this server is a healthy member of the cluster",
   ...HEALTHY,
 });
-const health = word({ id: "getHealthAlias", path: "/health", summary: "an alias of /healthz", ...HEALTHY });
+const health = healthRoute({ id: "getHealthAlias", path: "/health", summary: "an alias of /healthz", ...HEALTHY });
 
-const readyz = word({
+const readyz = healthRoute({
   id: "getReadiness",
   path: "/readyz",
   summary: "check whether the cluster is serving its clients",
   description: "Returns 503 if there is a critical problem on any server.",
-  well: "ready",
+  okWord: "ready",
   counts: ({ severity }) => severity === "critical",
 });
 
@@ -98,7 +98,7 @@ const active = route({
     if (!group) throw new Refused(404, `there is no group ${path.group}`);
     const active = serves(status, group, server);
     const more = { group: group.name, server, carrier: group.carrier };
-    return reply(active ? 200 : 503, { active, ...may(caller, "view") ? more : {} });
+    return reply(active ? 200 : 503, { active, ...hasRight(caller, "view") ? more : {} });
   },
 });
 

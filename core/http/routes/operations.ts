@@ -67,20 +67,20 @@ export const OPERATION_ROUTES: readonly Route[] = Object.entries(OPERATIONS).map
     answers: { 200: json("The operation was accepted.", ACCEPTED) },
     async handle({ agent, body, by }) {
       const { on, reason = "" } = body as { on?: string; reason?: string };
-      const asked = request({ ...body as Values, reason: plainText(reason).trim() || undefined }, by);
+      const operatorRequest = request({ ...body as Values, reason: plainText(reason).trim() || undefined }, by);
       if (body.dryRun === true) {
-        const { refused, took } = await agent.operations.dryRun(asked);
-        return refusable(refused, { accepted: false, ...defined({ took }) });
+        const { refused, took } = await agent.operations.dryRun(operatorRequest);
+        return replyUnlessRefused(refused, { accepted: false, ...defined({ took }) });
       }
-      const operated = await agent.operations.execute(asked, on).catch((thrown: Error) => {
+      const operated = await agent.operations.execute(operatorRequest, on).catch((thrown: Error) => {
         throw new Refused(409, thrown.message);
       });
-      return refusable(operated.refused, { accepted: true, on: operated.on });
+      return replyUnlessRefused(operated.refused, { accepted: true, on: operated.on });
     },
   });
 });
 
-function refusable(refused: Why | undefined, answer: z.output<typeof ACCEPTED>) {
+function replyUnlessRefused(refused: Why | undefined, answer: z.output<typeof ACCEPTED>) {
   if (refused !== undefined) throw new Refused(409, clause(refused), { why: refused });
   return reply(200, answer);
 }

@@ -95,10 +95,10 @@ const statuses = route({
   async handle({ agent }) {
     const read = await agent.operations.statuses.read();
     // The status of an earlier release may lack fields that the verdict depends on.
-    const judged = Object.entries(read.statuses).map((
+    const withVerdicts = Object.entries(read.statuses).map((
       [server, one],
     ) => [server, one.version === read.statuses[read.server]?.version ? withVerdict(one) : one]);
-    return reply(200, { ...read, statuses: Object.fromEntries(judged) });
+    return reply(200, { ...read, statuses: Object.fromEntries(withVerdicts) });
   },
 });
 
@@ -171,7 +171,7 @@ const events = route({
   handle: ({ events, latestEvent }) => reply(200, events.open(latestEvent)),
 });
 
-export const READING = [statusText, summary, status, statuses, problems, events, prometheus, state];
+export const READ_ROUTES = [statusText, summary, status, statuses, problems, events, prometheus, state];
 
 const overview = route({
   id: "listRoutes",

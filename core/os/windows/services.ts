@@ -324,7 +324,7 @@ async function dependentsOf(service: Handle, state: number): Promise<string[]> {
   await advapi32().EnumDependentServicesW(service, state, bytes, bytes.length, new Uint32Array(1), count);
   return Array.from({ length: count[0]! }, (_, index) => {
     const entry = new Struct(ENUM_SERVICE_STATUSW, bytes.subarray(index * ENUM_SERVICE_STATUSW.size));
-    return fromWide(entry.behind("lpServiceName"));
+    return fromWide(entry.dereference("lpServiceName"));
   });
 }
 

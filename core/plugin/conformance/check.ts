@@ -31,24 +31,24 @@ export interface CheckSubject extends AsyncDisposable {
 /** The plugin's check function, and its options. */
 export interface CheckUnderTest {
   options: OptionSpecs;
-  ask(context: PluginContext<Record<string, unknown>>): Promise<Verdict>;
+  run(context: PluginContext<Record<string, unknown>>): Promise<Verdict>;
 }
 
 /** Returns the check function of a monitor or tie-breaker. */
 // deno-lint-ignore no-explicit-any -- option types differ from plugin to plugin
 export function checkUnderTest(plugin: MonitorPlugin<any> | TieBreakerPlugin<any>): CheckUnderTest {
   const { options } = plugin;
-  return { options, ask: (context) => plugin.kind === "monitor" ? plugin.check(context) : plugin.probe(context) };
+  return { options, run: (context) => plugin.kind === "monitor" ? plugin.check(context) : plugin.probe(context) };
 }
 
 /** Returns the cases for every check. */
 export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject>[] {
   // The agent turns errors of a check into verdicts with the same function.
-  const ask = async (subject: CheckSubject, signal?: AbortSignal) => {
+  const runCheck = async (subject: CheckSubject, signal?: AbortSignal) => {
     const { values, problems } = parseOptions(tested.options, subject.options, { baseDir: "/etc" });
     assert.deepEqual(problems, []);
     try {
-      return await tested.ask(subject.context(values, signal));
+      return await tested.run(subject.context(values, signal));
     } catch (error) {
       signal?.throwIfAborted();
       return unknownVerdict(error);
@@ -59,7 +59,7 @@ export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject
       title: "returns normal with a message when the target is healthy",
       needs: [],
       run: async (subject) => {
-        const verdict = await ask(subject);
+        const verdict = await runCheck(subject);
         assert.equal(verdict.status, "normal", verdict.message);
         assert.ok(verdict.message.length > 0, "the result must have a message");
         assert.equal(verdict.code, undefined, "a normal result must not have a code");
@@ -74,7 +74,7 @@ export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject
       needs: ["breakIt"],
       run: async (subject) => {
         await subject.breakIt!();
-        const verdict = await ask(subject);
+        const verdict = await runCheck(subject);
         assert.equal(verdict.status, "error", verdict.message);
         if (subject.errorCode !== undefined) assert.equal(verdict.code, subject.errorCode);
         assert.ok(Number.isInteger(verdict.code), "an error result must have a code for baton explain");
@@ -86,7 +86,7 @@ export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject
       needs: ["hideIt"],
       run: async (subject) => {
         await subject.hideIt!();
-        const verdict = await ask(subject);
+        const verdict = await runCheck(subject);
         assert.equal(verdict.status, "unknown", verdict.message);
         assert.ok((verdict.code ?? 0) > 0, "an unknown result must have a code");
       },
@@ -96,7 +96,7 @@ export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject
       needs: [],
       run: async (subject) => {
         for (let round = 0; round < 2; round++) {
-          const { status, message } = await ask(subject);
+          const { status, message } = await runCheck(subject);
           assert.equal(status, "normal", message);
         }
       },
@@ -106,7 +106,7 @@ export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject
       needs: ["hang"],
       run: async (subject) => {
         await subject.hang!();
-        const { threw } = await endsPromptly(100, (signal) => ask(subject, signal));
+        const { threw } = await endsPromptly(100, (signal) => runCheck(subject, signal));
         assert.ok(threw, "an aborted check must throw instead of returning a result");
       },
     },
@@ -114,7 +114,9 @@ export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject
       title: "throws immediately if its signal is already aborted",
       needs: [],
       run: async (subject) => {
-        await assert.rejects(ask(subject, AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"))));
+        await assert.rejects(
+          runCheck(subject, AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"))),
+        );
       },
     },
   ];

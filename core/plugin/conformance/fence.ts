@@ -44,9 +44,9 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
     assert.deepEqual(parsed.flatMap(({ problems }) => problems), []);
     return subject.context(parsed[0]!.values, parsed[1]!.values, signal);
   };
-  const stays = async (subject: FenceSubject) =>
+  const assertStillOn = async (subject: FenceSubject) =>
     assert.ok(!await subject.isOff?.(), "the target server was powered off unexpectedly");
-  const one = (
+  const testCase = (
     title: string,
     needs: ConformanceCase<FenceSubject>["needs"],
     run: (subject: FenceSubject, stop: (signal?: AbortSignal) => Promise<string>) => Promise<void>,
@@ -56,23 +56,23 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
     run: (subject) => run(subject, async (signal) => await plugin.stop(contextOf(subject, signal))),
   });
   return [
-    one("accepts the test's options, and rejects an unknown option", [], async (subject) => {
+    testCase("accepts the test's options, and rejects an unknown option", [], async (subject) => {
       const { values } = parseOptions(plugin.options, subject.options, { baseDir: "/etc" });
       assert.deepEqual(await (plugin.remote ?? plugin).validate?.(values) ?? [], []);
       const wrong = parseOptions(plugin.options, { ...subject.options, nosuchoption: 1 }, { baseDir: "/etc" });
       assert.equal(wrong.problems.length, 1);
     }),
-    one(
+    testCase(
       "stop() returns only once the target server is off, with a text that says how this was confirmed",
       ["isOff"],
       async (subject, stop) => {
-        await stays(subject);
+        await assertStillOn(subject);
         const proof = await stop();
         assert.ok(await subject.isOff!(), proof);
         assert.ok(proof.length > 0, "stop must return evidence that the target server is off");
       },
     ),
-    one(
+    testCase(
       "stop() succeeds if the target server is already off, even when called twice",
       ["isOff", "turnOff"],
       async (subject, stop) => {
@@ -82,25 +82,25 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
         assert.ok(await subject.isOff!());
       },
     ),
-    one(
+    testCase(
       "stop() must throw an error if the target server is still running at the deadline",
       ["neverStops"],
       async (subject, stop) => {
         await subject.neverStops!();
         const { threw } = await endsPromptly(700, stop);
         assert.ok(threw, "stop must throw if the power-off can't be confirmed");
-        await stays(subject);
+        await assertStillOn(subject);
       },
     ),
-    one(
+    testCase(
       "stop() throws immediately and stops nothing if its signal is already aborted",
       ["isOff"],
       async (subject, stop) => {
         await assert.rejects(stop(AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"))));
-        await stays(subject);
+        await assertStillOn(subject);
       },
     ),
-    one(
+    testCase(
       "stop() must throw an error (class Fault) that suggests a fix if the plugin lacks permission to stop the server",
       ["forbid"],
       async (subject, stop) => {
@@ -109,26 +109,26 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
           stop(AbortSignal.timeout(5_000)),
           (error) => error instanceof Fault && error.code > 0 && error.remedy.length > 0,
         );
-        await stays(subject);
+        await assertStillOn(subject);
       },
     ),
-    one("ready() returns normal on repeated calls; ready() and prepare() stop no server", [], async (subject) => {
+    testCase("ready() returns normal on repeated calls; ready() and prepare() stop no server", [], async (subject) => {
       await plugin.prepare?.(contextOf(subject));
       for (let round = 0; round < 2; round++) {
         const verdict = await plugin.ready(contextOf(subject));
         assert.equal(verdict.status, "normal", verdict.message);
         assert.ok(verdict.message.length > 0, "the result must have a message");
       }
-      await stays(subject);
+      await assertStillOn(subject);
     }),
-    one(
+    testCase(
       "ready() returns error when permission to stop is missing, if the plugin can detect that in advance",
       ["forbid"],
       async (subject) => {
         await subject.forbid!();
         const verdict = await plugin.ready(contextOf(subject));
         assert.equal(verdict.status, subject.foresees ? "error" : "normal", verdict.message);
-        await stays(subject);
+        await assertStillOn(subject);
       },
     ),
   ];

@@ -32,88 +32,92 @@ export interface ResourceSubject extends AsyncDisposable {
 /** Returns the cases for every resource. */
 // deno-lint-ignore no-explicit-any -- option types differ from plugin to plugin
 export function resourceCases(plugin: ResourcePlugin<any>): ConformanceCase<ResourceSubject>[] {
-  const one = (
+  const testCase = (
     title: string,
-    run: (subject: ResourceSubject, tool: Tool) => Promise<void>,
+    run: (subject: ResourceSubject, driver: ResourceDriver) => Promise<void>,
     needs: ConformanceCase<ResourceSubject>["needs"] = [],
-  ): ConformanceCase<ResourceSubject> => ({ title, needs, run: (subject) => run(subject, new Tool(plugin, subject)) });
+  ): ConformanceCase<ResourceSubject> => ({
+    title,
+    needs,
+    run: (subject) => run(subject, new ResourceDriver(plugin, subject)),
+  });
   return [
-    one("accepts the test's options, and rejects an unknown option", async (subject) => {
+    testCase("accepts the test's options, and rejects an unknown option", async (subject) => {
       const parsed = parseOptions(plugin.options, subject.options, { baseDir: "/etc" });
       assert.deepEqual(parsed.problems, []);
       assert.deepEqual(await (plugin.remote ?? plugin).validate?.(parsed.values) ?? [], []);
       const wrong = parseOptions(plugin.options, { ...subject.options, nosuchoption: 1 }, { baseDir: "/etc" });
       assert.equal(wrong.problems.length, 1);
     }),
-    one("the resource is active after activate, also when activate is repeated", async (_, tool) => {
-      await tool.activate();
-      await tool.sees(true);
-      await tool.activate();
-      await tool.sees(true);
+    testCase("the resource is active after activate, also when activate is repeated", async (_, driver) => {
+      await driver.activate();
+      await driver.assertActive(true);
+      await driver.activate();
+      await driver.assertActive(true);
     }),
-    one("the resource is inactive after deactivate, also when deactivate is repeated", async (_, tool) => {
-      await tool.activate();
-      await tool.deactivate();
-      await tool.sees(false);
-      await tool.deactivate();
-      await tool.sees(false);
+    testCase("the resource is inactive after deactivate, also when deactivate is repeated", async (_, driver) => {
+      await driver.activate();
+      await driver.deactivate();
+      await driver.assertActive(false);
+      await driver.deactivate();
+      await driver.assertActive(false);
     }),
-    one("deactivate succeeds without a prior activate", async (_, tool) => {
-      await tool.deactivate("sweep");
-      await tool.sees(false);
+    testCase("deactivate succeeds without a prior activate", async (_, driver) => {
+      await driver.deactivate("sweep");
+      await driver.assertActive(false);
     }),
-    one("deactivate cleans up after a crash in the middle of an activation", async (subject, tool) => {
+    testCase("deactivate cleans up after a crash in the middle of an activation", async (subject, driver) => {
       await subject.crashHalfway!();
-      await tool.deactivate("sweep");
-      await tool.sees(false);
+      await driver.deactivate("sweep");
+      await driver.assertActive(false);
     }, ["crashHalfway"]),
-    one("activate completes an activation that a crash interrupted", async (subject, tool) => {
+    testCase("activate completes an activation that a crash interrupted", async (subject, driver) => {
       await subject.crashHalfway!();
-      await tool.activate();
-      await tool.sees(true);
+      await driver.activate();
+      await driver.assertActive(true);
     }, ["crashHalfway"]),
-    one("prepare changes nothing, also when it runs twice", async (_, tool) => {
-      const context = tool.context();
+    testCase("prepare changes nothing, also when it runs twice", async (_, driver) => {
+      const context = driver.context();
       await plugin.prepare?.(context);
       await plugin.prepare?.(context);
-      await tool.sees(false);
+      await driver.assertActive(false);
     }),
-    one("activate and deactivate throw immediately if their signal is already aborted", async (_, tool) => {
+    testCase("activate and deactivate throw immediately if their signal is already aborted", async (_, driver) => {
       const aborted = AbortSignal.abort(new DOMException("the agent is stopping", "AbortError"));
-      await assert.rejects(tool.activate(aborted));
-      await assert.rejects(tool.deactivate("stop", aborted));
+      await assert.rejects(driver.activate(aborted));
+      await assert.rejects(driver.deactivate("stop", aborted));
     }),
-    one("activate throws promptly at its deadline", async (subject, tool) => {
+    testCase("activate throws promptly at its deadline", async (subject, driver) => {
       await subject.hang!();
-      const { threw } = await endsPromptly(100, (signal) => tool.activate(signal));
+      const { threw } = await endsPromptly(100, (signal) => driver.activate(signal));
       assert.ok(threw, "activate must throw when it is aborted");
     }, ["hang"]),
-    one("deactivate succeeds with the network down, except in an operator's stop", async (subject, tool) => {
-      await tool.activate();
+    testCase("deactivate succeeds with the network down, except in an operator's stop", async (subject, driver) => {
+      await driver.activate();
       subject.cutNetwork?.();
       for (const reason of ["emergency-stop", "failover", "sweep", "move", "recover"] as const) {
-        await tool.deactivate(reason);
+        await driver.deactivate(reason);
       }
       if (!subject.localDeactivation) return;
-      await tool.deactivate("stop");
-      await tool.sees(false);
+      await driver.deactivate("stop");
+      await driver.assertActive(false);
     }),
-    one(
+    testCase(
       "the dead man's switch commands stop the resource without the agent, also when repeated",
-      async (subject, tool) => {
-        const { stop: commands } = await stopCommandsOf(plugin, tool.context());
-        await tool.activate();
+      async (subject, driver) => {
+        const { stop: commands } = await stopCommandsOf(plugin, driver.context());
+        await driver.activate();
         for (let round = 0; round < 2; round++) {
-          for (const command of commands) await tool.context().exec(command);
+          for (const command of commands) await driver.context().exec(command);
         }
-        if (subject.localDeactivation) await tool.sees(false);
+        if (subject.localDeactivation) await driver.assertActive(false);
         else assert.deepEqual(commands, []);
       },
     ),
   ];
 }
 
-class Tool {
+class ResourceDriver {
   readonly #values: Record<string, unknown>;
 
   // deno-lint-ignore no-explicit-any -- option types differ from plugin to plugin
@@ -134,7 +138,7 @@ class Tool {
   }
 
   /** Asserts that the resource is active here, or that it is not. */
-  async sees(active: boolean): Promise<void> {
+  async assertActive(active: boolean): Promise<void> {
     const found = await this.subject.isActive?.() ?? active;
     assert.equal(found, active, active ? "the resource is not active here" : "the resource is still active here");
   }

@@ -4,22 +4,22 @@
 import { measured } from "../../base/durations.ts";
 import type { Condition, Why } from "../../cluster/reasons/why.ts";
 import { findReason } from "../../cluster/reasons/within.ts";
-import type { Away, MissingVotes, Unready } from "../../problems/problem.ts";
+import type { MissingVotes, OfflineServer, UnreadyServer } from "../../problems/problem.ts";
 import { obstacleRemedy } from "../obstacle.ts";
-import { clause, predicate } from "../why.ts";
+import { clause, conditionText } from "../why.ts";
 import { list, quoted } from "../words.ts";
-import type { Words } from "./told.ts";
+import type { ProblemFormatters } from "./told.ts";
 
 /** Returns how to bring back a server that `me` can't reach. */
-export function bringBack({ server, left, silentMs, unclear, arriving }: Away, me: string): string {
+export function bringBackStep({ server, left, silentMs, unclear, arriving }: OfflineServer, me: string): string {
   if (unclear) return `find out why the packets from ${server} can't be read: baton explain ${server}`;
   if (left) return `start the agent on ${server}, which has left the cluster gracefully`;
   if (arriving.length > 0) {
     return `make sure that packets from ${me} reach ${server}: check that ${server} has the address ` +
       `${list(arriving)}, and that the firewalls allow UDP to it`;
   }
-  const heard = silentMs === null ? "no heartbeat received yet" : `unreachable for ${measured(silentMs)}`;
-  return `bring back ${server} (${heard}): start its agent, or fix the network between it and ${me}`;
+  const silenceText = silentMs === null ? "no heartbeat received yet" : `unreachable for ${measured(silentMs)}`;
+  return `bring back ${server} (${silenceText}): start its agent, or fix the network between it and ${me}`;
 }
 
 /** Returns how to get enough votes, and what to do if that is impossible. */
@@ -27,7 +27,7 @@ export function votesTodo(votes: MissingVotes): string[] {
   const { me, unheard, away, unconfirmed, without, witness, tieBreaker, fenceable } = votes;
   if (unheard.length > 0) return firstStartTodo(votes);
   const steps = [
-    ...away.map((one) => bringBack(one, me)),
+    ...away.map((one) => bringBackStep(one, me)),
     ...unconfirmed.map((server) =>
       `${server} does not acknowledge the heartbeats of ${me}; make sure that packets from ${me} reach ${server}`
     ),
@@ -36,7 +36,7 @@ export function votesTodo(votes: MissingVotes): string[] {
     ),
     ...(tieBreaker === null ? [] : [`restore access to the tie-breaker: ${tieBreaker}`]),
     ...(witness === null ? [] : [`restore access to the witness: ${witness}`]),
-    ...fenceable.map(confirmOff),
+    ...fenceable.map(confirmOffStep),
   ];
   return steps.length > 0 ? steps : [`wait a moment; if the problem persists: baton explain ${me}`];
 }
@@ -45,32 +45,32 @@ export function votesTodo(votes: MissingVotes): string[] {
 function firstStartTodo({ me, unheard, orOff, away }: MissingVotes): string[] {
   // Don't suggest confirming a server as off while its packets arrive.
   const unclear = away.filter((one) => one.unclear && unheard.includes(one.server));
-  const silent = unheard.filter((server) => !unclear.some((one) => one.server === server));
+  const unreachable = unheard.filter((server) => !unclear.some((one) => one.server === server));
   return [
-    ...unclear.map((one) => bringBack(one, me)),
-    ...silent.map((server) =>
+    ...unclear.map((one) => bringBackStep(one, me)),
+    ...unreachable.map((server) =>
       `start the agent on ${server}, or fix the network to it; one successful contact is enough`
     ),
-    ...(orOff ? silent.map((server) => `if ${server} can't be started now: ${confirmOff(server)}`) : []),
-    ...(orOff || silent.length === 0
-      ? []
-      : [`if ${list(silent)} will never join: remove it from cluster.yaml on all servers, and restart their agents`]),
+    ...(orOff ? unreachable.map((server) => `if ${server} can't be started now: ${confirmOffStep(server)}`) : []),
+    ...(orOff || unreachable.length === 0 ? [] : [
+      `if ${list(unreachable)} will never join: remove it from cluster.yaml on all servers, and restart their agents`,
+    ]),
   ];
 }
 
 /** Returns what to do if a failover waits until a server is confirmed off. */
-export function confirmOff(server: string): string {
+export function confirmOffStep(server: string): string {
   return `make sure that ${server} is off, then run: baton confirm-stopped ${server} --yes`;
 }
 
 /** Returns how to let a drained server run groups again. */
-export function endDrain(server: string): string {
+export function undrainStep(server: string): string {
   return `when ${server} should run groups again: baton undrain ${server}`;
 }
 
 /** Describes the votes that a server can reach, and how many it needs for quorum. */
 export function votesText({ me, visible, total, majority, alone, voteless, away }: MissingVotes): string {
-  const own = voteless === null ? "" : ` ${me} ${predicate(voteless)}.`;
+  const own = voteless === null ? "" : ` ${me} ${conditionText(voteless)}.`;
   const cut = alone && away.length > 0
     ? ` Either ${me} is cut off from the others, or ${
       away.length === 1 ? `${away[0]!.server} is` : "all of them are"
@@ -81,17 +81,17 @@ export function votesText({ me, visible, total, majority, alone, voteless, away 
 }
 
 /** Returns why a server could not take over a group: "server2 has been unreachable for 12 s". */
-export function unreadyText({ server, is, found, failure }: Unready): string {
+export function unreadyText({ server, is, found, failure }: UnreadyServer): string {
   const failed = failure === null ? "" : `, because ${failure.resource} failed ${quoted(failure)}`;
-  return (found ?? `${server} ${is === null ? "is not ready" : predicate(is)}`) + failed;
+  return (found ?? `${server} ${is === null ? "is not ready" : conditionText(is)}`) + failed;
 }
 
 /** Returns how to make a server ready for `group`. */
-export function makeReady(unready: Unready, group: string, me: string): string {
+export function makeReadyStep(unready: UnreadyServer, group: string, me: string): string {
   const { server, away, failed } = unready;
-  if (away !== null) return bringBack(away, me);
+  if (away !== null) return bringBackStep(away, me);
   if (unready.is?.kind === "unfit") return obstacleRemedy(unready.is.obstacle, server);
-  if (unready.is?.kind === "drained") return endDrain(server);
+  if (unready.is?.kind === "drained") return undrainStep(server);
   if (unready.is && isDiskless(unready.is)) {
     return `check that the disk of ${server} is healthy; if it is, run there: baton mirror recover ${group} --yes`;
   }
@@ -107,7 +107,7 @@ export function isDiskless(is: Condition): boolean {
 type Kinds = "server-drained" | "monitor-suspended" | "maintenance-wait";
 
 /** The texts for drains, suspended monitors and external maintenance. */
-export const MAINTENANCE_WORDS: Words<Kinds> = {
+export const MAINTENANCE_TEXTS: ProblemFormatters<Kinds> = {
   "server-drained": ({ by, reason, known, left }, { name }) => ({
     what: `${by} has drained ${name}${inBrackets(reason)}`,
     why: `${known ? "" : `The drain request may not have reached ${name} yet. `}${
@@ -122,8 +122,8 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
         ).join(" ")
     }`,
     todo: [
-      ...left.flatMap(({ group, why }) => resetAfter(group, why) ?? []),
-      endDrain(name),
+      ...left.flatMap(({ group, why }) => resetStep(group, why) ?? []),
+      undrainStep(name),
     ],
   }),
   "maintenance-wait": ({ server, work }, { name }) => ({
@@ -149,7 +149,7 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
  * Returns what to do if a group stays on a drained server because it failed to start elsewhere; undefined if it stays
  * for another reason.
  */
-export function resetAfter(group: string, why: Why | null): string | undefined {
+export function resetStep(group: string, why: Why | null): string | undefined {
   for (const { server, is } of why?.kind === "no-other-able" ? why.before : []) {
     if (is.kind === "unfit") return obstacleRemedy(is.obstacle, server);
   }

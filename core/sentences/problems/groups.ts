@@ -2,11 +2,11 @@
 import { measured } from "../../base/durations.ts";
 import type { Frozen } from "../../problems/problem.ts";
 import { strayRemedy } from "../service.ts";
-import { asker, clause } from "../why.ts";
+import { clause, requesterText } from "../why.ts";
 import { list, quoted } from "../words.ts";
-import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
-import { firstStartWords, outageWords } from "./outage.ts";
-import type { ProblemText, Words } from "./told.ts";
+import { bringBackStep, confirmOffStep, makeReadyStep, unreadyText, votesText, votesTodo } from "./away.ts";
+import { describeFirstStart, describeOutage } from "./outage.ts";
+import type { ProblemFormatters, ProblemText } from "./told.ts";
 
 type Kinds =
   | "dual-active"
@@ -25,7 +25,7 @@ type Kinds =
   | "group-stopped";
 
 /** The texts, by kind of problem. */
-export const GROUP_WORDS: Words<Kinds> = {
+export const GROUP_TEXTS: ProblemFormatters<Kinds> = {
   "dual-active": ({ servers }, { name }) => ({
     what: `split brain: ${name} is online on ${list(servers)} at the same time`,
     why: "Each server may write data that the other does not have. " +
@@ -35,9 +35,9 @@ export const GROUP_WORDS: Words<Kinds> = {
       "or power that server off",
     ],
   }),
-  "group-down": ({ cause }, { name }) => outageWords(cause, name),
+  "group-down": ({ cause }, { name }) => describeOutage(cause, name),
   "group-unknown": ({ lastKnown, agoMs, votes, witnessed }, { name }) => {
-    if (votes.unheard.length > 0) return firstStartWords(votes, name);
+    if (votes.unheard.length > 0) return describeFirstStart(votes, name);
     if (witnessed !== null) {
       return {
         what: `${votes.me} can't determine whether ${name} is online`,
@@ -88,16 +88,18 @@ export const GROUP_WORDS: Words<Kinds> = {
     what: `${name} is blocked by a failed stop on ${server}`,
     why: `A resource failed to start and then failed to stop there${why ? `: ${clause(why)}` : ""}. ` +
       `Part of it may still be running, so no server may start ${name}.`,
-    todo: away ? [bringBack(away, "the other servers"), `if ${server} does not come back, ${confirmOff(server)}`] : [
-      `fix the stop script on ${server}, or correct the configuration: baton apply FILE`,
-      `if you are sure that all resources of ${name} have stopped on ${server}, allow the group to start again: ` +
-      `baton unblock ${name} --yes`,
-    ],
+    todo: away
+      ? [bringBackStep(away, "the other servers"), `if ${server} does not come back, ${confirmOffStep(server)}`]
+      : [
+        `fix the stop script on ${server}, or correct the configuration: baton apply FILE`,
+        `if you are sure that all resources of ${name} have stopped on ${server}, allow the group to start again: ` +
+        `baton unblock ${name} --yes`,
+      ],
   }),
   "no-reserve": ({ carrier: activeServer, servers }, { name }) => ({
     what: `${name} has no eligible standby`,
     why: `If ${activeServer} fails, no other server can take over ${name}. ${servers.map(unreadyText).join("; ")}.`,
-    todo: servers.map((one) => makeReady(one, name, activeServer)),
+    todo: servers.map((one) => makeReadyStep(one, name, activeServer)),
   }),
   "resource-down": ({ server, failure, optional }, { name, group = "its group" }) => ({
     what: `${group} is online, but its resource "${name}" is not running`,
@@ -134,21 +136,21 @@ export const GROUP_WORDS: Words<Kinds> = {
 /** Describes the freeze of `group`. */
 function describeFreeze(facts: Frozen, group: string): ProblemText {
   const { server, confirmed, ending, missing, reason, away, leftMs } = facts;
-  const by = asker(facts.by);
+  const by = requesterText(facts.by);
   const over = leftMs !== null && leftMs <= 0;
   const end = leftMs === null
     ? ""
     : over
     ? ` The maintenance should have ended ${measured(-leftMs)} ago.`
     : ` The maintenance should end in ${measured(leftMs)}.`;
-  const asked = `${by} requested maintenance mode${reason === null ? "" : ` (${reason})`}.${end}`;
+  const requestText = `${by} requested maintenance mode${reason === null ? "" : ` (${reason})`}.${end}`;
   const thaw = `when the maintenance is over: baton thaw ${group}`;
-  const back = away === null ? [] : [bringBack(away, "the other servers")];
-  const off = away === null ? [] : [`if ${away.server} does not come back, ${confirmOff(away.server)}`];
+  const back = away === null ? [] : [bringBackStep(away, "the other servers")];
+  const off = away === null ? [] : [`if ${away.server} does not come back, ${confirmOffStep(away.server)}`];
   if (server === null) {
     return {
       what: `${group} is not frozen yet`,
-      why: `${asked} The active server has not responded yet.`,
+      why: `${requestText} The active server has not responded yet.`,
       todo: [`wait a moment; to cancel the request: baton thaw ${group}`],
     };
   }
@@ -165,22 +167,23 @@ function describeFreeze(facts: Frozen, group: string): ProblemText {
   if (!confirmed) {
     return {
       what: `${group} is not frozen yet: do not stop the agent of ${server}`,
-      why: `${asked} A majority has not acknowledged the request yet, so ${group} may still fail over.`,
+      why: `${requestText} A majority has not acknowledged the request yet, so ${group} may still fail over.`,
       todo: [...back, `bring back the other servers; to cancel the request: baton thaw ${group}`],
     };
   }
   if (away !== null) {
     return {
       what: `${group} is frozen on ${server}, whose agent is unreachable`,
-      why: `${asked} Clients are still served if ${server} itself is up. No other server will take over ${group}.`,
+      why:
+        `${requestText} Clients are still served if ${server} itself is up. No other server will take over ${group}.`,
       todo: [...back, thaw, ...off],
     };
   }
-  const forgetful = missing.length === 0 ? "" : ` The request has not reached ${list(missing)} yet.`;
+  const notReachedText = missing.length === 0 ? "" : ` The request has not reached ${list(missing)} yet.`;
   return {
     what: `${group} is ${over ? "still " : ""}frozen on ${server}`,
-    why: `${asked} In this mode, recovery and failover are disabled, ` +
-      `and ${group} keeps running even if the agent of ${server} is stopped.${forgetful}`,
+    why: `${requestText} In this mode, recovery and failover are disabled, ` +
+      `and ${group} keeps running even if the agent of ${server} is stopped.${notReachedText}`,
     todo: over
       ? [thaw, `to keep ${group} frozen and postpone this warning by an hour: baton freeze ${group} --for 1h`]
       : [thaw],

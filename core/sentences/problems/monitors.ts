@@ -2,7 +2,7 @@
 import { duration } from "../../base/durations.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import { quoted } from "../words.ts";
-import type { Words } from "./told.ts";
+import type { ProblemFormatters } from "./told.ts";
 
 type Kinds =
   | "monitor-error"
@@ -18,7 +18,7 @@ function failureSuffix(failure: ReportedFailure | null): string {
 }
 
 /** The texts, by kind of problem. */
-export const MONITOR_WORDS: Words<Kinds> = {
+export const MONITOR_TEXTS: ProblemFormatters<Kinds> = {
   "monitor-error": ({ failure, failures, server, kept }, { name, group }) => {
     const there = server === undefined ? "" : ` on ${server}`;
     if (kept) {

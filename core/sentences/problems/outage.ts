@@ -5,13 +5,13 @@
 import { measured } from "../../base/durations.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
-import { activeServersText, asker, clause, reasonText } from "../why.ts";
+import { activeServersText, clause, reasonText, requesterText } from "../why.ts";
 import { list, quoted } from "../words.ts";
-import { bringBack, confirmOff, isDiskless, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
+import { bringBackStep, confirmOffStep, isDiskless, makeReadyStep, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { ProblemText } from "./told.ts";
 
 /** Describes the outage of `group`. */
-export function outageWords(cause: Outage, group: string): ProblemText {
+export function describeOutage(cause: Outage, group: string): ProblemText {
   const what = `${group} is down`;
   const start = `baton start ${group}`;
   switch (cause.kind) {
@@ -28,7 +28,7 @@ export function outageWords(cause: Outage, group: string): ProblemText {
       };
     }
     case "first-start":
-      return firstStartWords(cause.votes, group);
+      return describeFirstStart(cause.votes, group);
     case "dual-active":
       return {
         what: `${group} is down after a split brain`,
@@ -43,7 +43,7 @@ export function outageWords(cause: Outage, group: string): ProblemText {
     case "given-up":
       return {
         what,
-        why: `Baton keeps the group stopped because of ${asker(cause.by)}.`,
+        why: `Baton keeps the group stopped because of ${requesterText(cause.by)}.`,
         todo: [`fix the failure (see baton explain ${group}), then run: ${start}`],
       };
     case "asked-server-leaves":
@@ -74,7 +74,7 @@ export function outageWords(cause: Outage, group: string): ProblemText {
           } may still be writing data, and must be confirmed off before ${group} may start` +
           `${cause.servers.map(fenceText).join("")}.`,
         todo: [
-          ...cause.servers.map(({ server }) => confirmOff(server)),
+          ...cause.servers.map(({ server }) => confirmOffStep(server)),
           "fix the fencing: baton explain fence",
         ],
       };
@@ -98,7 +98,7 @@ export function outageWords(cause: Outage, group: string): ProblemText {
         todo: [
           // A replica that lacks writes needs the other replica, or the discard steps below.
           ...cause.servers.filter(({ is }) => is === null || !lacksData(is) || isDiskless(is)).map((one) =>
-            makeReady(one, group, "the other servers")
+            makeReadyStep(one, group, "the other servers")
           ),
           ...discardTodo(cause.discard, group),
           `then, to retry immediately: ${start}`,
@@ -114,15 +114,15 @@ export function outageWords(cause: Outage, group: string): ProblemText {
       return {
         what,
         why: `It is waiting: ${clause(cause.waiting)}.`,
-        todo: cause.away.map((one) => bringBack(one, "the other servers")),
+        todo: cause.away.map((one) => bringBackStep(one, "the other servers")),
       };
     case "on-its-way":
-      return onItsWay(cause, group);
+      return describeTransition(cause, group);
   }
 }
 
 /** Describes a group that waits because a server without saved state must first contact the other servers. */
-export function firstStartWords(votes: MissingVotes, group: string): ProblemText {
+export function describeFirstStart(votes: MissingVotes, group: string): ProblemText {
   const { unheard } = votes;
   const missing = list(unheard);
   return {
@@ -152,7 +152,7 @@ function discardTodo(choices: readonly Discard[], group: string): string[] {
   ];
 }
 
-function onItsWay(
+function describeTransition(
   { server, status, waiting, away, checks = [] }: Extract<Outage, { kind: "on-its-way" }>,
   group: string,
 ): ProblemText {
@@ -193,8 +193,8 @@ function onItsWay(
       why: `The witness has no record of which server runs ${group}, ` +
         `so Baton can't rule out that ${group} is running on ${list(empty.unseen)}.`,
       todo: [
-        ...away.map((one) => bringBack(one, "the other servers")),
-        ...empty.unseen.map((one) => `if ${one} does not come back, ${confirmOff(one)}`),
+        ...away.map((one) => bringBackStep(one, "the other servers")),
+        ...empty.unseen.map((one) => `if ${one} does not come back, ${confirmOffStep(one)}`),
       ],
     };
   }
@@ -203,7 +203,7 @@ function onItsWay(
     why: waiting === null ? "A server is about to start it." : `Reason: ${clause(waiting)}.`,
     todo: [
       `wait a moment; ${later} (run it on each server to see what that server is waiting for)`,
-      ...away.map((one) => bringBack(one, "the other servers")),
+      ...away.map((one) => bringBackStep(one, "the other servers")),
     ],
   };
 }

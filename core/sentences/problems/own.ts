@@ -3,10 +3,10 @@
  * share: the configuration, the drop-in plugins and the cluster key. `core/problems/problem.ts` describes the facts.
  */
 import type { ReloadWait } from "../../cluster/reasons/file.ts";
-import { fileWaitText } from "../file.ts";
+import { configWaitText } from "../file.ts";
 import { historyProblem } from "../reason.ts";
-import { capital, list, withFullStop } from "../words.ts";
-import type { Words } from "./told.ts";
+import { capitalize, list, withFullStop } from "../words.ts";
+import type { ProblemFormatters } from "./told.ts";
 
 type Kinds =
   | "state-folder"
@@ -19,7 +19,7 @@ type Kinds =
   | "history-waits";
 
 /** The texts, by kind of problem. */
-export const OWN_WORDS: Words<Kinds> = {
+export const LOCAL_TEXTS: ProblemFormatters<Kinds> = {
   "state-folder": ({ message }, { name }) => ({
     what: `${name} can't use its state directory`,
     why: withFullStop(
@@ -50,7 +50,7 @@ export const OWN_WORDS: Words<Kinds> = {
         ? `on the server with the correct cluster.yaml: baton reload`
         : `find out what it is waiting for: baton status on ${name}`,
     ],
-    ...waits && editWords(waits, name),
+    ...waits && describeEdit(waits, name),
   }),
   "drop-ins-differ": ({ files }, { name }) => ({
     what: `${name} has a different version of ${list(files.map((file) => `plugins/${file}`))}`,
@@ -85,7 +85,7 @@ export const OWN_WORDS: Words<Kinds> = {
 };
 
 /** Returns more specific texts for waits that an operator's edit has caused; undefined for other waits. */
-function editWords(wait: ReloadWait, server: string): { what: string; todo: string[] } | undefined {
+function describeEdit(wait: ReloadWait, server: string): { what: string; todo: string[] } | undefined {
   switch (wait.kind) {
     case "changed-by-hand":
       return wait.message === undefined
@@ -111,6 +111,6 @@ function editWords(wait: ReloadWait, server: string): { what: string; todo: stri
 
 /** Returns the wait's text, capitalized unless it begins with a server name or is an external error message. */
 function waitMessage(wait: ReloadWait, server: string): string {
-  const text = fileWaitText(wait, server);
-  return text.startsWith(`${server} `) || wait.kind === "failed" ? text : capital(text);
+  const text = configWaitText(wait, server);
+  return text.startsWith(`${server} `) || wait.kind === "failed" ? text : capitalize(text);
 }

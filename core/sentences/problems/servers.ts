@@ -4,10 +4,10 @@
  */
 import { measured } from "../../base/durations.ts";
 import { obstacleRemedy, obstacleText } from "../obstacle.ts";
-import { predicate, reasonText } from "../why.ts";
+import { conditionText, reasonText } from "../why.ts";
 import { list, quoted, withFullStop } from "../words.ts";
-import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
-import type { Words } from "./told.ts";
+import { bringBackStep, confirmOffStep, makeReadyStep, unreadyText, votesText, votesTodo } from "./away.ts";
+import type { ProblemFormatters } from "./told.ts";
 
 type Kinds =
   | "no-majority"
@@ -38,7 +38,7 @@ type Kinds =
 const PREFERRED = "Groups prefer other servers until it is healthy again.";
 
 /** The texts, by kind of problem. */
-export const SERVER_WORDS: Words<Kinds> = {
+export const SERVER_TEXTS: ProblemFormatters<Kinds> = {
   "no-majority": ({ votes }, { name }) => ({
     what: `${name} has no quorum, so it can't run any group`,
     why: votesText(votes),
@@ -72,7 +72,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   "fence-failed": ({ said }, { name }) => ({
     what: `fencing could not power off ${name}`,
     why: withFullStop(`${name} may still be running: ${reasonText(said)}`),
-    todo: [confirmOff(name), "fix the fencing: baton explain fence"],
+    todo: [confirmOffStep(name), "fix the fencing: baton explain fence"],
   }),
   "fence-unready": ({ fence, status, found }, { name }) => ({
     what: `the fence ${fence} ${status === "error" ? "can't" : "may be unable to"} power off ${name}`,
@@ -90,25 +90,25 @@ export const SERVER_WORDS: Words<Kinds> = {
     why: away.arriving.length > 0
       ? `Its packets arrive, but it receives none from ${me}.`
       : "The server is off, its agent is not running, or the network blocks UDP to its interconnect port.",
-    todo: [bringBack(away, me)],
+    todo: [bringBackStep(away, me)],
   }),
   "server-not-ready": ({ unready }, { name, group = "a group" }) => ({
     what: `${name} is not ready to take over ${group}`,
     why: withFullStop(unreadyText(unready)),
     todo: [
       unready.found === null
-        ? makeReady(unready, group, "the other servers")
+        ? makeReadyStep(unready, group, "the other servers")
         : `fix the cause: baton check --here on ${name}`,
     ],
   }),
   "disk-slow": ({ is }, { name }) => ({
     what: `the disk of ${name} is slow`,
-    why: `${name} ${predicate(is)}. ${PREFERRED}`,
+    why: `${name} ${conditionText(is)}. ${PREFERRED}`,
     todo: [`find out what is loading the disk of ${name}, or use a faster disk`],
   }),
   "server-late": ({ is }, { name }) => ({
     what: `${name} is slow`,
-    why: `${name} ${predicate(is)}. ${PREFERRED}`,
+    why: `${name} ${conditionText(is)}. ${PREFERRED}`,
     todo: [`find out what is loading the CPU or the network of ${name}`],
   }),
   "answers-late": ({ me, tookMs, waitsMs }, { name }) => ({
@@ -183,7 +183,7 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: [
       "make sure that a majority of the servers run the latest configuration, " +
       `and stop ${name} on any server that still uses the previous configuration`,
-      `if the witness has lost its records and a server will never return, ${confirmOff("SERVER")}`,
+      `if the witness has lost its records and a server will never return, ${confirmOffStep("SERVER")}`,
     ],
   }),
   "timing-changes": ({ servers }) => ({
@@ -208,7 +208,9 @@ export const SERVER_WORDS: Words<Kinds> = {
 };
 
 /** The texts for what EC2 reports about the instances of the other servers. */
-export const INSTANCE_WORDS: Words<"instance-off" | "instance-impaired" | "instance-event" | "instances-unknown"> = {
+export const INSTANCE_TEXTS: ProblemFormatters<
+  "instance-off" | "instance-impaired" | "instance-event" | "instances-unknown"
+> = {
   "instance-off": ({ id, state }, { name }) => ({
     what: `EC2 shows the instance of ${name} as ${state}`,
     why: state === "terminated"

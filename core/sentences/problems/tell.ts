@@ -4,20 +4,20 @@
  * @module
  */
 import type { Problem, ProblemKind, Problems, Subject } from "../../problems/problem.ts";
-import { GROUP_WORDS } from "./groups.ts";
-import { INSTANCE_WORDS, SERVER_WORDS } from "./servers.ts";
-import { MAINTENANCE_WORDS } from "./away.ts";
-import { MONITOR_WORDS } from "./monitors.ts";
-import { OWN_WORDS } from "./own.ts";
-import type { ProblemText, Words } from "./told.ts";
+import { GROUP_TEXTS } from "./groups.ts";
+import { INSTANCE_TEXTS, SERVER_TEXTS } from "./servers.ts";
+import { MAINTENANCE_TEXTS } from "./away.ts";
+import { MONITOR_TEXTS } from "./monitors.ts";
+import { LOCAL_TEXTS } from "./own.ts";
+import type { ProblemFormatters, ProblemText } from "./told.ts";
 
-const WORDS: Words<keyof Problems> = {
-  ...GROUP_WORDS,
-  ...SERVER_WORDS,
-  ...INSTANCE_WORDS,
-  ...OWN_WORDS,
-  ...MONITOR_WORDS,
-  ...MAINTENANCE_WORDS,
+const TEXTS: ProblemFormatters<keyof Problems> = {
+  ...GROUP_TEXTS,
+  ...SERVER_TEXTS,
+  ...INSTANCE_TEXTS,
+  ...LOCAL_TEXTS,
+  ...MONITOR_TEXTS,
+  ...MAINTENANCE_TEXTS,
 };
 
 /**
@@ -30,6 +30,6 @@ export type DescribedProblem = Problem & ProblemText;
 /** Returns the problem with its texts. */
 export function describeProblem(problem: Problem): DescribedProblem {
   const { kind, facts, subject } = problem;
-  const words = WORDS[kind as ProblemKind] as (facts: unknown, subject: Subject) => ProblemText;
-  return { ...problem, ...words(facts, subject) };
+  const format = TEXTS[kind as ProblemKind] as (facts: unknown, subject: Subject) => ProblemText;
+  return { ...problem, ...format(facts, subject) };
 }

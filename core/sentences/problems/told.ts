@@ -11,6 +11,6 @@ export interface ProblemText {
 }
 
 /** A function for each of some kinds of problems, which builds the texts from the problem's facts and subject. */
-export type Words<Kind extends keyof Problems> = {
+export type ProblemFormatters<Kind extends keyof Problems> = {
   readonly [One in Kind]: (facts: Problems[One], subject: Subject) => ProblemText;
 };

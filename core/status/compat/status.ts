@@ -19,7 +19,7 @@ interface PreviewGroup extends Omit<Group, "why" | "waiting" | "servers"> {
 }
 
 /** The parts that have only gained fields since the preview. */
-type Kept =
+type CompatibleKeys =
   | "cluster"
   | "server"
   | "configDigest"
@@ -31,7 +31,7 @@ type Kept =
   | "modules";
 
 /** The status of the preview. */
-export interface PreviewStatus extends Pick<AgentView, Kept | "preflight"> {
+export interface PreviewStatus extends Pick<AgentView, CompatibleKeys | "preflight"> {
   version: string;
   view: Omit<AgentView["view"], "groups"> & { groups: PreviewGroup[] };
   devices: AgentView["tieBreakers"];

@@ -5,7 +5,7 @@
  * @module
  */
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
+import { type Finding, warningFinding } from "../../../core/plugin/finding.ts";
 import { execIfInstalled } from "../commands.ts";
 import { type Metadata, parseMetadata } from "../metadata.ts";
 import { isRaw, minorOf } from "../options.ts";
@@ -173,7 +173,7 @@ async function mountedAtBoot({ name, files, options }: VolumeContext): Promise<F
   const message = `/etc/fstab mounts the mirror "${name}" (${mountPoint || device}) at boot, ` +
     "even when the group is not active on this server";
   return [
-    doubtful(
+    warningFinding(
       name,
       FAULT_CODES.autostart,
       message,
@@ -184,7 +184,7 @@ async function mountedAtBoot({ name, files, options }: VolumeContext): Promise<F
 
 async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
   if ((await execIfInstalled(context, ["systemctl", "is-enabled", "drbd"]))?.stdout.trim() !== "enabled") return [];
-  return [doubtful(
+  return [warningFinding(
     context.name,
     FAULT_CODES.autostart,
     "the systemd service `drbd` is enabled at boot. Baton starts its mirrors without that service, and stopping " +
@@ -204,7 +204,7 @@ async function multipathed(context: VolumeContext): Promise<Finding[]> {
   const findings: Finding[] = [];
   for (const path of [...disks.map(([disk]) => disk!), device]) {
     if ((await execIfInstalled(context, ["multipath", "-c", path]))?.status !== 0) continue;
-    findings.push(doubtful(
+    findings.push(warningFinding(
       name,
       FAULT_CODES.mirror,
       `multipathd would claim ${path}, so DRBD could not use or release the device`,

@@ -6,7 +6,7 @@
  */
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
-import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
+import { type Finding, warningFinding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_FILE } from "../../../core/plugin/mirrored.ts";
 import { execIfInstalled } from "../commands.ts";
 import { ensureFile, mirrorSettingsOf } from "../folder.ts";
@@ -73,7 +73,7 @@ export const LINUX: DrbdSystem = {
 
 async function configurationWarnings({ name, options, files }: MirrorContext): Promise<Finding[]> {
   const warning = (message: string, remedy: string) =>
-    doubtful(name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
+    warningFinding(name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
   const found = [options.dataPartition, options.clusterPartition ?? ""].flat().filter((path) =>
     /^\/dev\/nvme\d/.test(path)
   )

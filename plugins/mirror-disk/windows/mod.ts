@@ -13,7 +13,7 @@ import { delay } from "../../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
 import type { BlockDevice } from "../../../core/os/volumes.ts";
-import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
+import { type Finding, warningFinding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { mountAt } from "../../lib/mounted.ts";
 import { execIfInstalled } from "../commands.ts";
@@ -92,7 +92,7 @@ export const WINDOWS: DrbdSystem = {
 
 function configurationWarnings(context: MirrorContext): Finding[] {
   const warning = (message: string, remedy: string) =>
-    doubtful(context.name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
+    warningFinding(context.name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
   const untested = warning(
     `the mirror "${context.name}" uses WinDRBD. Baton's support for WinDRBD is based on documentation, ` +
       "and has never been run with the real driver",

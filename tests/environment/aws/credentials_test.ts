@@ -4,7 +4,7 @@ import http from "node:http";
 import { Socket } from "node:net";
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
-import { isHopeless, lacksRights } from "../../../core/aws/failure.ts";
+import { isPermanent, lacksPermissions } from "../../../core/aws/failure.ts";
 import { createImds } from "../../../core/aws/imds_client.ts";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
 import { causesOf, meaningOf } from "../../../core/explain/codes.ts";
@@ -42,8 +42,8 @@ for (const [what, breakIt, hopeless] of cases) {
         assert.match(fault.message, /CredentialsProviderError/);
 
         assert.doesNotMatch(fault.remedy, /NAT|endpoint is reachable|port 443/);
-        assert.equal(isHopeless(fault), hopeless);
-        assert.ok(callTimeoutMs < 1_000 || lacksRights(fault));
+        assert.equal(isPermanent(fault), hopeless);
+        assert.ok(callTimeoutMs < 1_000 || lacksPermissions(fault));
         const [shown] = causesOf(meaningOf(fault.code)!.entry, { symptom: fault.symptom!, type: "aws-vip" }).shown;
         await wording(t, [fault.message.replace(/(IAM role): .*/, "$1: CAUSE"), fault.remedy, shown!.what]);
         assert.equal(sandbox.calls.list().length, 0);

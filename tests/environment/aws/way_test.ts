@@ -12,7 +12,7 @@ import { createImds } from "../../../core/aws/imds_client.ts";
 import { Route53Records } from "../../../core/aws/route53_client.ts";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
 import { tryTunnel } from "../../../core/aws/tunnel.ts";
-import { type AwsWay, isDirect, proxyProblem, proxySettings, shownProxy } from "../../../core/aws/proxy_settings.ts";
+import { type AwsWay, formatProxy, isDirect, proxyProblem, proxySettings } from "../../../core/aws/proxy_settings.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { type Bench, faultOf, withBench } from "../../integration/aws/helpers.ts";
 import { certificates } from "../../integration/plugins/certificates.ts";
@@ -232,7 +232,7 @@ Deno.test("the proxy is bypassed for exceptions with and without a port, for loc
     const env: Record<string, string> = { NO_PROXY, HTTPS_PROXY: "proxy:3128" };
     const way = proxySettings({}, (name) => env[name]);
     assert.equal(isDirect(way, host, port), direct, `${host}:${port} with ${NO_PROXY}`);
-    assert.equal(shownProxy(way.proxy!), "http://proxy:3128 (HTTPS_PROXY)");
+    assert.equal(formatProxy(way.proxy!), "http://proxy:3128 (HTTPS_PROXY)");
   }
   assert.equal(proxyProblem("none"), undefined);
   assert.equal(proxyProblem("https://proxy:3128"), undefined);

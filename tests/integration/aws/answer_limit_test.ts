@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { MAX_ANSWER_BYTES, withAnswerLimit } from "../../../core/aws/answer_limit.ts";
+import { MAX_RESPONSE_BYTES, withResponseLimit } from "../../../core/aws/answer_limit.ts";
 import { faultOf, withBench } from "./helpers.ts";
 
 const CHUNK = "x".repeat(1024 * 1024);
@@ -51,7 +51,7 @@ Deno.test("an oversized EC2 response is rejected, and read no further", async ()
 
 Deno.test("an EC2 response that declares an oversized length is not read at all", async () => {
   const announce = (response: ServerResponse) => {
-    response.writeHead(200, { "content-type": "text/xml", "content-length": String(MAX_ANSWER_BYTES + 1) });
+    response.writeHead(200, { "content-type": "text/xml", "content-length": String(MAX_RESPONSE_BYTES + 1) });
     response.write("<");
   };
   await withEndpoint(announce, (url) =>
@@ -83,7 +83,7 @@ Deno.test("an EC2 read with a truncated response is retried; if all attempts are
 Deno.test("an answer of exactly the limit is read, and one more byte is refused", async () => {
   type Ask = () => Promise<{ response: { body: Readable } }>;
   let around = (ask: Ask) => ask;
-  withAnswerLimit({ middlewareStack: { add: (middleware) => around = middleware } }, 4);
+  withResponseLimit({ middlewareStack: { add: (middleware) => around = middleware } }, 4);
   const read = async (text: string) => {
     const { response } = await around(() => Promise.resolve({ response: { body: Readable.from([text]) } }))();
     return (await response.body.toArray()).join("");

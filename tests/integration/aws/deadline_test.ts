@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { answeredWithin } from "../../../core/aws/aws_call.ts";
+import { withCallDeadline } from "../../../core/aws/aws_call.ts";
 import { delay } from "../../../core/base/deadline.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
@@ -170,14 +170,14 @@ Deno.test("a throttled change is not sent again once the lease has ended", () =>
 
 Deno.test("deadlines pass on results, errors and reasons", async () => {
   const { signal } = new AbortController();
-  assert.equal(await answeredWithin(signal, 100, () => Promise.resolve(7)), 7);
-  await assert.rejects(answeredWithin(signal, 100, () => Promise.reject(new Error("no"))), /^Error: no$/);
-  await assert.rejects(answeredWithin(signal, 10, () => new Promise(() => {})), {
+  assert.equal(await withCallDeadline(signal, 100, () => Promise.resolve(7)), 7);
+  await assert.rejects(withCallDeadline(signal, 100, () => Promise.reject(new Error("no"))), /^Error: no$/);
+  await assert.rejects(withCallDeadline(signal, 10, () => new Promise(() => {})), {
     name: "DeadlineExceeded",
     afterMs: 10,
   });
   await assert.rejects(
-    answeredWithin(AbortSignal.abort("gone"), 10, () => Promise.resolve(1)),
+    withCallDeadline(AbortSignal.abort("gone"), 10, () => Promise.resolve(1)),
     (reason) => reason === "gone",
   );
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { askImds, createImds } from "../../../core/aws/imds_client.ts";
+import { createImds, requestImds } from "../../../core/aws/imds_client.ts";
 
 Deno.test("a metadata value may have up to 1,024 characters; a longer response is rejected", async () => {
   let length = 0;
@@ -10,7 +10,7 @@ Deno.test("a metadata value may have up to 1,024 characters; a longer response i
   const ask = (characters: number) => {
     length = characters;
     const signal = AbortSignal.timeout(10_000);
-    return askImds(`http://127.0.0.1:${server.addr.port}`, "/latest/value", { method: "GET", headers: {}, signal });
+    return requestImds(`http://127.0.0.1:${server.addr.port}`, "/latest/value", { method: "GET", headers: {}, signal });
   };
   try {
     assert.equal((await ask(1_024)).length, 1_024);

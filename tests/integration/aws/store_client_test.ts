@@ -5,7 +5,7 @@ import type { Imds } from "../../../core/aws/imds.ts";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
 import "../../../core/aws/sdk_dynamodb.ts";
 import "../../../core/aws/sdk_s3.ts";
-import { StoreSdk } from "../../../core/aws/store_sdk.ts";
+import { ServiceSdk } from "../../../core/aws/store_sdk.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { accessWithStaticKeys } from "../../conformance/sandbox_way.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
@@ -240,6 +240,6 @@ Deno.test("DynamoDB: an item is a record only with its version and its text", as
 Deno.test("a client that could not be created is retried by the next call", async () => {
   let tries = 0;
   const load = () => Promise.reject(new Error(`try ${++tries}`));
-  const sdk = new StoreSdk({ service: { name: "S3", iam: "s3" }, load, create: () => assert.fail() }, { imds });
+  const sdk = new ServiceSdk({ service: { name: "S3", iam: "s3" }, load, create: () => assert.fail() }, { imds });
   for (const said of [/try 1/, /try 2/]) await assert.rejects(sdk.prepare(new AbortController().signal), said);
 });

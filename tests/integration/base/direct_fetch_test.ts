@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
-import { directFetch, TooLarge } from "../../../core/base/direct_request.ts";
+import { directFetch, ResponseTooLarge } from "../../../core/base/direct_request.ts";
 
 const HOST = "127.0.0.1";
 
@@ -24,9 +24,12 @@ Deno.test("direct fetch: a redirect is returned, not followed", async () => {
 
 Deno.test("direct fetch: the size limit applies to a response, even a compressed one", async () => {
   assert.deepEqual(await fetchFrom(() => new Response("x".repeat(100))), [200, "x".repeat(100)]);
-  await assert.rejects(fetchFrom(() => new Response("x".repeat(101))), TooLarge);
+  await assert.rejects(fetchFrom(() => new Response("x".repeat(101))), ResponseTooLarge);
   const packed = Uint8Array.from(gzipSync("x".repeat(10_000)));
-  await assert.rejects(fetchFrom(() => new Response(packed, { headers: { "Content-Encoding": "gzip" } })), TooLarge);
+  await assert.rejects(
+    fetchFrom(() => new Response(packed, { headers: { "Content-Encoding": "gzip" } })),
+    ResponseTooLarge,
+  );
 });
 
 Deno.test("direct fetch: a missing CA file is blamed on the local server", async () => {

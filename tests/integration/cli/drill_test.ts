@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type DrillParams, runDrill } from "../../../core/features/drill/rehearsal.ts";
-import { Waiting } from "../../../core/cli/waiting.ts";
+import { WaitReporter } from "../../../core/cli/waiting.ts";
 import { Probe } from "../../../core/features/drill/probe.ts";
 import { info } from "../../../core/cluster/reasons.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
@@ -44,7 +44,7 @@ function agent() {
       return Promise.resolve({});
     },
     history: () => Promise.resolve({ server: "server1", nowMs: Date.now(), records: cluster.records, missing: [] }),
-    waiting: new Waiting(true),
+    waiting: new WaitReporter(true),
   } as unknown as Parameters<typeof runDrill>[0];
   return { client, asked: requests, seen, cluster };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { WorkError } from "../../../core/cli/command.ts";
-import { type Goal, reach } from "../../../core/cli/operations/goals.ts";
+import { awaitAndPrintGoals, type Goal } from "../../../core/cli/operations/goals.ts";
 import type { Result } from "../../../core/cli/result.ts";
 import type { Progress } from "../../../core/cli/operations/progress.ts";
 
@@ -13,7 +13,7 @@ function goal(about: string, progression: readonly Progress[]): Goal & { looks: 
     about,
     missing: `${about} is not online`,
     looks: 0,
-    fate() {
+    progress() {
       return progression[Math.min(this.looks++, progression.length - 1)]!;
     },
   };
@@ -31,19 +31,19 @@ Deno.test("goals: all are waited for, and those that failed are named at the end
   const replaced = goal("b", [IN_PROGRESS, { is: "over", text: "bob has stopped b meanwhile", final: true }]);
   const passing = goal("c", [{ is: "over", text: "c can't move", final: false }, IN_PROGRESS, done("c is online")]);
   await assert.rejects(
-    reach(client, [slow, replaced, passing], 10_000, TEXT_OUTPUT),
+    awaitAndPrintGoals(client, [slow, replaced, passing], 10_000, TEXT_OUTPUT),
     (thrown) => thrown instanceof WorkError && thrown.message === "bob has stopped b meanwhile",
   );
   assert.deepEqual([slow.looks, replaced.looks, passing.looks], [3, 2, 3]);
-  assert.equal(await reach(client, [goal("a", [done("a is online")])], 10_000, TEXT_OUTPUT), 0);
+  assert.equal(await awaitAndPrintGoals(client, [goal("a", [done("a is online")])], 10_000, TEXT_OUTPUT), 0);
 });
 
 Deno.test("goals: a transient failure counts after a few polls, and waiting has a time limit", async () => {
   const stays = goal("a", [{ is: "over", text: "a stays", final: false }]);
-  await assert.rejects(reach(client, [stays], 10_000, TEXT_OUTPUT), /a stays/);
+  await assert.rejects(awaitAndPrintGoals(client, [stays], 10_000, TEXT_OUTPUT), /a stays/);
   assert.equal(stays.looks, 5);
   await assert.rejects(
-    reach(client, [goal("a", [IN_PROGRESS]), goal("b", [IN_PROGRESS])], 250, TEXT_OUTPUT),
+    awaitAndPrintGoals(client, [goal("a", [IN_PROGRESS]), goal("b", [IN_PROGRESS])], 250, TEXT_OUTPUT),
     (thrown) => {
       assert.equal(
         (thrown as Error).message,
@@ -53,12 +53,12 @@ Deno.test("goals: a transient failure counts after a few polls, and waiting has 
     },
   );
   await assert.rejects(
-    reach(client, [goal("a", [IN_PROGRESS])], 150, TEXT_OUTPUT, [REFUSED]),
+    awaitAndPrintGoals(client, [goal("a", [IN_PROGRESS])], 150, TEXT_OUTPUT, [REFUSED]),
     /^WorkError: b: it is refused\na is not/,
   );
-  await assert.rejects(reach(client, [], 0, TEXT_OUTPUT, [REFUSED]), /^WorkError: b: it is refused$/);
+  await assert.rejects(awaitAndPrintGoals(client, [], 0, TEXT_OUTPUT, [REFUSED]), /^WorkError: b: it is refused$/);
   const unpolled = goal("a", [IN_PROGRESS]);
-  assert.equal(await reach(client, [unpolled], 0, TEXT_OUTPUT), 0, "nobody wants to wait");
+  assert.equal(await awaitAndPrintGoals(client, [unpolled], 0, TEXT_OUTPUT), 0, "nobody wants to wait");
   assert.equal(unpolled.looks, 0);
 });
 
@@ -70,10 +70,13 @@ Deno.test("goals: progress lines are short without --verbose, and an error has t
       const lines: string[] = [];
       console.error = (text: string) => void lines.push(text);
       const options = { boolean: (name: string) => name === flag };
-      const ending = { ...goal("a", []), fate: (): Progress => lines.length === 0 ? starting : done("a is online") };
-      assert.equal(await reach(client, [ending], 30_000, options), 0);
+      const ending = {
+        ...goal("a", []),
+        progress: (): Progress => lines.length === 0 ? starting : done("a is online"),
+      };
+      assert.equal(await awaitAndPrintGoals(client, [ending], 30_000, options), 0);
       assert.deepEqual(lines.map((line) => line.split("  ").at(-1)), [expected]);
-      await assert.rejects(reach(client, [goal("a", [starting])], 150, options), /: full$/);
+      await assert.rejects(awaitAndPrintGoals(client, [goal("a", [starting])], 150, options), /: full$/);
     }
   } finally {
     console.error = error;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { neighbourOf, openConfig } from "../../../core/cli/config_file.ts";
+import { findRelativeFile, openConfig } from "../../../core/cli/config_file.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 
 Deno.test("install: only a relative path ties a configuration to its directory", () =>
@@ -15,7 +15,7 @@ Deno.test("install: only a relative path ties a configuration to its directory",
       };
       const values = { cluster: "c", servers: { a: "10.0.0.1" }, groups: { main: { resources: { app } } } };
       await Deno.writeTextFile(join(dir, "cluster.yaml"), JSON.stringify(values));
-      return await neighbourOf(await openConfig(join(dir, "cluster.yaml")));
+      return await findRelativeFile(await openConfig(join(dir, "cluster.yaml")));
     };
     assert.equal(await neighbourWith("ca.pem"), join(dir, "ca.pem"));
     assert.equal(await neighbourWith(join(dir, "ca.pem")), undefined);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { silence } from "../../../core/cli/agent_client.ts";
+import { noResponseMessage } from "../../../core/cli/agent_client.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { masked } from "../messages.ts";
 import { wordingOf } from "../../wording.ts";
@@ -12,7 +12,7 @@ async function errorFrom(url: string, ms: number, method: "GET" | "POST" = "GET"
     async (response) => assert.fail(`it answered: ${await response.text()}`),
     (error: unknown) => error,
   );
-  return await silence(url, thrown, { waitedMs: ms, changes: method === "POST" });
+  return await noResponseMessage(url, thrown, { waitedMs: ms, changes: method === "POST" });
 }
 
 Deno.test("silent agent: one that listens but does not respond is distinguished from an absent one", async (t) => {
@@ -35,6 +35,6 @@ Deno.test("silent agent: if nothing listens, the advice is to check that the age
 Deno.test("silent agent: a timeout without a connection does not claim that something is listening", async () => {
   const port = freePort();
   const thrown = new DOMException("Signal timed out.", "TimeoutError");
-  const errorText = await silence(`http://127.0.0.1:${port}`, thrown, { waitedMs: 5_000, changes: true });
+  const errorText = await noResponseMessage(`http://127.0.0.1:${port}`, thrown, { waitedMs: 5_000, changes: true });
   assert.match(errorText, /^no agent responds at .*`baton run`/);
 });

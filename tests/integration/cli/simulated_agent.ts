@@ -16,7 +16,7 @@ import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.t
 import { serveStatus } from "../../../core/http/serve.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
 import { describeView } from "../../../core/sentences/view.ts";
-import { CALM } from "../../../core/simulation/conditions.ts";
+import { HEALTHY_WORK } from "../../../core/simulation/conditions.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { tcpProbe } from "../../../plugins/tcp/probe.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
@@ -37,8 +37,8 @@ export class SimulatedAgent {
   #changes: AgentView["changes"] = {};
 
   constructor(private readonly config: ClusterConfig, private readonly server: string) {
-    this.world = new World(toSpec(config), 1, { ...CALM, activateMs: [100, 400], deactivateMs: [100, 400] });
-    this.world.openServices().verdicts = () => "normal";
+    this.world = new World(toSpec(config), 1, { ...HEALTHY_WORK, activateMs: [100, 400], deactivateMs: [100, 400] });
+    this.world.enableServices().verdicts = () => "normal";
     this.world.observer = () => this.#history.follow(this.world);
     this.world.startAll();
   }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { powerShellWord } from "../../../core/base/powershell.ts";
-import { readerIn, writerIn } from "../../../core/base/windows_rights.ts";
+import { revokeReadCommand, untrustedWriter } from "../../../core/base/windows_rights.ts";
 import { userData } from "../../../core/features/cloudformation/user_data.ts";
 import { SCRIPT_TEMPLATES } from "../../../core/features/plugin_kit/script_templates.ts";
 import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
@@ -57,8 +57,8 @@ Deno.test(parses, { ignore: lacks(parses, "PowerShell", hasShell) }, async () =>
     noRecoveryCommand("MSSQL$A"),
     WINDOWS_SERVICE.startCommand,
     `& ${powerShellWord(ODD_PATH)} status`,
-    readerIn(ODD_PATH, rights, "S-1-5-18")!,
-    writerIn(ODD_PATH, { ...rights, owner: "S-1-1-0" }, "itself", "S-1-5-18")!.remedy,
+    revokeReadCommand(ODD_PATH, rights, "S-1-5-18")!,
+    untrustedWriter(ODD_PATH, { ...rights, owner: "S-1-1-0" }, "itself", "S-1-5-18")!.remedy,
     ...[RECIPES.iis!, RECIPES["sql-server"]!].flatMap((text) => text.match(/(?<=^# {3}).*/gm)!),
     ...manual.flatMap((text) => text.match(/(?<=```powershell\n)[^]*?(?=```)/g) ?? []),
   ];

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Contexts } from "../../../core/agent/contexts.ts";
-import { openConfig, SILENT } from "../../../core/cli/config_file.ts";
+import { openConfig, SILENT_LOG } from "../../../core/cli/config_file.ts";
 import { SCRIPT_TEMPLATES } from "../../../core/features/plugin_kit/script_templates.ts";
 import { createOs } from "../../../core/os/mod.ts";
 
@@ -20,7 +20,7 @@ export async function load(directory, files, monitor, resource = '{ type: script
 }
 
 export async function check({ monitors: [monitor] }, server = "a") {
-  const contexts = new Contexts(server, await createOs(), { callTimeoutMs: 60_000 }, () => SILENT, () => 60_000);
+  const contexts = new Contexts(server, await createOs(), { callTimeoutMs: 60_000 }, () => SILENT_LOG, () => 60_000);
   const { status, message } = await monitor.plugin.check(contexts.of(monitor, new AbortController().signal));
   contexts.close();
   return [status, message];

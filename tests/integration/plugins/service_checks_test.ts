@@ -1,7 +1,7 @@
 /** The checks that speak a protocol, with wrong options and wrong servers. `tests/protocols` has the real servers. */
 import assert from "node:assert/strict";
 import { parse } from "yaml";
-import { writtenMs } from "../../../core/base/durations.ts";
+import { parseDurationMs } from "../../../core/base/durations.ts";
 import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
@@ -92,6 +92,6 @@ Deno.test("recipes: every check requires a response, and fails within 10 s with 
     const { type, expect, interval, requestTimeout, timeout = requestTimeout, retries } =
       Object.values(groups.main.resources).find(({ check }) => check)?.check ?? monitors.leader;
     assert.ok(type !== "tcp" || expect !== undefined, name);
-    assert.ok(retries > 0 && writtenMs(interval)! + (retries + 1) * writtenMs(timeout)! < 10_000, name);
+    assert.ok(retries > 0 && parseDurationMs(interval)! + (retries + 1) * parseDurationMs(timeout)! < 10_000, name);
   }
 });

@@ -6,7 +6,7 @@ import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { withGroupStorage } from "../../../core/features/preflight/group_storage.ts";
 import { obstaclesOf } from "../../../core/features/preflight/obstacles.ts";
-import { broken, type Finding } from "../../../core/plugin/finding.ts";
+import { errorFinding, type Finding } from "../../../core/plugin/finding.ts";
 import { programFinding } from "../../../core/plugin/program_finding.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
@@ -58,7 +58,7 @@ Deno.test("preflight: a standby may lack the files on the group's disk, and no o
       const config = await configOf(dir, first);
       const found: Finding = command
         ? await programFinding("app", "start", command)
-        : { ...broken("app", 5, "not installed", ""), missing: true };
+        : { ...errorFinding("app", 5, "not installed", ""), missing: true };
       const status = async (subject: Parameters<typeof withGroupStorage>[1], online = false): Promise<string> =>
         (await withGroupStorage({ config, server: "a", isOnline: () => online }, subject, () =>
           Promise.resolve([found])))[0]!.status;
@@ -93,7 +93,7 @@ Deno.test("preflight: only an error that breaks the service blocks a move", () =
     ] as const;
     for (const [first, subject, group, code, expected] of table) {
       const found = obstaclesOf(
-        [{ ...broken(subject, code, "no", ""), group }],
+        [{ ...errorFinding(subject, code, "no", ""), group }],
         (await configOf(dir, first)).groups,
         "a",
       );

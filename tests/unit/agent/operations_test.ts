@@ -4,7 +4,7 @@ import type { Ask } from "../../../core/agent/channel/question.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import type { HeartbeatGroup } from "../../../core/cluster/protocol/message.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";
-import type { PassedRequest } from "../../../core/operations/operation.ts";
+import type { ForwardableRequest } from "../../../core/operations/operation.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { heartbeatOf } from "./helpers.ts";
@@ -16,9 +16,9 @@ function cluster() {
   world.run(12_000);
   const all = new Map<string, Operations>();
   const silent = new Set<string>();
-  const received: PassedRequest[] = [];
+  const received: ForwardableRequest[] = [];
   for (const machine of world.machines) {
-    const here = (request: PassedRequest) => {
+    const here = (request: ForwardableRequest) => {
       received.push(request);
       return machine.deliver({ type: "operator", request })?.refused;
     };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { abandonedFault } from "../../../core/aws/aws_fault.ts";
+import { abortedFault } from "../../../core/aws/aws_fault.ts";
 import { subnetCidrsOf } from "../../../core/aws/shapes.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -14,7 +14,7 @@ Deno.test("an aborted call reports the abort reason, whatever its type", async (
     undefined,
     new DOMException("late", "TimeoutError"),
   ];
-  const faults = reasons.map((reason) => abandonedFault(reason, call));
+  const faults = reasons.map((reason) => abortedFault(reason, call));
   for (const fault of faults) assert.deepEqual([fault.code, fault.uncertain], [6, true]);
   await wording(t, faults.map(({ message }, index) => `${reasons[index]}: ${message}`));
 });

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { awsFault } from "../../../core/aws/aws_fault.ts";
-import { classify, isForbidden, isHopeless } from "../../../core/aws/failure.ts";
+import { classify, isForbidden, isPermanent } from "../../../core/aws/failure.ts";
 import type { FailureKind } from "../../../core/aws/failure_kinds.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { causesOf } from "../../../core/explain/codes.ts";
@@ -181,11 +181,11 @@ Deno.test("a page from a proxy or portal does not count as an AWS response, and 
 Deno.test("a retry is pointless after a certain failure or a denial, but not with credentials that get renewed", () => {
   const fault = (code: string, status: number) => awsFault(sdkError(code, status), call);
   for (const [code, status] of [["RouteLimitExceeded", 400], ["UnauthorizedOperation", 403]] as const) {
-    assert.ok(isHopeless(fault(code, status)), code);
+    assert.ok(isPermanent(fault(code, status)), code);
   }
   for (const [code, status] of [["ExpiredToken", 400], ["InternalError", 500], ["IncorrectState", 400]] as const) {
-    assert.ok(!isHopeless(fault(code, status)), code);
+    assert.ok(!isPermanent(fault(code, status)), code);
   }
-  assert.ok(isHopeless(new TypeError("a mistake of ours")));
+  assert.ok(isPermanent(new TypeError("a mistake of ours")));
   assert.ok(isForbidden(fault("InvalidClientTokenId", 403)) && !isForbidden(fault("RequestExpired", 400)));
 });

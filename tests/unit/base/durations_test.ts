@@ -1,5 +1,12 @@
 import assert from "node:assert/strict";
-import { about, ago, duration, measured, noLess, noMore } from "../../../core/base/durations.ts";
+import {
+  ago,
+  duration,
+  formatApproximate,
+  formatMaximum,
+  formatMinimum,
+  measured,
+} from "../../../core/base/durations.ts";
 
 Deno.test("durations: a bound is rounded so that it still holds, in readable units", () => {
   const bounds: readonly (readonly [ms: number, least: string, most: string, near: string])[] = [
@@ -12,7 +19,7 @@ Deno.test("durations: a bound is rounded so that it still holds, in readable uni
     [9_000_000, "2.5 h", "2.5 h", "2.5 h"],
   ];
   for (const [ms, least, most, near] of bounds) {
-    assert.deepEqual([noLess(ms), noMore(ms), about(ms)], [least, most, near]);
+    assert.deepEqual([formatMinimum(ms), formatMaximum(ms), formatApproximate(ms)], [least, most, near]);
   }
 });
 

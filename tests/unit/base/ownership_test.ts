@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Account, adviceFor, exposed, exposedAs } from "../../../core/base/ownership.ts";
+import { type Account, adviceFor, exposed, exposedByMode } from "../../../core/base/ownership.ts";
 
 const SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
 const ROOT: Account = { uid: 0, gid: 0 };
@@ -16,7 +16,7 @@ async function inDirectory(body: (directory: string) => Promise<void>): Promise<
 
 const FILE = { isDirectory: false, isSymlink: false };
 const DIRECTORY = { isDirectory: true, isSymlink: false };
-const cases: [string, Parameters<typeof exposedAs>[1], Account, RegExp | undefined][] = [
+const cases: [string, Parameters<typeof exposedByMode>[1], Account, RegExp | undefined][] = [
   ["root's own", { uid: 0, gid: 0, mode: 0o100644, ...FILE }, ROOT, undefined],
   ["root's, for an account", { uid: 0, gid: 0, mode: 0o100644, ...FILE }, { uid: 1000, gid: 1000 }, undefined],
   ["an account's own, with its own group", { uid: 7, gid: 7, mode: 0o100664, ...FILE }, { uid: 7, gid: 7 }, undefined],
@@ -36,7 +36,7 @@ const cases: [string, Parameters<typeof exposedAs>[1], Account, RegExp | undefin
 ];
 for (const [what, info, self, wanted] of cases) {
   Deno.test(`ownership: ${what} is ${wanted === undefined ? "fine" : "refused with a remedy"}`, () => {
-    const found = exposedAs("/x", info, self);
+    const found = exposedByMode("/x", info, self);
     if (wanted === undefined) assert.equal(found, undefined);
     else assert.match(`${found?.message}; ${found?.remedy}`, wanted);
   });
@@ -73,6 +73,6 @@ Deno.test("ownership: the check terminates on a cycle of links", () =>
 
 Deno.test("ownership: the advice for a file in a user's home is to move it, not to change the owner of the home", () => {
   const info = { uid: 4242, gid: 4242, mode: 0o40755, isDirectory: true, isSymlink: false };
-  assert.match(adviceFor(exposedAs("/home/admin", info, ROOT)!), /move .*home directory.* \/etc\/baton/);
-  assert.match(adviceFor(exposedAs("/srv/baton", info, ROOT)!), /run `chown root \/srv\/baton`/);
+  assert.match(adviceFor(exposedByMode("/home/admin", info, ROOT)!), /move .*home directory.* \/etc\/baton/);
+  assert.match(adviceFor(exposedByMode("/srv/baton", info, ROOT)!), /run `chown root \/srv\/baton`/);
 });

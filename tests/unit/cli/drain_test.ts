@@ -48,8 +48,8 @@ Deno.test("drain: a group that no other server can take is reported with the rea
 
 Deno.test("drain: for a group that failed to start elsewhere, the next step is named", () => {
   const { world, fate: progressNow } = drained((world) => {
-    const { trouble } = world.machine("server2");
-    trouble.activate.set("vip1", 2);
+    const { injectedFailures } = world.machine("server2");
+    injectedFailures.activate.set("vip1", 2);
   });
   world.run(15_000);
   assert.match(progressNow().text, /server2 .*baton reset failover1/);

@@ -6,7 +6,7 @@ import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { buildWhyReport } from "../../../core/features/history/story/story.ts";
-import { presentOf } from "../../../core/http/present.ts";
+import { currentStateOf } from "../../../core/http/present.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import { parse } from "../../scenarios/transcript.ts";
 import { RecordedCluster } from "../history/recorded.ts";
@@ -41,7 +41,7 @@ for (const { name } of Deno.readDirSync(SCENARIOS)) {
     const texts = [
       renderReport(report, styleFor(false)).join("\n"),
       healthOf(status, GROUP).line,
-      renderWhyReport(outage, [], GROUP, styleFor(false), presentOf(status, GROUP)),
+      renderWhyReport(outage, [], GROUP, styleFor(false), currentStateOf(status, GROUP)),
     ];
     const step = report.problems[0]?.todo[0];
     assert.ok(step);

@@ -8,7 +8,7 @@ import { renderReadiness } from "../../../core/cli/status/details.ts";
 import { iamPolicyCommand } from "../../../core/features/cloudformation/policy_command.ts";
 import { exitStatus, renderReport } from "../../../core/features/preflight/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { broken, doubtful, type Finding, fine, unclear } from "../../../core/plugin/finding.ts";
+import { errorFinding, type Finding, okFinding, unknownFinding, warningFinding } from "../../../core/plugin/finding.ts";
 
 const plain = styleFor(false);
 const AT_MS = Date.parse("2026-01-02T03:04:05.678Z");
@@ -25,9 +25,9 @@ const reportOf = (...findings: Finding[]): PreflightReport => ({
 Deno.test("check: a line has its status, its subject, its code for baton explain, the finding and the remedy", () => {
   const lines = renderReport(
     reportOf(
-      broken("awsvip1", 7, "it lies inside", "choose another"),
-      doubtful("db1", 50, "it starts", "disable it"),
-      fine("nat", "answers"),
+      errorFinding("awsvip1", 7, "it lies inside", "choose another"),
+      warningFinding("db1", 50, "it starts", "disable it"),
+      okFinding("nat", "answers"),
     ),
     plain,
     AT_MS + 1_000,
@@ -44,16 +44,16 @@ Deno.test("check: a line has its status, its subject, its code for baton explain
 });
 
 Deno.test("check: a cached report shows its age", () => {
-  const head = (ageMs: number) => renderReport(reportOf(fine("nat", "answers")), plain, AT_MS + ageMs)[0];
+  const head = (ageMs: number) => renderReport(reportOf(okFinding("nat", "answers")), plain, AT_MS + ageMs)[0];
   assert.equal(head(42_000), `server2: 1 ok (${localTime(AT_MS)}, took 12 ms; 42 s ago)`);
   assert.ok(!head(500)!.includes("ago") && !head(-60_000)!.includes("ago"));
 });
 
 Deno.test("check: the exit status is that of the worst finding of all servers", () => {
-  assert.equal(exitStatus([reportOf(fine("a", "x"))]), 0);
-  assert.equal(exitStatus([reportOf(fine("a", "x")), reportOf(unclear("a", 6, "x"))]), 1);
-  assert.equal(exitStatus([reportOf(doubtful("a", 6, "x", ""))]), 1);
-  assert.equal(exitStatus([reportOf(doubtful("a", 6, "x", "")), reportOf(broken("a", 6, "x", ""))]), 2);
+  assert.equal(exitStatus([reportOf(okFinding("a", "x"))]), 0);
+  assert.equal(exitStatus([reportOf(okFinding("a", "x")), reportOf(unknownFinding("a", 6, "x"))]), 1);
+  assert.equal(exitStatus([reportOf(warningFinding("a", 6, "x", ""))]), 1);
+  assert.equal(exitStatus([reportOf(warningFinding("a", 6, "x", "")), reportOf(errorFinding("a", 6, "x", ""))]), 2);
 });
 
 Deno.test("status: each server is shown as ready, as likely to fail, or as unknown", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { QUIET_MS, Waiting } from "../../../core/cli/waiting.ts";
+import { QUIET_MS, WaitReporter } from "../../../core/cli/waiting.ts";
 import { timerTest } from "../fake_clock.ts";
 
 /** Takes a little longer than the delay after which a progress message appears. */
@@ -7,7 +7,7 @@ const slow = () => new Promise<string>((resolve) => setTimeout(() => resolve("do
 
 timerTest("waiting: an operation that takes more than a second is announced once, and no other is", async () => {
   const printed: string[] = [];
-  const waiting = new Waiting(false, (text) => void printed.push(text));
+  const waiting = new WaitReporter(false, (text) => void printed.push(text));
   assert.equal(await waiting.for("server2", () => Promise.resolve(1)), 1);
   assert.equal(await waiting.for("all servers", slow), "done");
   assert.equal(await waiting.for("all servers", slow), "done");
@@ -17,6 +17,6 @@ timerTest("waiting: an operation that takes more than a second is announced once
 
 timerTest("waiting: machine-readable output has no such message", async () => {
   const printed: string[] = [];
-  await new Waiting(true, (text) => void printed.push(text)).for("all servers", slow);
+  await new WaitReporter(true, (text) => void printed.push(text)).for("all servers", slow);
   assert.deepEqual(printed, []);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
 import { reportOf } from "../../../core/status/report.ts";
-import { picture, type PollStatus, repeat } from "../../../core/cli/status/watch.ts";
+import { pollAndDraw, type PollStatus, renderFrame } from "../../../core/cli/status/watch.ts";
 import { statusOf } from "./healthy_status.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -25,7 +25,7 @@ async function drawn(polls: (string | Error)[]): Promise<[text: string, changed:
     },
     close: () => {},
   };
-  await repeat(poll, screen, stop.signal, 1);
+  await pollAndDraw(poll, screen, stop.signal, 1);
   return texts;
 }
 
@@ -45,7 +45,7 @@ Deno.test("watch: it ends at once, even if the agent hangs", async () => {
     queueMicrotask(() => stop.abort());
     return new Promise(() => {});
   };
-  await repeat(poll, { draw: () => assert.fail("nothing was seen"), close: () => {} }, stop.signal);
+  await pollAndDraw(poll, { draw: () => assert.fail("nothing was seen"), close: () => {} }, stop.signal);
 });
 
 Deno.test("watch: error messages stay out of the output that programs parse", async () => {
@@ -64,12 +64,12 @@ Deno.test("watch: error messages stay out of the output that programs parse", as
     },
     close: () => {},
   };
-  await repeat(() => polls.shift()!(), screen, stop.signal, 1);
+  await pollAndDraw(() => polls.shift()!(), screen, stop.signal, 1);
   assert.deepEqual(texts, ["{}"]);
   assert.match(notices.join("\n"), /^No agent [^\n]*: x$/);
 });
 
 Deno.test("watch: a frame replaces the previous one line by line, and fits the terminal", async (t) => {
-  assert.equal(picture("a\nb", 5), "\x1b[Ha\x1b[K\r\nb\x1b[K\x1b[J");
-  await wording(t, JSON.stringify(picture("a\nb\nc\nd", 3)));
+  assert.equal(renderFrame("a\nb", 5), "\x1b[Ha\x1b[K\r\nb\x1b[K\x1b[J");
+  await wording(t, JSON.stringify(renderFrame("a\nb\nc\nd", 3)));
 });

@@ -8,7 +8,7 @@ import { briefTitle, type OutageEvidence } from "../../../core/sentences/outage.
 import { styleFor } from "../../../core/base/style.ts";
 import { findOutageReport } from "../../../core/features/history/find_story.ts";
 import { earlierLines, renderWhyReport } from "../../../core/features/history/why_text.ts";
-import { presentOf } from "../../../core/http/present.ts";
+import { currentStateOf } from "../../../core/http/present.ts";
 import { viewAfter } from "../problems/healthy.ts";
 import { BEGAN_MS, sampleOutage } from "../http/told.ts";
 import { statusOf } from "./healthy_status.ts";
@@ -100,10 +100,10 @@ Deno.test("baton why: for a group that is down, it shows what keeps it down and 
     "start all",
     "run 9s",
   );
-  const { certain, problems } = presentOf(statusOf({ view }), "web");
+  const { certain, problems } = currentStateOf(statusOf({ view }), "web");
   assert.equal(certain, true);
-  assert.deepEqual(presentOf(statusOf({ view }), undefined), { certain, problems });
-  assert.deepEqual(presentOf(statusOf({ view }), "removed"), { certain: false, problems: [] });
+  assert.deepEqual(currentStateOf(statusOf({ view }), undefined), { certain, problems });
+  assert.deepEqual(currentStateOf(statusOf({ view }), "removed"), { certain: false, problems: [] });
   const story = { ...OUTAGE.story!, to: null, servedMs: null, outageMs: null };
   const down = renderWhyReport({ ...OUTAGE, story }, [], "web", styleFor(false), { certain, problems });
   assert.match(down.replaceAll(/\s+/g, " "), /web is down, in a drill by ann; it last ran on server1\./);

@@ -59,7 +59,7 @@ Deno.test("adoption: a server that joins a running cluster stops its instance", 
 
 Deno.test("adoption: an instance that can't be stopped leaves the other one running, and causes no power action", () => {
   const world = cluster("two-and-witness", ["running", "running"]);
-  world.machine("server2").trouble.sweep.set(GROUP, 30);
+  world.machine("server2").injectedFailures.sweep.set(GROUP, 30);
   world.startAll();
   world.run(20_000);
   assert.deepEqual(world.machines.map(({ powered, preexisting }) => [powered, preexisting.size]), [[true, 1], [

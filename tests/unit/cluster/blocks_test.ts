@@ -24,7 +24,7 @@ Deno.test("blocks: an old resource next to a new one keeps its final action", ()
 Deno.test("blocks: an explicitly configured timeout action applies to a new resource too", () => {
   for (const options of ["", "deactivation-stall=shutdown"]) {
     const { play, one } = cluster(options);
-    one.trouble.mistakes.clear();
+    one.injectedFailures.misconfigured.clear();
     play("fail stall server1 app 9", "start g", "run 2s");
     assert.equal(one.powered, options === "");
   }
@@ -33,7 +33,7 @@ Deno.test("blocks: an explicitly configured timeout action applies to a new reso
 Deno.test("blocks: a standby that can't stop a resource stays powered on only if the resource is new", () => {
   for (const resources of [["app"], ["app", "db"]]) {
     const { play, one, two } = cluster("", "tie-breaker");
-    one.manners = { ...one.manners, startupCleanupMs: 600_000 };
+    one.conditions = { ...one.conditions, startupCleanupMs: 600_000 };
     play("kill server1", "start server1", "run 1s");
     one.deliver({ type: "swept", group: "g", failure: { code: 1, message: "typo" }, seen: true, resources });
     play("run 1s", "start g at=server2", "run 20s");

@@ -24,8 +24,8 @@ function cutOff(world: World, server: string): void {
     world.cut(server, name);
     world.cut(name, server);
   }
-  world.witness.reach(server, false);
-  world.tieBreakerReach(server, false);
+  world.witness.setReachable(server, false);
+  world.setTieBreakerReachable(server, false);
 }
 
 Deno.test("on its first start, a server promises the configured detection time and persists it", () => {

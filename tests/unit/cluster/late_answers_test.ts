@@ -53,7 +53,7 @@ Deno.test("the first answers after a partition are stale, and extend no wait", (
   const world = started();
   world.cut("server1", "server2");
   world.cut("server2", "server1");
-  world.tieBreakerReach("server2", false);
+  world.setTieBreakerReachable("server2", false);
   world.run(5_000);
   world.heal();
   world.run(2_000);

@@ -10,7 +10,7 @@ import { MonitorRun, newMonitor } from "../../../core/cluster/recovery/monitor_r
 import type { MonitorSpec, RecoverySpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { ExecResult } from "../../../core/os/exec_result.ts";
-import { soundVerdict } from "../../../core/plugin/verdict.ts";
+import { sanitizeVerdict } from "../../../core/plugin/verdict.ts";
 import { ocfVerdict } from "../../../plugins/ocf/monitor.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -368,7 +368,7 @@ Deno.test("a service that its OCF agent reports as not running is not kept, and 
   for (const [status, kept] of [[1, "unrecovered"], [7, null]] as const) {
     const { run } = bench({ finalAction: "none" }, ADAPTIVE);
     run.state.incident.failedOn = ["server2"];
-    run.judge(soundVerdict("ocf", ocfVerdict("db", { status, stdout: "", stderr: "" } as ExecResult)));
+    run.judge(sanitizeVerdict("ocf", ocfVerdict("db", { status, stdout: "", stderr: "" } as ExecResult)));
     assert.deepEqual([run.state.kept, run.state.symptom], [kept, "program-failed"]);
   }
 });

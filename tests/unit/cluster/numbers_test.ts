@@ -96,7 +96,7 @@ Deno.test("an active server that is cut off after a forged acknowledgement stops
   });
   world.cut(activeServer.name, other.name);
   world.cut(other.name, activeServer.name);
-  world.tieBreakerReach(activeServer.name, false);
+  world.setTieBreakerReachable(activeServer.name, false);
   world.run(3 * SPEC.timing.detectionMs);
   assert.deepEqual(world.online(GROUP), [other.name]);
 });

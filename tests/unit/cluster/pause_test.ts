@@ -13,7 +13,7 @@ function cluster({ mirrored = false, maxPauseMs = 60_000 } = {}): World {
   const groups = spec.groups.map((group) => ({ ...group, endsAtOnce: true as const, maxPauseMs }));
   const world = new World({ ...spec, killStopMs: 680, groups }, 1);
   // The default timeout of the agent's requests.
-  world.witness.manners.limitMs = spec.timing.leaseMs / 4;
+  world.witness.conditions.limitMs = spec.timing.leaseMs / 4;
   world.startAll();
   world.run(30_000);
   assert.deepEqual(world.online(GROUP), ["server1"]);
@@ -21,11 +21,13 @@ function cluster({ mirrored = false, maxPauseMs = 60_000 } = {}): World {
 }
 
 const LINKS: Readonly<Record<string, (world: World) => void>> = {
-  "the standby to the witness": (world) => world.witness.reach("server2", true),
-  "the holder to the witness": (world) => world.witness.reach("server1", true),
-  "the holder to the standby": (world) => world.mend("server1", "server2"),
-  "the standby to the holder": (world) => world.mend("server2", "server1"),
-  "all but the holder's way in": (world) => (world.witness.reach("server2", true), world.mend("server1", "server2")),
+  "the standby to the witness": (world) => world.witness.setReachable("server2", true),
+  "the holder to the witness": (world) => world.witness.setReachable("server1", true),
+  "the holder to the standby": (world) => world.restore("server1", "server2"),
+  "the standby to the holder": (world) => world.restore("server2", "server1"),
+  "all but the holder's way in": (
+    world,
+  ) => (world.witness.setReachable("server2", true), world.restore("server1", "server2")),
 };
 
 for (const mirrored of [false, true]) {
@@ -37,11 +39,11 @@ for (const mirrored of [false, true]) {
         for (const machine of world.machines) isolate(world, machine);
         if (mirror) mirror.cut = true;
         world.run(forMs);
-        assert.equal(holder.acts(GROUP), forMs === 5_000);
+        assert.equal(holder.canAct(GROUP), forMs === 5_000);
         heal(world);
         world.run(1_000);
         world.heal();
-        assert.ok(runUntil(world, 500, () => holder.acts(GROUP) && !mirror?.waits), `${forMs} ms, first ${link}`);
+        assert.ok(runUntil(world, 500, () => holder.canAct(GROUP) && !mirror?.waits), `${forMs} ms, first ${link}`);
         world.run(12_130);
         assert.equal(holder.disk?.voteRecords[GROUP]?.epoch, 1, `${forMs} ms, first ${link}`);
       }
@@ -53,7 +55,7 @@ Deno.test("pause: an ordinary failover takes as long as for a group that can't p
   const [withPause, without] = [60_000, 0].map((maxPauseMs) => {
     const world = cluster({ maxPauseMs });
     isolate(world, world.machine("server1"));
-    assert.ok(runUntil(world, 10_200, () => world.machine("server2").acts(GROUP)));
+    assert.ok(runUntil(world, 10_200, () => world.machine("server2").canAct(GROUP)));
     return world.nowMs;
   });
   assert.equal(withPause, without);

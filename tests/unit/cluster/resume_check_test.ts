@@ -78,7 +78,7 @@ Deno.test("a server's own stall of less than a lease does not count as silence o
     assert.ok(activeServer.active("failover1"));
     world.cut(activeServer.name, other.name);
     world.cut(other.name, activeServer.name);
-    world.tieBreakerReach(activeServer.name, false);
+    world.setTieBreakerReachable(activeServer.name, false);
     world.run(2_300);
     world.heal();
     // The server checks the clock first when it resumes. The simulator fails the test on a split brain.

@@ -51,7 +51,7 @@ Deno.test("starts: a large cluster whose confirmations lag starts its groups whe
   world.run(5 * detectionMs);
   assert.equal(online(), 0);
   assert.equal(world.machine("server1").engine.view().groups[0].waiting.kind, "cluster-busy");
-  world.network.hurry();
+  world.network.clearDelays();
   world.run(5 * detectionMs);
   assert.equal(online(), 40);
 });

@@ -13,7 +13,7 @@ function hasWritten(ms: number): boolean {
   const [activeServer, before] = [world.machine("server1"), world.witness.record("failover1")];
   world.machine("server2").crash();
   activeServer.kill();
-  activeServer.manners.startupCleanupMs = 5_000;
+  activeServer.conditions.startupCleanupMs = 5_000;
   activeServer.start();
   world.run(ms);
   return world.witness.record("failover1") !== before;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { presentWord, withPreviewWords } from "../../../core/compat/journal.ts";
+import { currentCode, withPreviewCodes } from "../../../core/compat/journal.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";
 
 const FILE = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
@@ -20,13 +20,13 @@ Deno.test("preview: simulate accepts the old options, and answers with the old f
   assert.deepEqual(old.faults.map(({ fault }) => fault.kind), ["freeze", "device", "isolate"]);
   assert.deepEqual(today.faults.map(({ fault }) => fault.kind), ["hang", "tie-breaker", "isolate"]);
   assert.ok(old.story.some(({ code }) => code === "permit-lost"));
-  assert.deepEqual(old.story.map(({ code }) => presentWord(code)), today.trace.map(({ code }) => code));
+  assert.deepEqual(old.story.map(({ code }) => currentCode(code)), today.trace.map(({ code }) => code));
   assert.equal(today.story, undefined);
   const [wait] = today.groups[0].waits;
   assert.equal(wait.text, wait.why.text);
 });
 
 Deno.test("preview: its journal codes are still explained", () => {
-  assert.equal(withPreviewWords(REASONS)["both-active"], REASONS["dual-active"]);
-  assert.deepEqual(["fenced", "claim", "constructor"].map(presentWord), ["emergency-stopped", "claim", "constructor"]);
+  assert.equal(withPreviewCodes(REASONS)["both-active"], REASONS["dual-active"]);
+  assert.deepEqual(["fenced", "claim", "constructor"].map(currentCode), ["emergency-stopped", "claim", "constructor"]);
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { OUTSIDE_TEXT, symptomIn } from "../../../core/base/outside_text.ts";
-import { soundSymptom, SYMPTOMS } from "../../../core/base/symptom.ts";
+import { SYMPTOMS, validSymptom } from "../../../core/base/symptom.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { bareCode } from "../house_source.ts";
 import { sourcesBelow } from "./given_codes.ts";
@@ -38,7 +38,7 @@ Deno.test("symptoms: every one in the list has a cause, and is used", () => {
   const text = real.filter(([path]) => path !== "core/base/symptom.ts").map(([, source]) => source).join("\n");
   assert.deepEqual(SYMPTOMS.filter((symptom) => !text.includes(`"${symptom}"`)), []);
   assert.equal(new Set(SYMPTOMS).size, SYMPTOMS.length);
-  for (const symptom of SYMPTOMS) assert.equal(soundSymptom(symptom), symptom);
+  for (const symptom of SYMPTOMS) assert.equal(validSymptom(symptom), symptom);
 });
 
 Deno.test("symptoms: no pattern for external text matches one of Baton's own messages", () => {

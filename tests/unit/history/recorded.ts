@@ -44,9 +44,9 @@ export class RecordedCluster extends SimulatedHistory {
   #serve({ machines, nowMs }: World, group: string, resources: number): void {
     const services = this.services.get(group) ?? [];
     this.services.set(group, services);
-    for (const { name: server, on } of machines) {
+    for (const { name: server, upResources } of machines) {
       const open = services.find((service) => service.server === server && service.toMs === Infinity);
-      const served = on.get(group)?.size === resources;
+      const served = upResources.get(group)?.size === resources;
       if (served && !open) services.push({ server, fromMs: nowMs, toMs: Infinity });
       if (!served && open) open.toMs = nowMs;
     }

@@ -1,7 +1,7 @@
 /** Tests the supervision of a host, the separate process in which drop-in plugins run. */
 import assert from "node:assert/strict";
 import { HostSupervisor } from "../../../core/drop_ins/host_supervisor.ts";
-import { Flow } from "../../../core/drop_ins/frames.ts";
+import { RateLimiter } from "../../../core/drop_ins/frames.ts";
 import type { HostProcess } from "../../../core/drop_ins/host_process.ts";
 
 const fakeHost = () => ({ close: () => Promise.resolve() }) as unknown as HostProcess;
@@ -28,7 +28,7 @@ Deno.test("host supervisor: the delay before a new host doubles with each consec
     return Math.ceil(cell.restartDelayMs / 10) * 10;
   });
   assert.deepEqual(pauses, [0, 250, 500, 1_000, 1_000, 1_000]);
-  cell.went();
+  cell.succeeded();
   cell.failed("it fell");
   assert.equal(cell.restartDelayMs, 0);
 });
@@ -43,6 +43,6 @@ Deno.test("host supervisor: during the delay it reports the reason and the remai
 });
 
 Deno.test("flow: no more than the limit passes in a time window", () => {
-  const flow = new Flow(10, 60_000);
+  const flow = new RateLimiter(10, 60_000);
   assert.deepEqual([flow.take(6), flow.take(4), flow.take(1)], [true, true, false]);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decisiveVariable, mayRun, permissionKey, permissionsOf } from "../../../core/drop_ins/permissions.ts";
+import { mayRun, permissionKey, permissionsOf, unsafeVariable } from "../../../core/drop_ins/permissions.ts";
 import { DEFAULT_SETTINGS } from "../../../core/plugin/settings.ts";
 
 Deno.test("permissions: by default the network and the drop-in's own directories, and nothing else", () => {
@@ -33,10 +33,10 @@ Deno.test("permissions: only the exact name of a program counts", () => {
 
 Deno.test("permissions: variables that can subvert a program are allowed only to drop-ins that may run any program", () => {
   for (const name of ["PATH", "Path", "LD_PRELOAD", "LD_AUDIT", "DYLD_INSERT_LIBRARIES", "BASH_ENV"]) {
-    assert.equal(decisiveVariable(["sh"], { QUEUE: "orders", [name]: "/x" }), name);
-    assert.equal(decisiveVariable(true, { [name]: "/x" }), undefined);
+    assert.equal(unsafeVariable(["sh"], { QUEUE: "orders", [name]: "/x" }), name);
+    assert.equal(unsafeVariable(true, { [name]: "/x" }), undefined);
   }
-  assert.equal(decisiveVariable(["sh"], { PATHS: "/x", OLD_PATH: "/x" }), undefined);
+  assert.equal(unsafeVariable(["sh"], { PATHS: "/x", OLD_PATH: "/x" }), undefined);
 });
 
 Deno.test("permissions: drop-ins in different directories or with different permissions get separate hosts", () => {

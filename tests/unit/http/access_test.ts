@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { Access, MAX_WRONG, WrongTokens } from "../../../core/http/access.ts";
+import { Access, InvalidTokenLimiter, MAX_INVALID_TOKENS } from "../../../core/http/access.ts";
 import { hashOf, newToken, rightOf } from "../../../core/http/tokens.ts";
 
 const [view, operate] = [newToken("view"), newToken("operate")];
@@ -47,8 +47,8 @@ Deno.test("access: after ten wrong tokens an address is blocked for a minute, an
 });
 
 Deno.test("wrong tokens: an IPv6 address counts with its network, and only a limited number of addresses is remembered", () => {
-  const wrong = new WrongTokens();
-  for (let count = 0; count <= MAX_WRONG; count++) wrong.add(`2001:db8:1:2::${count}`, 0);
+  const wrong = new InvalidTokenLimiter();
+  for (let count = 0; count <= MAX_INVALID_TOKENS; count++) wrong.add(`2001:db8:1:2::${count}`, 0);
   const blocked = ["2001:db8:1:2:3:4:5:6", "2001:db8:1:3::1", "2001:db8::1"].map((address) => wrong.blocks(address, 1));
   assert.deepEqual(blocked, [true, false, false]);
   assert.deepEqual([wrong.blocks("2001:db8:1:2::1", 59_999), wrong.blocks("2001:db8:1:2::1", 60_000)], [true, false]);

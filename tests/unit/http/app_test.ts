@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { AgentView } from "../../../core/agent/agent.ts";
-import type { PassedRequest } from "../../../core/operations/operation.ts";
+import type { ForwardableRequest } from "../../../core/operations/operation.ts";
 import type { DescribedProblem } from "../../../core/sentences/problems/tell.ts";
 import { authorized, tokenPath, writeToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, operationsOf, readFrom, TOKEN } from "./endpoint.ts";
 
 function endpoint(view: AgentView = viewOf()) {
-  const requests: PassedRequest[] = [];
+  const requests: ForwardableRequest[] = [];
   const answer = endpointOf({
     view: () => view,
     operations: operationsOf((request) => void requests.push(request)),

@@ -7,7 +7,7 @@ import { Access } from "../../../core/http/access.ts";
 import { createApp } from "../../../core/http/app.ts";
 import { EventFeed } from "../../../core/http/event_feed.ts";
 import type { StatusSource } from "../../../core/http/source.ts";
-import type { PassedRequest } from "../../../core/operations/operation.ts";
+import type { ForwardableRequest } from "../../../core/operations/operation.ts";
 
 export const TOKEN = "f".repeat(64);
 
@@ -18,7 +18,7 @@ export function journalOf(record: StatusSource["journal"]["record"]): StatusSour
 
 /** Returns operations that are handled by `take`, which returns the reason if it refuses a request. */
 export function operationsOf(
-  take: (request: PassedRequest, on?: string) => Why | undefined,
+  take: (request: ForwardableRequest, on?: string) => Why | undefined,
 ): StatusSource["operations"] {
   return {
     execute(request, on = "server1") {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import type { HttpRequest } from "../../../core/base/http_connection.ts";
 import { Access, type Caller } from "../../../core/http/access.ts";
-import { exchange, type Exchanger } from "../../../core/http/exchange.ts";
+import { exchange, type RequestHandler } from "../../../core/http/exchange.ts";
 import { hashOf, newToken } from "../../../core/http/tokens.ts";
 
-const callerBy = ({ local }: Access): Exchanger["callerOf"] => (headers, from) =>
+const callerBy = ({ local }: Access): RequestHandler["callerOf"] => (headers, from) =>
   local(headers.get("Authorization") ?? undefined, from);
 
-const to: Exchanger = {
+const to: RequestHandler = {
   answer: () => Promise.reject(new Error("a bug")),
   callerOf: callerBy(new Access({ token: "t", open: true, record: () => {} })),
   names: new Set<string>(),
@@ -18,7 +18,7 @@ function requestOf(method: string, text = "", authorization = "Bearer t"): HttpR
     method,
     target: "/",
     headers: new Headers({ authorization, host: "127.0.0.1" }),
-    old: false,
+    isHttp10: false,
     hasBody: text !== "",
     body: () => Promise.resolve(new TextEncoder().encode(text)),
   };

@@ -3,7 +3,7 @@ import { ApplyRefused } from "../../../core/features/apply/coordinator.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import type { StatusSource } from "../../../core/http/source.ts";
-import type { PassedRequest } from "../../../core/operations/operation.ts";
+import type { ForwardableRequest } from "../../../core/operations/operation.ts";
 import { messageOf } from "../../../core/sentences/reason.ts";
 import { endpointOf, journalOf, operationsOf, TOKEN } from "./endpoint.ts";
 import { wordingOf } from "../../wording.ts";
@@ -11,7 +11,7 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 function endpoint(more: Partial<StatusSource["operations"]> = {}) {
-  const asked: (readonly [PassedRequest, string | undefined])[] = [];
+  const asked: (readonly [ForwardableRequest, string | undefined])[] = [];
   const operations = { ...operationsOf((request, on) => void asked.push([request, on])), ...more };
   const answer = endpointOf({ operations });
   const operate = async (name: string, body: unknown) => {
@@ -25,7 +25,7 @@ function endpoint(more: Partial<StatusSource["operations"]> = {}) {
 Deno.test("operations: each route creates the matching request, with its author", async () => {
   const { asked, operate } = endpoint();
   const by = "alice";
-  const bodies: [string, Record<string, unknown>, PassedRequest][] = [
+  const bodies: [string, Record<string, unknown>, ForwardableRequest][] = [
     ["start", { group: "g" }, { op: "start", group: "g", by }],
     ["stop", { group: "g" }, { op: "stop", group: "g", by }],
     ["move", { group: "g", to: "server2" }, { op: "move", group: "g", to: "server2", by }],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { hashesPath, isToken, newToken, readHashes } from "../../../core/http/tokens.ts";
-import { MAX_WRONG, WrongTokens } from "../../../core/http/access.ts";
+import { InvalidTokenLimiter, MAX_INVALID_TOKENS } from "../../../core/http/access.ts";
 import { inFolder } from "../agent/helpers.ts";
 
 Deno.test("tokens: a token names its own permission", () => {
@@ -9,8 +9,8 @@ Deno.test("tokens: a token names its own permission", () => {
 });
 
 Deno.test("tokens: IPv4 clients on an IPv6 socket don't block each other", () => {
-  const wrong = new WrongTokens();
-  for (let count = 0; count <= MAX_WRONG; count++) wrong.add("::ffff:10.0.0.1", 0);
+  const wrong = new InvalidTokenLimiter();
+  for (let count = 0; count <= MAX_INVALID_TOKENS; count++) wrong.add("::ffff:10.0.0.1", 0);
   assert.deepEqual([wrong.blocks("::ffff:10.0.0.1", 1), wrong.blocks("::ffff:10.0.0.2", 1)], [true, false]);
 });
 

@@ -11,6 +11,6 @@ Deno.test("watched files: a change and a problem are reported once, and a proble
     return next === "gone" ? Promise.reject(new Error(next)) : Promise.resolve(next);
   };
   const report = (text: string) => void reported.push(text);
-  await watch("a", { read, onChange: report, trouble: report }, done.signal, 1);
+  await watch("a", { read, onChange: report, onError: report }, done.signal, 1);
   assert.deepEqual(reported, ["gone", "b", "gone"]);
 });

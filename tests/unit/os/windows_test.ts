@@ -1,6 +1,6 @@
 /** Tests the pure parts of the Windows support. `tests/windows` has the rest. */
 import assert from "node:assert/strict";
-import { readerIn, writerIn } from "../../../core/base/windows_rights.ts";
+import { revokeReadCommand, untrustedWriter } from "../../../core/base/windows_rights.ts";
 import { ipIn, newAddressRow, socketAddress } from "../../../core/os/windows/addresses.ts";
 import { uuidIn } from "../../../core/os/windows/mod.ts";
 import { commandLine } from "../../../core/win32/command_line.ts";
@@ -49,7 +49,7 @@ Deno.test("windows: a security descriptor names the owner and those who are allo
     owner: ADMINISTRATORS,
     allowed: [{ account: USERS, mask: 0x12_00a9, inheritedOnly: true }],
   });
-  assert.match(writerIn("x", parseRights(hex(head("00"))), "above", SELF)!.who, /Everyone/);
+  assert.match(untrustedWriter("x", parseRights(hex(head("00"))), "above", SELF)!.who, /Everyone/);
 });
 
 Deno.test("windows: users may add files to a parent directory, but change nothing that the agent reads", () => {
@@ -58,18 +58,23 @@ Deno.test("windows: users may add files to a parent directory, but change nothin
     allowed: [{ account, mask, inheritedOnly }],
   });
   const judged = (one: Rights) =>
-    [writerIn("x", one, "above", SELF), writerIn("x", one, "itself", SELF), readerIn("x", one, SELF)].map(Boolean);
+    [
+      untrustedWriter("x", one, "above", SELF),
+      untrustedWriter("x", one, "itself", SELF),
+      revokeReadCommand("x", one, SELF),
+    ].map(Boolean);
   const [read, add, modify] = [0x12_00a9, 0x116, 0x13_01bf];
   assert.deepEqual(judged(rights(read)), [false, false, true]);
   assert.deepEqual(judged(rights(add)), [false, true, false]);
   assert.deepEqual(judged(rights(modify, true)), [false, true, true]);
   assert.deepEqual(judged(rights(modify)), [true, true, true]);
   assert.deepEqual(judged(rights(modify, false, SELF)), [false, false, false]);
-  assert.match(writerIn("x", { owner: USERS, allowed: [] }, "above", SELF)!.remedy, /setowner/);
+  assert.match(untrustedWriter("x", { owner: USERS, allowed: [] }, "above", SELF)!.remedy, /setowner/);
 });
 
 Deno.test("windows: a file that the installing account may use is refused for the service", () => {
   const rights: Rights = { owner: ADMINISTRATORS, allowed: [{ account: SELF, mask: 0x1f_01ff, inheritedOnly: false }] };
-  const judged = (self: string) => [writerIn("x", rights, "itself", self), readerIn("x", rights, self)].map(Boolean);
+  const judged = (self: string) =>
+    [untrustedWriter("x", rights, "itself", self), revokeReadCommand("x", rights, self)].map(Boolean);
   assert.deepEqual([judged(SELF), judged("S-1-5-18")], [[false, false], [true, true]]);
 });

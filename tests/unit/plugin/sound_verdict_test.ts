@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { soundVerdict } from "../../../core/plugin/verdict.ts";
+import { sanitizeVerdict } from "../../../core/plugin/verdict.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-const validated = (value: unknown) => soundVerdict("mine", value);
+const validated = (value: unknown) => sanitizeVerdict("mine", value);
 
 Deno.test("verdict validation: a valid verdict stays as it is, without unknown fields", () => {
   const verdict = { status: "error", code: 7, message: "m", measurements: { answerMs: 1.5, freeMb: -3 } };

@@ -12,7 +12,7 @@ import {
   type PeerSurvey,
 } from "../../../core/features/preflight/peers.ts";
 import { readinessOf, sorted, worstOf } from "../../../core/features/preflight/report.ts";
-import { broken, doubtful, fine, unclear } from "../../../core/plugin/finding.ts";
+import { errorFinding, okFinding, unknownFinding, warningFinding } from "../../../core/plugin/finding.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -209,20 +209,20 @@ const report = (...findings: PreflightReport["findings"]): PreflightReport => ({
 });
 
 Deno.test("readiness: what concerns the group or all groups counts, and nothing else", async (t) => {
-  const of = (finding: ReturnType<typeof fine>, group: string | null) => ({ ...finding, group });
+  const of = (finding: ReturnType<typeof okFinding>, group: string | null) => ({ ...finding, group });
   assert.equal(readinessOf("g", "server2", undefined).ready, null);
   assert.equal(readinessOf("g", "server2", report()).ready, true);
-  assert.equal(readinessOf("g", "server2", report(of(broken("x", 5, "no", ""), "other"))).ready, true);
-  assert.equal(readinessOf("g", "server2", report(of(broken("x", 42, "no", ""), null))).ready, true);
-  assert.equal(readinessOf("g", "server2", report(of(doubtful("x", 48, "hm", ""), "g"))).ready, true);
-  assert.equal(readinessOf("g", "server2", report(of(unclear("x", 6, "?"), "g"))).ready, null);
-  const failing = readinessOf("g", "server2", report(of(broken("app1", 99, "is gone", ""), "*")));
+  assert.equal(readinessOf("g", "server2", report(of(errorFinding("x", 5, "no", ""), "other"))).ready, true);
+  assert.equal(readinessOf("g", "server2", report(of(errorFinding("x", 42, "no", ""), null))).ready, true);
+  assert.equal(readinessOf("g", "server2", report(of(warningFinding("x", 48, "hm", ""), "g"))).ready, true);
+  assert.equal(readinessOf("g", "server2", report(of(unknownFinding("x", 6, "?"), "g"))).ready, null);
+  const failing = readinessOf("g", "server2", report(of(errorFinding("app1", 99, "is gone", ""), "*")));
   assert.equal(failing.ready, false);
   await wording(t, failing.message);
 });
 
 Deno.test("the worst comes first, and nothing twice", () => {
-  const all = [fine("a", "x"), broken("b", 5, "y", ""), fine("a", "x"), unclear("c", 6, "z")];
+  const all = [okFinding("a", "x"), errorFinding("b", 5, "y", ""), okFinding("a", "x"), unknownFinding("c", 6, "z")];
   assert.deepEqual(sorted(all).map(({ status }) => status), ["error", "unknown", "ok"]);
   assert.equal(worstOf(all), "error");
   assert.equal(worstOf([]), "ok");

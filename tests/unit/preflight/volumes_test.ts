@@ -1,11 +1,11 @@
 /** Tests the comparison of a mirror's partition sizes between its servers. */
 import assert from "node:assert/strict";
 import type { PreflightReport, ReportedFinding } from "../../../core/agent/reports.ts";
-import { fine, type VolumeSize } from "../../../core/plugin/finding.ts";
+import { okFinding, type VolumeSize } from "../../../core/plugin/finding.ts";
 import type { PeerAnswer } from "../../../core/features/preflight/peers.ts";
 import { volumeFindings } from "../../../core/features/preflight/run.ts";
 
-const found = (volume: VolumeSize): ReportedFinding[] => [{ ...fine("md", "ok"), group: "failover1", volume }];
+const found = (volume: VolumeSize): ReportedFinding[] => [{ ...okFinding("md", "ok"), group: "failover1", volume }];
 
 /** Returns the findings of server1 about its partition. */
 function compared(own: VolumeSize, other: VolumeSize): [string, string][] {

@@ -2,15 +2,15 @@
 import assert from "node:assert/strict";
 import type { Condition } from "../../../core/cluster/reasons/why.ts";
 import { discardsOf } from "../../../core/problems/outage.ts";
-import type { Away, Unready } from "../../../core/problems/problem.ts";
-import { outageWords } from "../../../core/sentences/problems/outage.ts";
+import type { OfflineServer, UnreadyServer } from "../../../core/problems/problem.ts";
+import { describeOutage } from "../../../core/sentences/problems/outage.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-const AWAY: Away = { server: "server2", left: false, silentMs: 60_000, unclear: null, arriving: [] };
+const AWAY: OfflineServer = { server: "server2", left: false, silentMs: 60_000, unclear: null, arriving: [] };
 
-function unready(server: string, is: Condition | null, away: Away | null = null): Unready {
+function unready(server: string, is: Condition | null, away: OfflineServer | null = null): UnreadyServer {
   return { server, is, found: null, failed: false, failure: null, away };
 }
 
@@ -26,7 +26,7 @@ Deno.test("discard: the replica that lacks the least is kept", () => {
 Deno.test("discard: an unreachable server may have more data, which can be discarded", async (t) => {
   const servers = [unready("server1", behind(false)), unready("server2", null, AWAY)];
   assert.deepEqual(discardsOf(servers), [{ keeps: "server1", gives: "server2" }]);
-  const { todo } = outageWords({ kind: "no-server-ready", servers, discard: discardsOf(servers) }, "shop");
+  const { todo } = describeOutage({ kind: "no-server-ready", servers, discard: discardsOf(servers) }, "shop");
   await wording(t, todo);
 });
 
@@ -46,6 +46,6 @@ Deno.test("discard: between replicas that lack the same amount, the operator has
   const servers = ["server1", "server2"].map((server) => unready(server, { kind: "copies-apart" }));
   const discard = discardsOf(servers);
   assert.equal(discard.length, 2);
-  const { todo } = outageWords({ kind: "no-server-ready", servers, discard }, "shop");
+  const { todo } = describeOutage({ kind: "no-server-ready", servers, discard }, "shop");
   assert.match(todo.join("\n"), /^compare the replicas.*--discard SERVER --yes/s);
 });

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import type { DrillMethod } from "../../../core/cluster/reasons/drill.ts";
 import { type DrillRefusal, drillRefusalText, planDrill } from "../../../core/features/drill/refusals.ts";
-import type { Seen } from "../../../core/problems/seen.ts";
+import type { ObservedState } from "../../../core/problems/seen.ts";
 import { healthy, viewAfter } from "./healthy.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
 
-function hindrance(seen: Seen, how: DrillMethod = "move", group = "failover1"): DrillRefusal {
+function hindrance(seen: ObservedState, how: DrillMethod = "move", group = "failover1"): DrillRefusal {
   const plan = planDrill(seen, group, how);
   assert.ok("kind" in plan, JSON.stringify(plan));
   return plan;
 }
 
-function text(seen: Seen, how?: DrillMethod, group?: string): string {
+function text(seen: ObservedState, how?: DrillMethod, group?: string): string {
   return drillRefusalText(hindrance(seen, how, group));
 }
 

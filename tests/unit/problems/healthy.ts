@@ -1,5 +1,5 @@
 /** A healthy cluster as the agent of server1 sees it: the view of a simulated engine, and all that an agent adds. */
-import type { Seen } from "../../../core/problems/seen.ts";
+import type { ObservedState } from "../../../core/problems/seen.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { ScenarioRunner } from "../../scenarios/stage.ts";
@@ -7,7 +7,7 @@ import { ScenarioRunner } from "../../scenarios/stage.ts";
 const FILE = { generation: 3, digest: "a", running: "a" };
 
 /** Returns what server1 sees after these commands of `tests/scenarios`. */
-export function viewAfter(...commands: string[]): Seen["view"] {
+export function viewAfter(...commands: string[]): ObservedState["view"] {
   let world: World | undefined;
   const stage = new ScenarioRunner((last) => world = last);
   for (const command of commands) stage.perform(command);
@@ -15,7 +15,7 @@ export function viewAfter(...commands: string[]): Seen["view"] {
 }
 
 /** Returns two servers with every feature that can have a problem. server1 runs failover1. */
-export function healthy(): Required<Seen> {
+export function healthy(): Required<ObservedState> {
   const view = viewAfter(
     "cluster servers=server1,server2 witness fence=auto",
     "group failover1",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { keyOf, problemsAbout, problemsOf, verdictOf } from "../../../core/problems/problems.ts";
 import { PROBLEM_KINDS, type ProblemKind, type Severity } from "../../../core/problems/problem.ts";
-import type { Seen } from "../../../core/problems/seen.ts";
+import type { ObservedState } from "../../../core/problems/seen.ts";
 import { describeProblem } from "../../../core/sentences/problems/tell.ts";
 import { healthy, viewAfter } from "./healthy.ts";
 import { wordingOf } from "../../wording.ts";
@@ -11,11 +11,11 @@ const wording = wordingOf(import.meta);
 const NO_CHANGE = { removedBy: null, later: null, uncleared: [], givers: [], retimes: [] };
 
 const TWO = ["cluster servers=server1,server2 tie-breaker", "group failover1", "start all", "run 5s"];
-type Case = [severity: Severity, change: (seen: Required<Seen>) => void];
+type Case = [severity: Severity, change: (seen: Required<ObservedState>) => void];
 
-const group = ({ view }: Required<Seen>) => view.groups[0]!;
-const monitor = ({ view }: Required<Seen>) => view.monitors[0]!;
-const other = ({ view }: Required<Seen>) => view.servers[1]!;
+const group = ({ view }: Required<ObservedState>) => view.groups[0]!;
+const monitor = ({ view }: Required<ObservedState>) => view.monitors[0]!;
+const other = ({ view }: Required<ObservedState>) => view.servers[1]!;
 
 /** The severity of each kind of problem, and how to provoke it. */
 const CASES: Record<ProblemKind, Case> = {

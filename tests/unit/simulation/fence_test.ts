@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SURE } from "../../../core/simulation/fence.ts";
+import { HEALTHY_FENCE } from "../../../core/simulation/fence.ts";
 import type { Machine } from "../../../core/simulation/machine.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
@@ -38,7 +38,7 @@ Deno.test("a fence stops the server, and it stays off until it is started", () =
 
 Deno.test("a server that is off before its request is sent fences nothing; a request that was sent is executed", () => {
   const { world, told: results, fence, server1, server2 } = bench();
-  world.fence.manners = { ...SURE, sendMs: [100, 100] };
+  world.fence.conditions = { ...HEALTHY_FENCE, sendMs: [100, 100] };
   fence(server1, "server2");
   server1.crash();
   world.run(20_000);
@@ -55,7 +55,7 @@ Deno.test("a server that is off before its request is sent fences nothing; a req
 Deno.test("refused, slow and unanswered fences are not reported as a stop", () => {
   for (const [share, off] of [["fails", false], ["slow", true], ["answerLost", true]] as const) {
     const { world, told: results, fence, server1, server2 } = bench();
-    world.fence.manners = { ...SURE, [share]: 1, slowMs: [12_000, 12_000] };
+    world.fence.conditions = { ...HEALTHY_FENCE, [share]: 1, slowMs: [12_000, 12_000] };
     fence(server1, "server2");
     world.run(11_000);
     assert.deepEqual(results, ["server1: server2 may run"], share);

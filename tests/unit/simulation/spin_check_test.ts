@@ -11,16 +11,16 @@ function output(wakeMs: number, heartbeat?: Heartbeat): Output {
 
 Deno.test("an engine that asks to be woken at once breaks an invariant", () => {
   const pace = new SpinCheck();
-  pace.stepped("server1", output(100.5), 100);
-  assert.throws(() => pace.stepped("server1", output(100), 100), /Violation: server1 .*woken/);
-  assert.throws(() => pace.stepped("server1", output(50), 100), /Violation: server1 .*woken/);
+  pace.afterStep("server1", output(100.5), 100);
+  assert.throws(() => pace.afterStep("server1", output(100), 100), /Violation: server1 .*woken/);
+  assert.throws(() => pace.afterStep("server1", output(50), 100), /Violation: server1 .*woken/);
 });
 
 Deno.test("hundreds of heartbeats within a second break an invariant; as many in ten seconds do not", () => {
   const calm = new SpinCheck();
-  for (let ms = 0; ms < 10_000; ms += 25) calm.stepped("server1", output(ms + 25, HEARTBEAT), ms);
+  for (let ms = 0; ms < 10_000; ms += 25) calm.afterStep("server1", output(ms + 25, HEARTBEAT), ms);
   const storm = new SpinCheck();
   assert.throws(() => {
-    for (let ms = 0; ms < 1_000; ms++) storm.stepped("server1", output(ms + 1, HEARTBEAT), ms);
+    for (let ms = 0; ms < 1_000; ms++) storm.afterStep("server1", output(ms + 1, HEARTBEAT), ms);
   }, /server1 sends more than 300 heartbeats within a second/);
 });

@@ -1,6 +1,6 @@
 /** Tests the functions of the simulated world that only what-if queries need. */
 import assert from "node:assert/strict";
-import { SURE } from "../../../core/simulation/fence.ts";
+import { HEALTHY_FENCE } from "../../../core/simulation/fence.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
@@ -14,7 +14,7 @@ function running(): World {
 Deno.test("a server that is being fenced can't fence another, if the fence checks for that", () => {
   for (const spares of [true, false]) {
     const world = running();
-    world.fence.manners = { ...SURE, sendMs: [10, 10], stopMs: [5_000, 5_000], spares };
+    world.fence.conditions = { ...HEALTHY_FENCE, sendMs: [10, 10], stopMs: [5_000, 5_000], spares };
     world.fence.fence(world.machine("server1"), { do: "fence", server: "server2", request: 1 });
     world.run(2_000);
     world.fence.fence(world.machine("server2"), { do: "fence", server: "server1", request: 1 });

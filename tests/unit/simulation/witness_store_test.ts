@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Event, WitnessOutcome } from "../../../core/cluster/events.ts";
 import { Machine } from "../../../core/simulation/machine.ts";
-import { PROMPT } from "../../../core/simulation/witness_store.ts";
-import { CALM } from "../../../core/simulation/conditions.ts";
+import { HEALTHY_WITNESS } from "../../../core/simulation/witness_store.ts";
+import { HEALTHY_WORK } from "../../../core/simulation/conditions.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
@@ -25,7 +25,7 @@ function bench() {
       if (event.type === "witness") answers.push({ ms: world.nowMs, outcome: event.outcome });
     }
   }
-  const machine = new Listener("server1", world, CALM);
+  const machine = new Listener("server1", world, HEALTHY_WORK);
   let request = 0;
   const ask = (
     operation: { expected: string | null; epoch?: number } | "read",
@@ -33,7 +33,7 @@ function bench() {
   ): WitnessOutcome | undefined => {
     request += 1;
     const group = "failover1";
-    world.witness.ask(
+    world.witness.request(
       machine,
       operation === "read" ? { do: "witness-read", group, request } : {
         do: "witness-write",
@@ -77,7 +77,7 @@ Deno.test("a record that was deleted and recreated never reuses a version", () =
 Deno.test("a write whose response is lost takes effect, one that never arrived does not, and both look the same to the writer", () => {
   for (const [share, done] of [["replyLost", true], ["lost", false]] as const) {
     const { world, ask } = bench();
-    world.witness.manners = { ...PROMPT, [share]: 1 };
+    world.witness.conditions = { ...HEALTHY_WITNESS, [share]: 1 };
     assert.deepEqual(ask({ expected: null }), { kind: "unreached", message: "it timed out" });
     assert.equal(world.witness.record("failover1") !== undefined, done, share);
   }
@@ -86,7 +86,7 @@ Deno.test("a write whose response is lost takes effect, one that never arrived d
 Deno.test("a slow write times out at the lease time, and still takes effect later", () => {
   const { world, ask, answers } = bench();
   const { leaseMs } = world.spec.timing;
-  world.witness.manners = { ...PROMPT, slow: 1, slowMs: [4_000, 4_000] };
+  world.witness.conditions = { ...HEALTHY_WITNESS, slow: 1, slowMs: [4_000, 4_000] };
   assert.deepEqual(ask({ expected: null }, leaseMs + 1), { kind: "unreached", message: "it timed out" });
   assert.ok(answers[0]!.ms <= leaseMs);
   assert.equal(world.witness.record("failover1"), undefined);
@@ -99,10 +99,10 @@ Deno.test("an outage, a cut and throttling change nothing in the store", () => {
   world.witness.outage = true;
   assert.equal(ask({ expected: null })?.kind, "unreached");
   world.witness.heal();
-  world.witness.reach("server1", false);
+  world.witness.setReachable("server1", false);
   assert.equal(ask({ expected: null })?.kind, "unreached");
   world.heal();
-  world.witness.manners = { ...PROMPT, throttled: 1 };
+  world.witness.conditions = { ...HEALTHY_WITNESS, throttled: 1 };
   const askedMs = world.nowMs;
   assert.equal(ask({ expected: null })?.kind, "unreached");
   assert.ok(answers.at(-1)!.ms - askedMs < 100, "and throttling is quick");
@@ -114,7 +114,7 @@ Deno.test("a stale read returns the previous record", () => {
   const first = ask({ expected: null });
   assert.ok(first?.kind === "written");
   ask({ expected: first.version, epoch: 2 });
-  world.witness.manners = { ...PROMPT, stale: 1 };
+  world.witness.conditions = { ...HEALTHY_WITNESS, stale: 1 };
   const seen = ask("read");
   assert.ok(seen?.kind === "record");
   assert.equal(seen.version, first.version);

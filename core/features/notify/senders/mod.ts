@@ -6,7 +6,7 @@
  */
 import { createImds } from "../../../aws/imds_client.ts";
 import { SnsTopic } from "../../../aws/sns_client.ts";
-import type { StoreSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/store_sdk.ts";
 import { defined } from "../../../base/defined.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { AwsConfig } from "../../../config/config.ts";
@@ -69,7 +69,7 @@ export function commandSender(command: readonly [string, ...string[]], os: Pick<
 const MAX_SUBJECT = 99;
 
 /** Returns the sender for the ARN of a topic. `isPlain`: all subscriptions get the JSON. */
-export function snsSender(arn: string, isPlain: boolean, aws: StoreSettings): Sender {
+export function snsSender(arn: string, isPlain: boolean, aws: ServiceSettings): Sender {
   const topic = new SnsTopic(arn, aws);
   return {
     prepare: () => topic.prepare(),

@@ -4,7 +4,7 @@
  * @module
  */
 import { AwsSecret } from "../../../aws/secrets_client.ts";
-import type { StoreSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/store_sdk.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import { readSecretFile } from "../../../base/secret_file.ts";
 import { type Destination, secretsOf, type SecretSource } from "../../../config/receiver.ts";
@@ -43,7 +43,7 @@ export class Secrets {
   /** The latest text of each secret. */
   readonly #texts = new Map<SecretSource, string>();
 
-  constructor(to: Destination, aws: StoreSettings) {
+  constructor(to: Destination, aws: ServiceSettings) {
     for (const one of secretsOf(to)) if ("aws" in one) this.#inAws.set(one.aws, new AwsSecret(one.aws, aws));
   }
 

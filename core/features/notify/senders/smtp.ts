@@ -4,7 +4,7 @@
  * @module
  */
 import { rootCertificates } from "node:tls";
-import type { StoreSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/store_sdk.ts";
 import { until } from "../../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { SmtpDestination } from "../../../config/receiver.ts";
@@ -16,7 +16,7 @@ import { fallbackAddress } from "./dns_fallback.ts";
 const load = () => import("./smtp_library.ts");
 
 /** Returns the sender. The email counts as delivered if the server accepts it for at least one recipient. */
-export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Sender {
+export function smtpSender(destination: SmtpDestination, aws: ServiceSettings): Sender {
   const { server: { host, port }, from, to, tls, login, caFile } = destination;
   const secrets = new Secrets(destination, aws);
   resolver.watch(host);

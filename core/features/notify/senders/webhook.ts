@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
-import type { StoreSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/store_sdk.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { WebhookDestination } from "../../../config/receiver.ts";
 import { type Alert, type Notification, textOf } from "../alert.ts";
@@ -22,7 +22,7 @@ const PAGERDUTY_ALERTS = 5;
 const SECRET_TIMEOUT_MS = 2_000;
 
 /** Returns the sender. Any status from 200 to 299 means that the receiver has accepted the notification. */
-export function webhookSender(to: WebhookDestination, aws: StoreSettings): Sender {
+export function webhookSender(to: WebhookDestination, aws: ServiceSettings): Sender {
   const secrets = new Secrets(to, aws);
   return {
     ...(to.format === "pagerduty" ? { maxAlerts: PAGERDUTY_ALERTS } : {}),

@@ -83,7 +83,7 @@ export class Ledger {
     const announced = this.#announced.get(group);
     if (!announced) return [];
     return this.world.machines.filter((machine) => {
-      const complete = machine.powered && (machine.on.get(group)?.size ?? 0) >= resources;
+      const complete = machine.powered && (machine.upResources.get(group)?.size ?? 0) >= resources;
       if (!complete) announced.delete(machine.name);
       const acting = [...machine.resources()].filter(([, of]) => of === group).length;
       if (!announced.has(machine.name) || acting < resources) return false;
@@ -99,7 +99,7 @@ export class Ledger {
       const serving = this.serving(name);
       this.#updateServing(account, serving);
       this.#toggle(account.outages, serving.length === 0, () => ({ fromMs: nowMs, untilMs: null }));
-      this.#updateSplitBrain(account, this.world.machines.filter((machine) => machine.acts(name)));
+      this.#updateSplitBrain(account, this.world.machines.filter((machine) => machine.canAct(name)));
     }
     this.#latestMs = nowMs;
   }

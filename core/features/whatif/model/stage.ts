@@ -10,8 +10,8 @@ import type { Why } from "../../../cluster/reasons/why.ts";
 import type { ClusterSpec } from "../../../cluster/spec.ts";
 import { clause } from "../../../sentences/why.ts";
 import { withFullStop } from "../../../sentences/words.ts";
-import { SURE } from "../../../simulation/fence.ts";
-import { CALM, type Conditions } from "../../../simulation/conditions.ts";
+import { HEALTHY_FENCE } from "../../../simulation/fence.ts";
+import { HEALTHY_WORK, type WorkConditions } from "../../../simulation/conditions.ts";
 import { World } from "../../../simulation/world.ts";
 import { Ledger } from "./ledger.ts";
 import type { StartingState } from "./present.ts";
@@ -37,7 +37,7 @@ export class SimulatedCluster {
     this.world.keepTrace = true;
     this.world.tolerated = [];
     this.world.rebootMs = times.rebootMs;
-    this.world.openServices().verdicts = ({ name }, monitor) =>
+    this.world.enableServices().verdicts = ({ name }, monitor) =>
       this.#monitorFaults.get(`${monitor}\n${name}`)?.status ?? "normal";
     this.#repairFence();
     this.ledger = new Ledger(this.world, {
@@ -152,7 +152,7 @@ export class SimulatedCluster {
         world.witness.outage = true;
         return;
       case "fence-fails":
-        world.fence.manners = { ...world.fence.manners, fails: 1, stopMs: [...SURE.stopMs] };
+        world.fence.conditions = { ...world.fence.conditions, fails: 1, stopMs: [...HEALTHY_FENCE.stopMs] };
         return;
       case "monitor":
         return this.#report(fault);
@@ -173,7 +173,7 @@ export class SimulatedCluster {
       world.cut(name, server);
     }
     this.#loseVote(server);
-    world.fence.reach(server, false);
+    world.fence.setReachable(server, false);
     this.#isolated.add(server);
   }
 
@@ -185,8 +185,8 @@ export class SimulatedCluster {
   }
 
   #loseVote(server: string): void {
-    this.world.tieBreakerReach(server, false);
-    this.world.witness.reach(server, false);
+    this.world.setTieBreakerReachable(server, false);
+    this.world.witness.setReachable(server, false);
   }
 
   /** Lets the monitor report this status at each of its checks, until another fault changes it. */
@@ -228,7 +228,12 @@ export class SimulatedCluster {
 
   #repairFence(): void {
     const { fenceMs, fenceTimeoutMs } = this.scenario.times;
-    this.world.fence.manners = { ...SURE, stopMs: [fenceMs, fenceMs], deadlineMs: fenceTimeoutMs, spares: true };
+    this.world.fence.conditions = {
+      ...HEALTHY_FENCE,
+      stopMs: [fenceMs, fenceMs],
+      deadlineMs: fenceTimeoutMs,
+      spares: true,
+    };
   }
 }
 
@@ -244,8 +249,8 @@ export function settleMs({ spec, times }: Pick<Scenario, "spec" | "times">): num
  * Returns the simulated durations of starts and stops. All groups of a server have the same stop time, that of the
  * largest.
  */
-function conditionsOf({ spec, times }: Scenario): Conditions {
-  const conditions = { ...CALM };
+function conditionsOf({ spec, times }: Scenario): WorkConditions {
+  const conditions = { ...HEALTHY_WORK };
   if (times.activationMs !== null) conditions.activateMs = [times.activationMs, times.activationMs];
   if (times.deactivationMs !== null) {
     conditions.deactivateMs = [times.deactivationMs, times.deactivationMs];
