@@ -12,7 +12,7 @@ import { ensureTools, whyUnsupported } from "../tests/lab/tools.ts";
 import { load } from "./endurance/load.ts";
 import { soak } from "./endurance/soak.ts";
 import type { Bench } from "./part.ts";
-import { Ground, HOSTS } from "./peers/ground.ts";
+import { HOSTS, Testbed } from "./peers/ground.ts";
 import { PEER_TOOLS, peers, subsecond } from "./peers/part.ts";
 import { type Figure, tableOf } from "./report/figure.ts";
 import { addresses } from "./scale/addresses.ts";
@@ -72,7 +72,7 @@ const options = taskOptions(USAGE, {
 const parts = options.only.split(",");
 
 /** The instructions for the process that runs in the network namespace of the mock EC2. */
-interface Inside {
+interface InnerOptions {
   network: ReturnType<Network["plan"]>;
   folder: string;
   executable: string;
@@ -105,7 +105,11 @@ async function outside(): Promise<number> {
   );
   const prefix = stack.adopt(`bench${Deno.pid}x`, removeNamespaces);
   const network = await Network.make(prefix, HOSTS);
-  const order: Inside = { network: network.plan(), folder: directory, executable: await Deno.realPath(built.path) };
+  const order: InnerOptions = {
+    network: network.plan(),
+    folder: directory,
+    executable: await Deno.realPath(built.path),
+  };
   const again = [
     Deno.execPath(),
     "run",
@@ -122,8 +126,8 @@ async function outside(): Promise<number> {
   return (await child.status).success ? 0 : 1;
 }
 
-async function inside({ network, folder: directory, executable }: Inside): Promise<number> {
-  await using ground = await Ground.open(Network.of(network), directory);
+async function inside({ network, folder: directory, executable }: InnerOptions): Promise<number> {
+  await using testbed = await Testbed.open(Network.of(network), directory);
   const write = (name: string, text: string) =>
     options.out === undefined ? Promise.resolve() : Deno.writeTextFile(join(options.out, name), text);
   let status = 0;
@@ -136,7 +140,7 @@ async function inside({ network, folder: directory, executable }: Inside): Promi
     const minutes = options.minutes === undefined ? undefined : Number(options.minutes);
     console.log(`\n## ${part}\n`);
     const before = options.before && resolve(options.before);
-    await PARTS[part]!({ executable, before, ground, report, runs: Number(options.runs), minutes }).catch((error) => {
+    await PARTS[part]!({ executable, before, testbed, report, runs: Number(options.runs), minutes }).catch((error) => {
       status = 1;
       console.log(`FAILED: ${error.message}`);
     });

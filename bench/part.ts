@@ -1,4 +1,4 @@
-import type { Ground } from "./peers/ground.ts";
+import type { Testbed } from "./peers/ground.ts";
 import type { Report } from "./report/figure.ts";
 
 /** The inputs of each part of the benchmarks: the executables, the test environment and the settings. */
@@ -6,7 +6,7 @@ export interface Bench {
   executable: string;
   /** An earlier executable to compare with. */
   before: string | undefined;
-  ground: Ground;
+  testbed: Testbed;
   report: Report;
   /** The number of runs of the most important figure. */
   runs: number;

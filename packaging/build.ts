@@ -9,7 +9,7 @@ import { TASKS } from "../core/app/commands.ts";
 import { VERSION } from "../core/cli/version.ts";
 import { BuildError } from "./build_error.ts";
 import { bundle } from "./bundle.ts";
-import { compile, type Compiler, firstWords } from "./compile.ts";
+import { compile, type Compiler, versionOutput } from "./compile.ts";
 import { machineOf } from "./executable_format.ts";
 import { writeManPages } from "./man_pages.ts";
 import { type BuildOptions, HELP, readBuildOptions } from "./options.ts";
@@ -53,7 +53,7 @@ async function build(options: BuildOptions): Promise<void> {
       });
       const size = ((await Deno.stat(output)).size / 1e6).toFixed(1);
       const versionLine = target === hostTarget()
-        ? await firstWords(output)
+        ? await versionOutput(output)
         : "built for another platform, so it was not run";
       console.log(`${output}: ${size} MB; ${versionLine}`);
     }

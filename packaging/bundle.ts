@@ -9,7 +9,7 @@ import { join, resolve } from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
 import { BuildError } from "./build_error.ts";
 import { compact } from "./compact.ts";
-import { lastWords, run } from "./program.ts";
+import { outputTail, run } from "./program.ts";
 import { withoutUnusedData } from "./unused_data.ts";
 
 /** A bundle. */
@@ -50,7 +50,7 @@ export async function bundle(root: string, directory: string, env: Record<string
     ...THREADS.map((name) => `${name}.ts`),
   ];
   const bundled = await run(Deno.execPath(), args, { cwd: root, env, timeoutMs: BUNDLE_MS });
-  if (bundled.status !== 0) throw new BuildError(`main.ts can't be bundled:\n${lastWords(bundled)}`);
+  if (bundled.status !== 0) throw new BuildError(`main.ts can't be bundled:\n${outputTail(bundled)}`);
   const texts = new Map<string, string>();
   for (const name of await scriptsIn(directory)) {
     texts.set(name, withPackedWasm(await Deno.readTextFile(join(directory, name))));

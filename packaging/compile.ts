@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { RUNTIME_FLAGS } from "../core/base/own_command.ts";
 import { BuildError } from "./build_error.ts";
-import { lastWords, run } from "./program.ts";
+import { outputTail, run } from "./program.ts";
 import type { Target } from "./targets.ts";
 
 /** The tools that build an executable. */
@@ -59,8 +59,8 @@ export async function compile(
     timeoutMs: COMPILE_MS,
   });
   if (compiled.status === 0) return;
-  if (runtime === undefined) throw new BuildError(noRuntime(target, lastWords(compiled)));
-  throw new BuildError(`the executable for ${target.name} can't be compiled:\n${lastWords(compiled)}`);
+  if (runtime === undefined) throw new BuildError(noRuntime(target, outputTail(compiled)));
+  throw new BuildError(`the executable for ${target.name} can't be compiled:\n${outputTail(compiled)}`);
 }
 
 function noRuntime({ name, triple }: Target, compilerOutput: string): string {
@@ -75,12 +75,12 @@ Deno ${deno} downloads the target's runtime (denort-${triple}.zip) from Deno's d
 }
 
 /** Runs the new executable and returns the output of `version`. Deletes an executable that does not run. */
-export async function firstWords(executable: string): Promise<string> {
+export async function versionOutput(executable: string): Promise<string> {
   const ran = await run(executable, ["version"], { timeoutMs: 30_000, cwd: join(executable, "..") });
   if (ran.status === 0 && ran.stdout.startsWith("baton ")) return ran.stdout.trim();
   await Deno.remove(executable);
   throw new BuildError(
     `${executable} was compiled but does not run, so it was deleted; a runtime in DENORT_BIN must be from exactly ` +
-      `Deno ${Deno.version.deno}:\n${lastWords(ran)}`,
+      `Deno ${Deno.version.deno}:\n${outputTail(ran)}`,
   );
 }

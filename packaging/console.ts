@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { BuildError } from "./build_error.ts";
-import { lastWords, run } from "./program.ts";
+import { outputTail, run } from "./program.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const SOURCE = join(ROOT, "core/console");
@@ -20,7 +20,7 @@ export const BUILT: string = join(ROOT, "core/http/console/built.json");
 export async function buildConsole(): Promise<string> {
   const args = ["bundle", "--quiet", "--platform=browser", "--minify", "main.tsx"];
   const script = await run(Deno.execPath(), args, { cwd: SOURCE, timeoutMs: BUNDLE_MS });
-  if (script.status !== 0) throw new BuildError(`the console can't be bundled:\n${lastWords(script)}`);
+  if (script.status !== 0) throw new BuildError(`the console can't be bundled:\n${outputTail(script)}`);
   const read = (name: string) => Deno.readTextFile(join(SOURCE, name));
   const styles = await Promise.all(
     ["page.css", "overview/overview.css", "history/history.css", "setup/setup.css"].map(read),

@@ -5,7 +5,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { BuildError } from "./build_error.ts";
-import { lastWords, run } from "./program.ts";
+import { outputTail, run } from "./program.ts";
 import { referencePages } from "./reference.ts";
 import { typesPage } from "./types_page.ts";
 
@@ -14,7 +14,7 @@ const STEP_MS = 5 * 60_000;
 
 async function deno(args: string[]): Promise<string> {
   const ran = await run(Deno.execPath(), args, { cwd: ROOT, timeoutMs: STEP_MS });
-  if (ran.status !== 0) throw new BuildError(`deno ${args.join(" ")} failed:\n${lastWords(ran)}`);
+  if (ran.status !== 0) throw new BuildError(`deno ${args.join(" ")} failed:\n${outputTail(ran)}`);
   return ran.stdout;
 }
 

@@ -48,9 +48,9 @@ function commandPage(name: string, summary: string, help: string, version: strin
   return [
     head(`baton-${name}`, version, summary),
     ".SH SYNOPSIS",
-    asTyped(synopsis),
+    verbatim(synopsis),
     ".SH DESCRIPTION",
-    asTyped(rest.join("\n\n")),
+    verbatim(rest.join("\n\n")),
     ".SH SEE ALSO",
     ".BR baton (1)",
     "",
@@ -62,7 +62,7 @@ function head(name: string, version: string, summary: string): string {
 }
 
 /** Returns roff that preserves the lines and columns of a text. */
-function asTyped(text: string): string {
+function verbatim(text: string): string {
   return [".nf", ...text.split("\n").map(escaped), ".fi"].join("\n");
 }
 

@@ -9,7 +9,7 @@ export interface RunOptions {
 }
 
 /** The result of a program. */
-export interface Ran {
+export interface RunResult {
   status: number;
   stdout: string;
   stderr: string;
@@ -19,7 +19,7 @@ export interface Ran {
  * Runs a program until it exits. A non-zero status is returned, not thrown. Throws a {@linkcode BuildError} if the
  * program does not exist.
  */
-export async function run(program: string, args: readonly string[], options: RunOptions): Promise<Ran> {
+export async function run(program: string, args: readonly string[], options: RunOptions): Promise<RunResult> {
   const signal = AbortSignal.timeout(options.timeoutMs);
   let output: Deno.CommandOutput;
   try {
@@ -44,15 +44,15 @@ export async function run(program: string, args: readonly string[], options: Run
 }
 
 /** Returns the last lines of a program's output, for a message. */
-export function lastWords({ stdout, stderr }: Ran, lines = 12): string {
+export function outputTail({ stdout, stderr }: RunResult, lines = 12): string {
   return (stderr.trim() || stdout.trim()).split("\n").slice(-lines).map((line) => `  ${line}`).join("\n");
 }
 
 /** The time for packing one file of a release, in milliseconds. */
-const PACK_MS = 10 * 60_000;
+const PACK_TIMEOUT_MS = 10 * 60_000;
 
 /** Runs a program that packs the file `name`. Throws a {@linkcode BuildError} if it fails. */
 export async function pack(name: string, [program, ...args]: readonly [string, ...string[]], cwd = "."): Promise<void> {
-  const packed = await run(program, args, { cwd, timeoutMs: PACK_MS });
-  if (packed.status !== 0) throw new BuildError(`${name} can't be packed:\n${lastWords(packed)}`);
+  const packed = await run(program, args, { cwd, timeoutMs: PACK_TIMEOUT_MS });
+  if (packed.status !== 0) throw new BuildError(`${name} can't be packed:\n${outputTail(packed)}`);
 }

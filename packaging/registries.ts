@@ -7,7 +7,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { BuildError } from "./build_error.ts";
-import { lastWords, run } from "./program.ts";
+import { outputTail, run } from "./program.ts";
 
 /** A file that is made from a package. Both are pinned by their SHA-256, in hex. */
 export interface PinnedFile {
@@ -28,7 +28,7 @@ export interface PinnedFile {
 }
 
 /** The time limit for 50 MB over a slow connection, in milliseconds. */
-const STEP_MS = 15 * 60_000;
+const STEP_TIMEOUT_MS = 15 * 60_000;
 
 /** Returns the directory for downloads, which is outside the repository. */
 export function cacheDirectory(env: (name: string) => string | undefined): string {
@@ -65,8 +65,8 @@ export async function cached(
 
 async function download({ spec, wheel, sha256, path }: PinnedFile["from"], directory: string): Promise<string> {
   const step = async (program: string, ...args: string[]) => {
-    const ran = await run(program, args, { cwd: directory, timeoutMs: STEP_MS });
-    if (ran.status !== 0) throw new BuildError(`"${program} ${args.join(" ")}" failed:\n${lastWords(ran)}`);
+    const ran = await run(program, args, { cwd: directory, timeoutMs: STEP_TIMEOUT_MS });
+    if (ran.status !== 0) throw new BuildError(`"${program} ${args.join(" ")}" failed:\n${outputTail(ran)}`);
   };
   // Without the cache of the client, which would keep the whole package for nothing.
   if (wheel === undefined) await step("npm", "pack", spec, "--ignore-scripts", "--cache", "npm-cache");

@@ -17,7 +17,7 @@ import { assumeRole } from "./sts.ts";
 const MAX_BODY = 256 * 1024;
 
 /** A request, with its service and action. */
-interface Asked {
+interface ParsedRequest {
   service: "route53" | "sts";
   action: string;
   params: Record<string, string>;
@@ -37,7 +37,7 @@ export function startGlobalServices(
     const at = now();
     const left = gone(response);
     const body = await readBody(request, MAX_BODY);
-    const asked = understand(request, body, shared, zones, server, caller);
+    const parsed = parseRequest(request, body, shared, zones, server, caller);
     const requestId = crypto.randomUUID();
     const outcome = await misbehave({
       request,
@@ -45,24 +45,24 @@ export function startGlobalServices(
       requestId,
       left,
       timers: shared.timers,
-      effects: shared.faults.take(server, asked.action),
+      effects: shared.faults.take(server, parsed.action),
       // Only EC2 has stale reads here: these services have little data, and it is read rarely.
-      answer: () => answer(request, asked, requestId, shared, caller),
+      answer: () => answer(request, parsed, requestId, shared, caller),
       failed: (error) => failed(error, requestId),
     });
-    shared.calls.add({ at, server, action: asked.action, params: asked.params, outcome, latencyMs: now() - at });
+    shared.calls.add({ at, server, action: parsed.action, params: parsed.params, outcome, latencyMs: now() - at });
   };
   return listen(handle, () => shared.faults.takeUnreachable(server), host);
 }
 
-function understand(
+function parseRequest(
   request: IncomingMessage,
   body: string,
   shared: Ec2Shared,
   zones: Zones,
   server: string,
   { principal }: Caller,
-): Asked {
+): ParsedRequest {
   const url = new URL(request.url ?? "/", "http://aws");
   const action = Zones.actionOf(request.method ?? "", url.pathname);
   if (action !== undefined) {
@@ -82,21 +82,21 @@ function understand(
 /** Runs the call. Synchronous, so that a call takes effect at a single moment. */
 function answer(
   request: IncomingMessage,
-  asked: Asked,
+  parsed: ParsedRequest,
   requestId: string,
   { credentials }: Ec2Shared,
   caller: Caller,
 ): Answer {
   try {
     credentials.check(header(request, "authorization"), header(request, "x-amz-security-token"));
-    if (!allowed(asked.service, asked.action, caller.allow)) {
+    if (!allowed(parsed.service, parsed.action, caller.allow)) {
       throw new Ec2Error(
         "AccessDenied",
-        `User: ${caller.principal} is not authorized to perform: ${asked.service}:${asked.action}`,
+        `User: ${caller.principal} is not authorized to perform: ${parsed.service}:${parsed.action}`,
         403,
       );
     }
-    return { outcome: "ok", status: 200, body: asked.run(requestId) };
+    return { outcome: "ok", status: 200, body: parsed.run(requestId) };
   } catch (error) {
     if (error instanceof Ec2Error) return failed(error, requestId);
     throw error;

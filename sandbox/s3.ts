@@ -46,7 +46,7 @@ const NOTHING = new Uint8Array();
  * Parses a request. `target` is the raw path, which begins with the bucket. Returns undefined for operations that the
  * sandbox does not support.
  */
-export function understandBucket(
+export function parseBucketRequest(
   method: string,
   target: string,
   header: (name: string) => string | undefined,

@@ -10,7 +10,7 @@ import type { Ec2Shared } from "./ec2/server.ts";
 import { elements } from "./ec2/xml.ts";
 import { gone, listen, type Listener, readBytes } from "./listener.ts";
 import { type Answer, header, misbehave } from "./misbehave.ts";
-import { type BucketRequest, type Buckets, notImplemented, understandBucket } from "./s3.ts";
+import { type BucketRequest, type Buckets, notImplemented, parseBucketRequest } from "./s3.ts";
 
 /** The size limit of a request body in bytes; a witness writes less than 1 KiB. */
 const MAX_BODY = 256 * 1024;
@@ -29,7 +29,7 @@ export function startS3(
     const left = gone(response);
     const body = await readBytes(request, MAX_BODY);
     const method = request.method ?? "";
-    const asked = understandBucket(method, request.url ?? "/", (name) => header(request, name));
+    const parsed = parseBucketRequest(method, request.url ?? "/", (name) => header(request, name));
     const requestId = crypto.randomUUID();
     const failed = (error: Ec2Error) => failure(error, requestId, method);
     const outcome = await misbehave({
@@ -38,12 +38,12 @@ export function startS3(
       requestId,
       left,
       timers: shared.timers,
-      effects: shared.faults.take(server, asked?.action ?? method),
+      effects: shared.faults.take(server, parsed?.action ?? method),
       // S3 has no stale reads.
-      answer: () => answer(request, asked, body, shared, buckets, caller, failed),
+      answer: () => answer(request, parsed, body, shared, buckets, caller, failed),
       failed,
     });
-    const { action = method, ...params } = asked ?? {};
+    const { action = method, ...params } = parsed ?? {};
     shared.calls.add({ at, server, action, params, outcome, latencyMs: now() - at });
   };
   return listen(handle, () => shared.faults.takeUnreachable(server), host);
@@ -52,7 +52,7 @@ export function startS3(
 /** Runs the call. Synchronous, so that a call takes effect at a single moment. */
 function answer(
   request: IncomingMessage,
-  asked: BucketRequest | undefined,
+  parsed: BucketRequest | undefined,
   body: Uint8Array<ArrayBuffer>,
   { credentials }: Ec2Shared,
   buckets: Buckets,
@@ -60,10 +60,10 @@ function answer(
   failed: (error: Ec2Error) => Answer,
 ): Answer {
   try {
-    letIn(() => credentials.check(header(request, "authorization"), header(request, "x-amz-security-token")));
-    if (asked === undefined) throw notImplemented();
+    authenticate(() => credentials.check(header(request, "authorization"), header(request, "x-amz-security-token")));
+    if (parsed === undefined) throw notImplemented();
     const contentType = header(request, "content-type") ?? "binary/octet-stream";
-    const found = buckets.run(asked, body, contentType, (action) => allowed("s3", action, caller.allow));
+    const found = buckets.run(parsed, body, contentType, (action) => allowed("s3", action, caller.allow));
     return { outcome: "ok", status: 200, body: found.body, headers: found.headers };
   } catch (error) {
     if (error instanceof Ec2Error) return failed(error);
@@ -72,7 +72,7 @@ function answer(
 }
 
 /** Converts EC2's errors for invalid credentials to those of S3. */
-function letIn(check: () => void): void {
+function authenticate(check: () => void): void {
   try {
     check();
   } catch (error) {

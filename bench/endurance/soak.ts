@@ -61,7 +61,9 @@ export async function soak({ executable, report, minutes = 120 }: Bench): Promis
   try {
     for (let move = 1; move <= minutes * MOVES_A_MINUTE; move++) {
       const moved = [...clusters.values()].map(([agent]) =>
-        agent!.type("move", "web", TRIO[move % TRIO.length]!).catch((error) => void failedMoves.push(error.message))
+        agent!.runCommand("move", "web", TRIO[move % TRIO.length]!).catch((error) =>
+          void failedMoves.push(error.message)
+        )
       );
       await Promise.all([...moved, sleep(60_000 / MOVES_A_MINUTE)]);
       if (move % MOVES_A_MINUTE !== 0) continue;

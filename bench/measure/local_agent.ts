@@ -74,7 +74,7 @@ export class LocalAgent implements AsyncDisposable {
   }
 
   /** Runs a `baton` command on its server. Throws if that fails. */
-  async type(...args: string[]): Promise<void> {
+  async runCommand(...args: string[]): Promise<void> {
     await run([
       this.executable,
       ...args,

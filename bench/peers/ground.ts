@@ -33,14 +33,14 @@ export const HOSTS: readonly Host[] = [
 ];
 
 /** The network with its mock EC2. This process runs in the namespace of that EC2. */
-export class Ground implements AsyncDisposable {
+export class Testbed implements AsyncDisposable {
   private constructor(readonly network: Network, readonly sandbox: Sandbox, private readonly directory: string) {}
 
   /** Starts EC2. All files go into `directory`. */
-  static async open(network: Network, directory: string): Promise<Ground> {
+  static async open(network: Network, directory: string): Promise<Testbed> {
     const sandbox = await startSandbox(TOPOLOGY, { host: AWS.ip });
     sandbox.faults.add({ kind: "latency", ms: EC2_LATENCY_MS });
-    return new Ground(network, sandbox, directory);
+    return new Testbed(network, sandbox, directory);
   }
 
   /** Gives a further virtual address a route in each table, unless it has one. */

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { signalTo } from "../../tests/lab/commands.ts";
 import type { Contender } from "./contender.ts";
-import { type Ground, SERVERS } from "./ground.ts";
+import { SERVERS, type Testbed } from "./ground.ts";
 
 /** Two servers with keepalived. */
 export class Keepalived implements Contender {
@@ -17,14 +17,14 @@ export class Keepalived implements Contender {
   readonly isRouted = false;
   readonly #started = new Map<string, { pid: number; atMs: number }>();
 
-  constructor(private readonly ground: Ground, private readonly detectionMs: number) {}
+  constructor(private readonly testbed: Testbed, private readonly detectionMs: number) {}
 
   get intervalMs(): number {
     return Math.round(this.detectionMs / 30) * 10;
   }
 
   async start(server: string): Promise<number> {
-    const file = (name: string) => join(this.ground.directoryOf(server), name);
+    const file = (name: string) => join(this.testbed.directoryOf(server), name);
     await Deno.writeTextFile(
       file("keepalived.conf"),
       `global_defs {
@@ -45,7 +45,7 @@ vrrp_instance bench {
     // A PID file left by a killed daemon would keep the next one from starting.
     for (const name of ["pid", "vrrp.pid"]) await Deno.remove(file(name)).catch(() => {});
     const files = [`--use-file=${file("keepalived.conf")}`, `--pid=${file("pid")}`, `--vrrp_pid=${file("vrrp.pid")}`];
-    const pid = this.ground.daemon(server, ["keepalived", "--dont-fork", "--vrrp", "--log-console", ...files]);
+    const pid = this.testbed.daemon(server, ["keepalived", "--dont-fork", "--vrrp", "--log-console", ...files]);
     this.#started.set(server, { pid, atMs: performance.now() });
     return pid;
   }

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { run } from "../../tests/lab/commands.ts";
 import type { Contender } from "./contender.ts";
-import { type Ground, SERVERS } from "./ground.ts";
+import { SERVERS, type Testbed } from "./ground.ts";
 
 /** The boot script, which gives each server its own directories. */
 const BOOT = `hostname "$1"
@@ -29,9 +29,13 @@ export class Pacemaker implements Contender {
   #isConfigured = false;
 
   /** `awsCli` is the path of that program. */
-  constructor(private readonly ground: Ground, private readonly detectionMs: number, private readonly awsCli: string) {
+  constructor(
+    private readonly testbed: Testbed,
+    private readonly detectionMs: number,
+    private readonly awsCli: string,
+  ) {
     // The resource agent only replaces a route that exists.
-    ground.route(this.vip);
+    testbed.route(this.vip);
   }
 
   /** An estimate: its token has no fixed interval. */
@@ -40,8 +44,8 @@ export class Pacemaker implements Contender {
   }
 
   async start(server: string): Promise<number> {
-    const { network, sandbox } = this.ground;
-    const file = (name: string) => join(this.ground.directoryOf(server), name);
+    const { network, sandbox } = this.testbed;
+    const file = (name: string) => join(this.testbed.directoryOf(server), name);
     await Deno.writeTextFile(file("corosync.conf"), this.#corosync());
     await Deno.writeTextFile(file("aws"), "[default]\n");
     // The resource agent knows the metadata service only at its real address.
@@ -57,7 +61,7 @@ export class Pacemaker implements Contender {
       no_proxy: "*",
       NO_PROXY: "*",
     };
-    const pid = this.ground.daemon(server, ["unshare", "--mount", "--uts", "sh", "-ec", BOOT, "sh", server], aws);
+    const pid = this.testbed.daemon(server, ["unshare", "--mount", "--uts", "sh", "-ec", BOOT, "sh", server], aws);
     this.#pids.set(server, pid);
     return pid;
   }
@@ -110,7 +114,7 @@ export class Pacemaker implements Contender {
 
   #corosync(): string {
     const nodes = this.servers.map((name, index) =>
-      `node {\nname: ${name}\nnodeid: ${index + 1}\nring0_addr: ${this.ground.network.host(name).ip}\n}\n`
+      `node {\nname: ${name}\nnodeid: ${index + 1}\nring0_addr: ${this.testbed.network.host(name).ip}\n}\n`
     );
     return `totem {
 version: 2

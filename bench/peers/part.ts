@@ -32,16 +32,16 @@ const IDLE_MS = 60_000;
 
 /** Compares all four at a detection time of 3 s. */
 export async function peers(bench: Bench): Promise<void> {
-  const { ground, executable, before, report, runs } = bench;
+  const { testbed, executable, before, report, runs } = bench;
   const detectionMs = 3_000;
   const awsCli = join((await pythonEnv()).directory, "bin", "aws");
   await using stack = new AsyncDisposableStack();
   const all = await begin(stack, bench, [
-    batonOnSegment(ground, executable, detectionMs),
-    new Keepalived(ground, detectionMs),
-    batonOnEc2(ground, executable, detectionMs),
-    new Pacemaker(ground, detectionMs, awsCli),
-    ...before === undefined ? [] : [batonOnEc2(ground, before, detectionMs, true)],
+    batonOnSegment(testbed, executable, detectionMs),
+    new Keepalived(testbed, detectionMs),
+    batonOnEc2(testbed, executable, detectionMs),
+    new Pacemaker(testbed, detectionMs, awsCli),
+    ...before === undefined ? [] : [batonOnEc2(testbed, before, detectionMs, true)],
   ]);
   const idle = await Promise.all(all.map((trials) => trials.idle(IDLE_MS)));
   const outages: Figure[] = [];
@@ -65,18 +65,18 @@ export async function peers(bench: Bench): Promise<void> {
 
 /** Compares Baton with keepalived at detection times of a second and less. */
 export async function subsecond(bench: Bench): Promise<void> {
-  const { ground, executable, report, runs } = bench;
+  const { testbed, executable, report, runs } = bench;
   for (const detectionMs of [1_000, 500]) {
     await using stack = new AsyncDisposableStack();
-    const contenders = [batonOnSegment(ground, executable, detectionMs), new Keepalived(ground, detectionMs)];
+    const contenders = [batonOnSegment(testbed, executable, detectionMs), new Keepalived(testbed, detectionMs)];
     const all = await begin(stack, bench, contenders);
     (await byTurns(all, "power loss", detectionMs, () => runs)).forEach(report.add);
   }
 }
 
-async function begin(stack: AsyncDisposableStack, { ground }: Bench, contenders: Contender[]) {
+async function begin(stack: AsyncDisposableStack, { testbed }: Bench, contenders: Contender[]) {
   const all: Trials[] = [];
-  for (const contender of contenders) all.push(stack.use(await Trials.begin(ground, contender)));
+  for (const contender of contenders) all.push(stack.use(await Trials.begin(testbed, contender)));
   return all;
 }
 
@@ -89,7 +89,7 @@ async function byTurns(all: Trials[], fault: Fault, detectionMs: number, runsOf:
   for (let run = 0; run < Math.max(...all.map(runsOf)); run++) {
     for (const [index, trials] of all.entries()) {
       // Evenly spread, because with random moments the median of a few runs is mostly chance.
-      if (run < runsOf(trials)) figures[index]!.values.push(await trials.strike(fault, (run + 0.5) / runsOf(trials)));
+      if (run < runsOf(trials)) figures[index]!.values.push(await trials.inject(fault, (run + 0.5) / runsOf(trials)));
     }
   }
   return figures;

@@ -9,7 +9,7 @@ import { RouteMirror } from "../../tests/lab/routes.ts";
 import { APP_PORT } from "../../tests/lab/server.ts";
 import { usageDuring } from "../measure/usage.ts";
 import type { Contender } from "./contender.ts";
-import { type Ground, TOPOLOGY } from "./ground.ts";
+import { type Testbed, TOPOLOGY } from "./ground.ts";
 
 /** The faults. */
 export const FAULTS = ["power loss", "kill -9", "planned move"] as const;
@@ -26,14 +26,14 @@ export class Trials implements AsyncDisposable {
   readonly #pids = new Map<string, number>();
   readonly #mirror: RouteMirror | undefined;
 
-  private constructor(private readonly ground: Ground, readonly contender: Contender) {
-    if (contender.isRouted) this.#mirror = new RouteMirror(ground.network, ground.sandbox, TOPOLOGY, contender.vip);
+  private constructor(private readonly testbed: Testbed, readonly contender: Contender) {
+    if (contender.isRouted) this.#mirror = new RouteMirror(testbed.network, testbed.sandbox, TOPOLOGY, contender.vip);
   }
 
   /** Starts the contender on blank servers. */
-  static async begin(ground: Ground, contender: Contender): Promise<Trials> {
-    const trials = new Trials(ground, contender);
-    for (const server of contender.servers) await ground.wipe(server);
+  static async begin(testbed: Testbed, contender: Contender): Promise<Trials> {
+    const trials = new Trials(testbed, contender);
+    for (const server of contender.servers) await testbed.wipe(server);
     for (const server of contender.servers) await trials.#boot(server);
     return trials;
   }
@@ -42,8 +42,8 @@ export class Trials implements AsyncDisposable {
    * Returns the outage in milliseconds. The fault comes after the share `phase` of a heartbeat interval. The affected
    * server restarts while the next contender has its turn.
    */
-  async strike(fault: Fault, phase: number): Promise<number> {
-    const { contender, ground: { network } } = this;
+  async inject(fault: Fault, phase: number): Promise<number> {
+    const { contender, testbed: { network } } = this;
     await this.#await("is ready", () => contender.isReady(), 250);
     const client = new Client(network, APP_PORT);
     client.start(contender.vip, []);
@@ -74,7 +74,7 @@ export class Trials implements AsyncDisposable {
     // Warm-up: a runtime still compiles, and collects the garbage of its start.
     await sleep(ms);
     const all = await Promise.all(this.contender.servers.map(async (server) => {
-      const pids = await this.ground.network.processes(server);
+      const pids = await this.testbed.network.processes(server);
       const isDaemon = (pid: number) => /^(?:baton|deadmans|keepalived|corosync|pacemaker)/.test(nameOf(pid));
       if (this.contender.name.startsWith("Baton") && !pids.some((pid) => nameOf(pid).startsWith("baton"))) {
         throw new Error(`no agent is found for ${this.contender.name}; the name of its file must begin with "baton"`);
@@ -89,23 +89,23 @@ export class Trials implements AsyncDisposable {
   async #nextHeartbeatMs(server: string): Promise<number> {
     const filter = `ip proto ${VRRP} or (udp and not port ${APP_PORT})`;
     const options = ["--interface=eth0", "--direction=out", "--immediate-mode", "-n", "-tt", "-c1"];
-    return 1_000 * parseFloat(await this.ground.network.run(server, ["tcpdump", ...options, filter]));
+    return 1_000 * parseFloat(await this.testbed.network.run(server, ["tcpdump", ...options, filter]));
   }
 
   async #boot(server: string): Promise<void> {
-    await this.ground.serve(server);
+    await this.testbed.serve(server);
     this.#pids.set(server, await this.contender.start(server));
   }
 
   async #await(what: string, isTrue: () => boolean | Promise<boolean>, everyMs?: number): Promise<void> {
     if (await until(WAIT_MS, isTrue, everyMs)) return;
-    const logs = await Promise.all(this.contender.servers.map((server) => this.ground.log(server)));
+    const logs = await Promise.all(this.contender.servers.map((server) => this.testbed.log(server)));
     throw new Error(`not in time: ${this.contender.name} ${what}\n${logs.join("\n")}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#mirror?.stop();
-    for (const server of this.contender.servers) await this.ground.network.powerOff(server);
+    for (const server of this.contender.servers) await this.testbed.network.powerOff(server);
   }
 }
 

@@ -8,7 +8,7 @@ import { freePort } from "../../sandbox/demo/ports.ts";
 import { sleep } from "../../tests/lab/commands.ts";
 import { KEY, LocalAgent } from "../measure/local_agent.ts";
 import { usageDuring } from "../measure/usage.ts";
-import { StandIn } from "./stand_ins.ts";
+import { FakeServer } from "./stand_ins.ts";
 
 /** The size of a cluster. */
 export interface Size {
@@ -58,7 +58,7 @@ export async function costOf(
     return index < size.activeGroups ? own!.name : others[index % others.length]!.name;
   };
   const common = { cluster: "bench", key: new TextEncoder().encode(KEY), agent: own!, activeServerOf };
-  for (const other of others) stack.use(await StandIn.start({ ...common, ...other, ...TIMING_PRESETS.standard }));
+  for (const other of others) stack.use(await FakeServer.start({ ...common, ...other, ...TIMING_PRESETS.standard }));
   const agent = stack.use(await LocalAgent.start(executable, own!.name, fileOf(size, servers, service.addr.port)));
   await agent.logged("online", size.activeGroups);
   await sleep(WARM_MS);

@@ -8,7 +8,7 @@ import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { sleep, until } from "../../tests/lab/commands.ts";
 import { journalIn } from "../measure/local_agent.ts";
 import { Agents } from "../peers/baton.ts";
-import { type Ground, SERVERS } from "../peers/ground.ts";
+import { SERVERS, type Testbed } from "../peers/ground.ts";
 
 /** The resource of each group. */
 export const RESOURCES = {
@@ -28,7 +28,7 @@ const WAIT_MS = 180_000;
 
 /** Returns the times for `count` groups (at most 250) at `timing: fast`. Throws if a lease is lost. */
 export async function manyGroups(
-  ground: Ground,
+  testbed: Testbed,
   executable: string,
   count: number,
   type: keyof typeof RESOURCES,
@@ -37,10 +37,10 @@ export async function manyGroups(
     { length: count },
     (_, n) => `  group${n}: { resources: { app${n}: ${RESOURCES[type](n)} } }\n`,
   );
-  const agents = new Agents(ground, executable, SERVERS.baton, `timing: fast\ngroups:\n${groups.join("")}`);
+  const agents = new Agents(testbed, executable, SERVERS.baton, `timing: fast\ngroups:\n${groups.join("")}`);
   const lines = (kind: string) =>
     agents.servers.flatMap((server) =>
-      journalIn(join(ground.directoryOf(server), "state")).map((line) => ({ ...line, server }))
+      journalIn(join(testbed.directoryOf(server), "state")).map((line) => ({ ...line, server }))
     )
       .filter((line) => line.kind === kind).sort((a, b) => a.atMs - b.atMs);
   const online = async (total: number) => {
@@ -51,7 +51,7 @@ export async function manyGroups(
     return lines("online").at(-1)!.atMs;
   };
   try {
-    for (const server of agents.servers) await ground.wipe(server);
+    for (const server of agents.servers) await testbed.wipe(server);
     for (const server of agents.servers) await agents.start(server);
     const onlineMs = await online(count) - lines("claim")[0]!.atMs;
     // The first preflight and the first scan of the history are over by then.
@@ -61,10 +61,10 @@ export async function manyGroups(
     const onlineCount = lines("online").filter(({ server }) => server === activeServer).length;
     if (onlineCount < count / 2) throw new Error(`${activeServer} carries only ${onlineCount} of ${count} groups`);
     const lostMs = Date.now();
-    await ground.network.powerOff(activeServer);
+    await testbed.network.powerOff(activeServer);
     await sleep(TIMING_PRESETS.fast.detectionMs + 1_500);
     return { onlineMs, failoverMs: await online(count + onlineCount) - lostMs - TIMING_PRESETS.fast.detectionMs };
   } finally {
-    for (const server of agents.servers) await ground.network.powerOff(server);
+    for (const server of agents.servers) await testbed.network.powerOff(server);
   }
 }

@@ -48,7 +48,7 @@ export async function scale({ executable, report }: Bench): Promise<void> {
 }
 
 /** Shows who owns the heap of an agent's main thread. An executable can't write a snapshot, so its bundle runs. */
-export async function heap({ ground, report }: Bench): Promise<void> {
+export async function heap({ testbed, report }: Bench): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const program = await onThisDeno(stack);
   const snapshot = async (who: string, { pid, directory }: LocalAgent) => {
@@ -66,16 +66,16 @@ export async function heap({ ground, report }: Bench): Promise<void> {
 groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
 monitors: { zone: { type: aws-az, interval: 1s } }
 `;
-  const agent = stack.use(await LocalAgent.start(program, "server1", yaml, ground.sandbox.env("server1")));
+  const agent = stack.use(await LocalAgent.start(program, "server1", yaml, testbed.sandbox.env("server1")));
   await agent.logged("online");
   await sleep(WATCH_MS / 2);
   await snapshot("one server, with EC2", agent);
 }
 
 /** Measures the start and the failover of a hundred groups. */
-export async function groups({ ground, executable, before, report }: Bench): Promise<void> {
+export async function groups({ testbed, executable, before, report }: Bench): Promise<void> {
   const measure = async (program: string, type: keyof typeof RESOURCES, who: string) => {
-    const { onlineMs, failoverMs } = await manyGroups(ground, program, 100, type);
+    const { onlineMs, failoverMs } = await manyGroups(testbed, program, 100, type);
     report.add({ what: "100 groups online", who, unit: "ms", values: [onlineMs] });
     report.add({ what: "100 groups failed over, after the detection time", who, unit: "ms", values: [failoverMs] });
   };

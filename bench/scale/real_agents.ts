@@ -11,7 +11,7 @@ import { LocalAgent, onlineSince } from "../measure/local_agent.ts";
 import { onThisDeno } from "../measure/on_this_deno.ts";
 import { usageDuring } from "../measure/usage.ts";
 import type { Bench } from "../part.ts";
-import type { Ground } from "../peers/ground.ts";
+import type { Testbed } from "../peers/ground.ts";
 import type { Figure } from "../report/figure.ts";
 
 /** A cluster. */
@@ -50,16 +50,16 @@ const FIGURES: readonly [what: string, unit: Figure["unit"], of: (result: Result
 ];
 
 /** Reports what each agent uses, and whether the clusters run their groups. */
-export async function agents({ executable, before, ground, report }: Bench): Promise<void> {
+export async function agents({ executable, before, testbed, report }: Bench): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const official = await onThisDeno(stack);
   const programs = Object.entries({ now: executable, [`Deno ${Deno.version.deno}`]: official, ...defined({ before }) });
   // The small ones leave the machine idle, so they run side by side.
-  const small = SMALL.flatMap((shape) => programs.map(([when, program]) => measure(ground, program, shape, when)));
+  const small = SMALL.flatMap((shape) => programs.map(([when, program]) => measure(testbed, program, shape, when)));
   const results = await Promise.all(small);
   for (const [when, program] of programs) {
     const runs = program === executable ? LARGE_RUNS : 1;
-    for (let run = 0; run < runs; run++) results.push(await measure(ground, program, LARGE, when));
+    for (let run = 0; run < runs; run++) results.push(await measure(testbed, program, LARGE, when));
   }
   for (const [what, unit, of] of FIGURES) {
     for (const [who, runs] of Map.groupBy(results, ({ who }) => who)) {
@@ -85,7 +85,7 @@ export function clusterFile(shape: Shape): string {
   return shape.aws ? `${yaml}monitors: { zone: { type: aws-az } }\n` : yaml;
 }
 
-async function measure({ sandbox }: Ground, executable: string, shape: Shape, when: string) {
+async function measure({ sandbox }: Testbed, executable: string, shape: Shape, when: string) {
   const { servers, groups, timing, aws } = shape;
   const [names, yaml] = [serverNames(shape), clusterFile(shape)];
   await using stack = new AsyncDisposableStack();

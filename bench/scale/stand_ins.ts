@@ -17,7 +17,7 @@ import type { Endpoint } from "../../core/plugin/options.ts";
 const ANSWER_MS = 1_000;
 
 /** The settings of a fake server. */
-export interface StandInParts {
+export interface FakeServerParts {
   cluster: string;
   key: Uint8Array;
   name: string;
@@ -29,38 +29,38 @@ export interface StandInParts {
 }
 
 /** One server. */
-export class StandIn implements AsyncDisposable {
+export class FakeServer implements AsyncDisposable {
   readonly #incarnation = crypto.randomUUID();
   #interconnect: Interconnect | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #heard: Heartbeat | undefined;
+  #latestHeartbeat: Heartbeat | undefined;
   #groups: Heartbeat["groups"] = {};
   #sequence = 0;
 
-  private constructor(private readonly parts: StandInParts) {}
+  private constructor(private readonly parts: FakeServerParts) {}
 
   /** Starts the server. Its heartbeats have a random phase, as those of real servers do. */
-  static async start(parts: StandInParts): Promise<StandIn> {
+  static async start(parts: FakeServerParts): Promise<FakeServer> {
     const { cluster, key, name, at, agent, intervalMs } = parts;
-    const standIn = new StandIn(parts);
+    const server = new FakeServer(parts);
     // All fake servers share one thread. Responding to each heartbeat of a burst would block it for seconds.
     const inbox: Inbox = new Inbox(() => {
-      for (const event of inbox.take()) if (event.type === "heartbeat") standIn.#receive(event.heartbeat);
+      for (const event of inbox.take()) if (event.type === "heartbeat") server.#receive(event.heartbeat);
     });
-    standIn.#interconnect = await Interconnect.open({
+    server.#interconnect = await Interconnect.open({
       cluster,
       me: name,
       keys: new KeyRing([key]),
       own: [at],
       peers: new Map([[agent.name, [agent.at]]]),
       intervalMs,
-      handlers: [handler(longPollRpc, handleLongPoll), handler(preflightRpc, () => standIn.#preflight())],
+      handlers: [handler(longPollRpc, handleLongPoll), handler(preflightRpc, () => server.#preflight())],
       onHeartbeat: (heartbeat) => inbox.put({ type: "heartbeat", heartbeat }),
       onUnclear: () => {},
       onTrouble: () => {},
     });
-    standIn.#sendAfter(Math.random() * intervalMs);
-    return standIn;
+    server.#sendAfter(Math.random() * intervalMs);
+    return server;
   }
 
   /** Answers with the agent's own report, which is as long as a real one. */
@@ -81,8 +81,8 @@ export class StandIn implements AsyncDisposable {
   }
 
   #receive(heartbeat: Heartbeat): void {
-    const isSame = heartbeat.groups === this.#heard?.groups;
-    this.#heard = heartbeat;
+    const isSame = heartbeat.groups === this.#latestHeartbeat?.groups;
+    this.#latestHeartbeat = heartbeat;
     if (isSame) return;
     const before = this.#groups;
     const groups = Object.entries(heartbeat.groups);
@@ -101,9 +101,9 @@ export class StandIn implements AsyncDisposable {
   }
 
   #send(): void {
-    if (this.#heard === undefined) return;
+    if (this.#latestHeartbeat === undefined) return;
     const { name } = this.parts;
-    const { from, incarnation, sentMs, voterSet, detectionMs } = this.#heard;
+    const { from, incarnation, sentMs, voterSet, detectionMs } = this.#latestHeartbeat;
     this.#interconnect?.send({
       from: name,
       incarnation: this.#incarnation,

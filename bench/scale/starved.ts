@@ -23,10 +23,10 @@ export async function starved(bench: Bench): Promise<void> {
   if (bench.before !== undefined) await measure(bench, bench.before, "before");
 }
 
-async function measure({ ground, report }: Bench, executable: string, who: string): Promise<void> {
+async function measure({ testbed, report }: Bench, executable: string, who: string): Promise<void> {
   const servers = SERVERS.batonOnEc2.slice(0, 2), [one, two] = servers;
   const bucket = `votes-${who}`;
-  ground.sandbox.buckets.set(bucket, new Map());
+  testbed.sandbox.buckets.set(bucket, new Map());
   const groups = GROUPS.map((name, index) =>
     `  ${name}:
     resources:
@@ -37,30 +37,30 @@ async function measure({ ground, report }: Bench, executable: string, who: strin
   await using stack = new AsyncDisposableStack();
   const programs = [await limited(stack, executable, SHARE), await limited(stack, executable, SHARE)];
   stack.defer(async () => {
-    for (const server of servers) await ground.network.powerOff(server);
+    for (const server of servers) await testbed.network.powerOff(server);
   });
-  const journal = (server: string): Line[] => journalIn(join(ground.directoryOf(server), "state"));
+  const journal = (server: string): Line[] => journalIn(join(testbed.directoryOf(server), "state"));
   const stage = async (what: string, on: readonly string[], begin: () => Promise<unknown>) => {
     const startedMs = Date.now();
     await begin();
     const online = () => on.flatMap((server) => onlineSince(journal(server)));
     if (!await until(WAIT_MS, () => online().length === GROUPS.length, 500)) {
-      throw new Error(`${who}: ${what}: only ${online().length} groups are online\n${await ground.log(on[0]!)}`);
+      throw new Error(`${who}: ${what}: only ${online().length} groups are online\n${await testbed.log(on[0]!)}`);
     }
     report.add({ what, who, unit: "ms", values: [Math.max(startedMs, ...online()) - startedMs] });
     await sleep(REST_MS);
   };
-  const operator = new Agents(ground, executable, servers, file);
+  const operator = new Agents(testbed, executable, servers, file);
   await stage("start", servers, async () => {
-    for (const server of servers) await ground.wipe(server);
-    for (const [at, server] of servers.entries()) await new Agents(ground, programs[at]!, servers, file).start(server);
+    for (const server of servers) await testbed.wipe(server);
+    for (const [at, server] of servers.entries()) await new Agents(testbed, programs[at]!, servers, file).start(server);
   });
   // A server that was slow at the start has left groups to the other one.
   const [from, to] = onlineSince(journal(one!)).length > 0 ? [one!, two!] : [two!, one!];
   await stage("move", [to], async () => {
-    for (const group of GROUPS) await operator.type(from, "move", group, to);
+    for (const group of GROUPS) await operator.runCommand(from, "move", group, to);
   });
-  await stage("failover", [from], () => ground.network.powerOff(to));
+  await stage("failover", [from], () => testbed.network.powerOff(to));
   const lines = servers.flatMap(journal);
   const count = (is: (line: Line) => boolean) => [lines.filter(is).length];
   report.add({ what: "leases lost", who, unit: "", values: count(({ kind }) => kind === "lease-lost") });

@@ -15,7 +15,7 @@ const stopInstances: Action = {
   mutating: true,
   plan(context) {
     const instances = named(context);
-    const { force, skip } = manner(context, instances);
+    const { force, skip } = options(context, instances);
     for (const one of instances) {
       if (one.state === "shutting-down" || one.state === "terminated") throw incorrectState(one, "stopped");
       if (one.stopProtection && one.state !== "stopped") {
@@ -40,7 +40,7 @@ const stopInstances: Action = {
           const previous = one.state;
           if (previous === "running" || previous === "pending" || previous === "stopping") {
             one.state = "stopping";
-            comeDown(context, one, "stopped", { force, skip });
+            scheduleStop(context, one, "stopped", { force, skip });
           }
           return stateChangeXml(one, previous);
         }),
@@ -53,7 +53,7 @@ const terminateInstances: Action = {
   mutating: true,
   plan(context) {
     const instances = named(context);
-    const { force, skip } = manner(context, instances);
+    const { force, skip } = options(context, instances);
     return () => ({
       instancesSet: instances.map((one) => {
         const previous = one.state;
@@ -62,7 +62,7 @@ const terminateInstances: Action = {
         } else if (previous !== "terminated") {
           one.state = "shutting-down";
           // A termination does not wait for the operating system for ever.
-          comeDown(context, one, "terminated", { force: force || one.wedged === true, skip });
+          scheduleStop(context, one, "terminated", { force: force || one.wedged === true, skip });
         }
         return stateChangeXml(one, previous);
       }),
@@ -70,12 +70,12 @@ const terminateInstances: Action = {
   },
 };
 
-interface Manner {
+interface StopOptions {
   force: boolean;
   skip: boolean;
 }
 
-function manner({ query }: ActionContext, instances: readonly Instance[]): Manner {
+function options({ query }: ActionContext, instances: readonly Instance[]): StopOptions {
   const skip = query.flag("SkipOsShutdown") === true;
   if (skip && instances.some((one) => XEN.test(one.instanceType))) {
     throw new Ec2Error("OperationNotPermitted", "SkipOsShutdown is not supported on Xen instance types.");
@@ -84,11 +84,11 @@ function manner({ query }: ActionContext, instances: readonly Instance[]): Manne
 }
 
 /** Schedules the stop of the instance. A second stop can make the first one faster, never slower. */
-function comeDown(
+function scheduleStop(
   { now, instanceDelayMs, skipShutdownDelayMs, forceDelayMs }: ActionContext,
   instance: Instance,
   state: "stopped" | "terminated",
-  { force, skip }: Manner,
+  { force, skip }: StopOptions,
 ): void {
   instance.transitionReason = `User initiated (${new Date(now).toISOString().slice(0, 19).replace("T", " ")} GMT)`;
   const afterMs = skip ? skipShutdownDelayMs : !instance.wedged ? instanceDelayMs : force ? forceDelayMs : undefined;
@@ -101,7 +101,7 @@ function comeDown(
 }
 
 /** The actions of this family. */
-export const endActions: Actions = {
+export const stopActions: Actions = {
   StopInstances: stopInstances,
   TerminateInstances: terminateInstances,
 };
