@@ -69,7 +69,7 @@ export async function peersWithBfdDown(context: Context): Promise<string[]> {
 export async function outdatedFiles({ options, files }: PluginContext<BgpOptions>): Promise<string[]> {
   const names: string[] = [];
   for (const [name, text] of Object.entries(filesOf(options))) {
-    if (await files.read(join(options.directory, name)) !== text) names.push(name);
+    if (await files.read(join(options.folder, name)) !== text) names.push(name);
   }
   return names;
 }
@@ -85,7 +85,7 @@ export async function configure(context: PluginContext<BgpOptions>): Promise<voi
     const remedy = "fix the file that BIRD reports, and test it with: birdc configure check";
     throw birdFault(`BIRD rejected its configuration: ${plainText(refusal)}`, remedy);
   }
-  if ((await sessionsOf(context)).some(({ state }) => state === null)) throw notIncluded(options.directory);
+  if ((await sessionsOf(context)).some(({ state }) => state === null)) throw notIncluded(options.folder);
 }
 
 /**
@@ -93,7 +93,7 @@ export async function configure(context: PluginContext<BgpOptions>): Promise<voi
  * because BIRD runs as a separate user; no file contains a secret.
  */
 async function write(
-  { options: { directory }, files, name: resource }: PluginContext<BgpOptions>,
+  { options: { folder: directory }, files, name: resource }: PluginContext<BgpOptions>,
   name: string,
   text: string,
 ) {

@@ -22,7 +22,7 @@ export interface BgpOptions extends AnnouncementOptions {
   bfd: boolean;
   /** In milliseconds. */
   bfdInterval: number;
-  directory: string;
+  folder: string;
 }
 
 const ASN = { type: "integer", required: true, min: 1, max: 4_294_967_294 } as const;

@@ -82,7 +82,7 @@ async function waitUntilAnnounced(context: PluginContext<BgpOptions>): Promise<s
 }
 
 async function readiness(context: PluginContext<BgpOptions>): Promise<Finding> {
-  const { name, options: { directory, peers } } = context;
+  const { name, options: { folder: directory, peers } } = context;
   const sessions = await sessionsOf(context);
   const outdated = await outdatedFiles(context);
   if (outdated.length > 0) {

@@ -31,7 +31,7 @@ const MODES = {
   /** A stop, move or restart under a lease. */
   planned: ["stop"],
   /** The startup cleanup: removes what an earlier agent may have left. */
-  sweep: ["sweep"],
+  sweep: ["startupCleanup"],
   /** Self-fencing with time for the stop commands. */
   graceful: ["removeAddresses", "ask", "kill", "confirm", "cleanUp"],
   /** Self-fencing without that time, and the end of a pause. */

@@ -67,8 +67,8 @@ Deno.test("outlet: a process whose output is never read keeps running, whatever 
   await Deno.writeTextFile(
     program,
     `import process from "node:process";
-     import { loosenOutput, outputWritten } from ${JSON.stringify(outlet)};
-     loosenOutput();
+     import { makeOutputNonBlocking, outputWritten } from ${JSON.stringify(outlet)};
+     makeOutputNonBlocking();
      for (let round = 0; round < 50; round++) {
        for (let line = 0; line < 50; line++) {
          for (const print of [console.log, console.info, console.error, console.warn]) print("x".repeat(99), { line });
