@@ -12,7 +12,7 @@ import { ensureTools, whyUnsupported } from "../tests/lab/tools.ts";
 import { load } from "./endurance/load.ts";
 import { soak } from "./endurance/soak.ts";
 import type { Bench } from "./part.ts";
-import { HOSTS, Testbed } from "./peers/ground.ts";
+import { HOSTS, Testbed } from "./peers/testbed.ts";
 import { PEER_TOOLS, peers, subsecond } from "./peers/part.ts";
 import { type Figure, tableOf } from "./report/figure.ts";
 import { addresses } from "./scale/addresses.ts";

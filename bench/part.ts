@@ -1,4 +1,4 @@
-import type { Testbed } from "./peers/ground.ts";
+import type { Testbed } from "./peers/testbed.ts";
 import type { Report } from "./report/figure.ts";
 
 /** The inputs of each part of the benchmarks: the executables, the test environment and the settings. */

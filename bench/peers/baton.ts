@@ -9,7 +9,7 @@ import { timingFor } from "../../core/cluster/timing.ts";
 import { run } from "../../tests/lab/commands.ts";
 import { KEY } from "../measure/local_agent.ts";
 import type { Contender } from "./contender.ts";
-import { SERVERS, type Testbed, TOPOLOGY } from "./ground.ts";
+import { SERVERS, type Testbed, TOPOLOGY } from "./testbed.ts";
 
 /** The name under which the results of an earlier executable are reported. */
 export const BEFORE = "Baton before, aws-vip";

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { signalTo } from "../../tests/lab/commands.ts";
 import type { Contender } from "./contender.ts";
-import { SERVERS, type Testbed } from "./ground.ts";
+import { SERVERS, type Testbed } from "./testbed.ts";
 
 /** Two servers with keepalived. */
 export class Keepalived implements Contender {

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { run } from "../../tests/lab/commands.ts";
 import type { Contender } from "./contender.ts";
-import { SERVERS, type Testbed } from "./ground.ts";
+import { SERVERS, type Testbed } from "./testbed.ts";
 
 /** The boot script, which gives each server its own directories. */
 const BOOT = `hostname "$1"

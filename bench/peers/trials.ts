@@ -9,7 +9,7 @@ import { RouteMirror } from "../../tests/lab/routes.ts";
 import { APP_PORT } from "../../tests/lab/server.ts";
 import { usageDuring } from "../measure/usage.ts";
 import type { Contender } from "./contender.ts";
-import { type Testbed, TOPOLOGY } from "./ground.ts";
+import { type Testbed, TOPOLOGY } from "./testbed.ts";
 
 /** The faults. */
 export const FAULTS = ["power loss", "kill -9", "planned move"] as const;

@@ -8,7 +8,7 @@ import { freePort } from "../../sandbox/demo/ports.ts";
 import { sleep } from "../../tests/lab/commands.ts";
 import { KEY, LocalAgent } from "../measure/local_agent.ts";
 import { usageDuring } from "../measure/usage.ts";
-import { FakeServer } from "./stand_ins.ts";
+import { FakeServer } from "./fake_servers.ts";
 
 /** The size of a cluster. */
 export interface Size {

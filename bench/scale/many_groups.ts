@@ -8,7 +8,7 @@ import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { sleep, until } from "../../tests/lab/commands.ts";
 import { journalIn } from "../measure/local_agent.ts";
 import { Agents } from "../peers/baton.ts";
-import { SERVERS, type Testbed } from "../peers/ground.ts";
+import { SERVERS, type Testbed } from "../peers/testbed.ts";
 
 /** The resource of each group. */
 export const RESOURCES = {

@@ -11,7 +11,7 @@ import { LocalAgent, onlineSince } from "../measure/local_agent.ts";
 import { onThisDeno } from "../measure/on_this_deno.ts";
 import { usageDuring } from "../measure/usage.ts";
 import type { Bench } from "../part.ts";
-import type { Testbed } from "../peers/ground.ts";
+import type { Testbed } from "../peers/testbed.ts";
 import type { Figure } from "../report/figure.ts";
 
 /** A cluster. */

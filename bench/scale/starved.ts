@@ -9,7 +9,7 @@ import { limited } from "../measure/cpu_limit.ts";
 import { journalIn, type Line, onlineSince } from "../measure/local_agent.ts";
 import type { Bench } from "../part.ts";
 import { Agents } from "../peers/baton.ts";
-import { SERVERS } from "../peers/ground.ts";
+import { SERVERS } from "../peers/testbed.ts";
 
 const SHARE = 0.1;
 const GROUPS = Array.from({ length: 10 }, (_, index) => `group${index}`);

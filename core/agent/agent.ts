@@ -29,8 +29,8 @@ import { clause } from "../sentences/why.ts";
 import { Arbiters } from "./arbiters.ts";
 import { awaitedChecks, requestedRestarts } from "./awaited_checks.ts";
 import { Background } from "./background.ts";
-import { FatalErrorHandler } from "./breakdown.ts";
-import type { Ask } from "./channel/question.ts";
+import { FatalErrorHandler } from "./fatal_errors.ts";
+import type { Ask } from "./channel/rpc.ts";
 import { SystemClock } from "./clock.ts";
 import { Commands, type ExitCommand } from "./commands.ts";
 import { CloudCalls, Contexts } from "./contexts.ts";
@@ -44,7 +44,7 @@ import {
   isGracefulExit,
   notificationWaitMs,
   POWER_ACTION_WAIT_MS,
-} from "./ending.ts";
+} from "./exit.ts";
 import type { AgentApi, AgentParts, Extension, ExtensionHost } from "./extension.ts";
 import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
 import { Groups } from "./groups/groups.ts";
@@ -55,7 +55,7 @@ import { Interconnect, interconnectOf } from "./interconnect/interconnect.ts";
 import { Isolation } from "./interconnect/isolation.ts";
 import { Journal } from "./journal.ts";
 import { watchKeys } from "./keys/key_ring.ts";
-import { ListenWatch, portFinder } from "./listen_watch.ts";
+import { ListenWatch, portFinder } from "./watchers/listen_watch.ts";
 import { Readiness, type ReadinessParts } from "./readiness/readiness.ts";
 import { StandbyFaults } from "./readiness/standby_faults.ts";
 import { OnlineTimes } from "./groups/online_times.ts";
@@ -73,10 +73,10 @@ import { Monitors } from "./monitors/monitors.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import { recallStartTimes, rememberStartTimes } from "./monitors/start_times.ts";
 import { Operations } from "./operations.ts";
-import { PowerActions, PowerLog } from "./power/machine_end.ts";
+import { PowerActions, PowerLog } from "./power/power_actions.ts";
 import { PowerReasons } from "./power/power_reasons.ts";
 import { openWatchdog, type Watchdog } from "./power/watchdog.ts";
-import { StandbyProbe } from "./standby_probe.ts";
+import { StandbyProbe } from "./watchers/standby_probe.ts";
 import { type RecoveredState, StateFile } from "./state/state_file.ts";
 import { ClusterMark } from "./votes/cluster_mark.ts";
 import { ServiceManagerWatch } from "./watchers/service_manager.ts";

@@ -8,7 +8,7 @@
 import type { Event } from "../cluster/events.ts";
 import type { LastHeard } from "../cluster/queries.ts";
 import type { Reason } from "../cluster/reasons.ts";
-import type { Unprepared } from "../cluster/reasons/happening.ts";
+import type { Unprepared } from "../cluster/reasons/journal_events.ts";
 import type { Timing } from "../cluster/timing.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import type { Clock } from "./clock.ts";

@@ -12,7 +12,7 @@ import type { Background } from "./background.ts";
 import type { Replicas } from "./groups/groups.ts";
 import type { FenceRunner } from "./power/fence_runner.ts";
 import type { GroupOrders } from "./groups/group_orders.ts";
-import type { PowerActions } from "./power/machine_end.ts";
+import type { PowerActions } from "./power/power_actions.ts";
 import type { Monitors } from "./monitors/monitors.ts";
 import type { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import type { WitnessRunner } from "./votes/witness_runner.ts";

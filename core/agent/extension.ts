@@ -16,7 +16,7 @@ import type { Os } from "../os/os.ts";
 import type { PluginLog } from "../plugin/contract.ts";
 import type { Arbiters } from "./arbiters.ts";
 import type { Background } from "./background.ts";
-import type { Ask, Handler } from "./channel/question.ts";
+import type { Ask, Handler } from "./channel/rpc.ts";
 import type { Clock } from "./clock.ts";
 import type { Contexts } from "./contexts.ts";
 import type { StepRecorder } from "./driver.ts";
@@ -89,7 +89,7 @@ export interface Extension {
   reconfigured?(): void;
   /**
    * A final action is about to stop the agent: the last chance to send notifications. It has a time limit
-   * (`ending.ts`).
+   * (`exit.ts`).
    */
   beforeFinalAction?(): Promise<void>;
   /** The engine has made its last step. RPCs to other servers still work. */

@@ -90,7 +90,7 @@ export class Inbox {
   /** Returns whether a heartbeat's state differs from that of its sender's previous heartbeat. */
   hasStateChanged(heartbeat: Heartbeat): boolean {
     const before = this.#latest.get(heartbeat.from);
-    // Unchanged state is the same object as before (`interconnect/news.ts`).
+    // Unchanged state is the same object as before (`interconnect/heartbeat_state.ts`).
     return before === undefined || !isSameIncarnation(before, heartbeat) || before.groups !== heartbeat.groups ||
       heartbeat.signs !== undefined;
   }

@@ -9,10 +9,10 @@
  */
 import { join } from "node:path";
 import { type Reason, warning } from "../cluster/reasons.ts";
-import type { JournalEvent, Unprepared } from "../cluster/reasons/happening.ts";
+import type { JournalEvent, Unprepared } from "../cluster/reasons/journal_events.ts";
 import { soon } from "../base/callbacks.ts";
 import { plainValue } from "../base/plain_text.ts";
-import { messageOf } from "../sentences/reason.ts";
+import { messageOf } from "../sentences/journal.ts";
 import { rename, retryWhileInUse } from "../base/held_files.ts";
 
 /**

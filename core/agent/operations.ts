@@ -13,7 +13,7 @@ import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts
 import type { Why } from "../cluster/reasons/why.ts";
 import type { Field, ForwardableRequest, Values } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
-import { type AnyRpc, type Ask, type Handler, handler } from "./channel/question.ts";
+import { type AnyRpc, type Ask, type Handler, handler } from "./channel/rpc.ts";
 import type { Clock } from "./clock.ts";
 import type { Readiness } from "./readiness/readiness.ts";
 import { clockMs, name, operatorText, reasonSchema } from "./schemas.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type { HeartbeatConfig } from "../cluster/protocol/message.ts";
-import type { FailedChange, ReloadWait } from "../cluster/reasons/file.ts";
+import type { FailedChange, ReloadWait } from "../cluster/reasons/configuration.ts";
 import type { Finding } from "../plugin/finding.ts";
 import type { OutageEvidence } from "../sentences/outage.ts";
 import type { WithText } from "../sentences/view.ts";

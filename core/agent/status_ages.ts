@@ -6,9 +6,9 @@
  * @module
  */
 import { later } from "../base/callbacks.ts";
-import { type GroupLocation, groupLocationOf } from "../problems/place.ts";
+import { type GroupLocation, groupLocationOf } from "../problems/location.ts";
 import { keyOf, problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
-import type { ObservedState } from "../problems/seen.ts";
+import type { ObservedState } from "../problems/observed_state.ts";
 
 /** A time that has passed since a change, in milliseconds. */
 export interface Age {

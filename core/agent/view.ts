@@ -6,7 +6,7 @@
  */
 import type { Engine } from "../cluster/engine.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
-import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
+import type { HistoryTrouble } from "../cluster/reasons/journal_events.ts";
 import type { View } from "../cluster/view.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import type { DropInState } from "../drop_ins/drop_in.ts";

@@ -21,7 +21,9 @@ export async function main(argv: string[]): Promise<number> {
       (first === undefined ? printToStderr : print)(overview(TASKS));
       return first === undefined ? 2 : 0;
     }
-    if (first === COMPLETE) return await (await import("../cli/completion/answer.ts")).printCompletions(COMMANDS, rest);
+    if (first === COMPLETE) {
+      return await (await import("../cli/completion/candidates.ts")).printCompletions(COMMANDS, rest);
+    }
     const command = await find(first === "--version" ? "version" : first).load();
     if (rest.includes("--help") || rest.includes("-h")) {
       print(command.help);

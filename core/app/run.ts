@@ -7,7 +7,7 @@
  */
 import { getLogger } from "@logtape/logtape";
 import { Agent, type AgentExit, type AgentView } from "../agent/agent.ts";
-import { isGracefulExit } from "../agent/ending.ts";
+import { isGracefulExit } from "../agent/exit.ts";
 import type { AgentParts } from "../agent/extension.ts";
 import { identify } from "../agent/identity.ts";
 import type { JournalLine } from "../agent/journal.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { withResponseLimit } from "./answer_limit.ts";
+import { withResponseLimit } from "./response_limit.ts";
 import { type AwsCall, awsFault } from "./aws_fault.ts";
 import { fetchCredentials } from "./credentials.ts";
 import { withCallDeadline } from "./aws_call.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { atMost } from "../base/deadline.ts";
-import type { MiddlewareClient } from "./answer_limit.ts";
+import type { MiddlewareClient } from "./response_limit.ts";
 import { classify } from "./failure.ts";
 
 /** A client setting. Without it, the SDK reads the shared AWS files only once per process. */

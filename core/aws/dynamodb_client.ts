@@ -6,7 +6,7 @@
 import type { DynamoDBClient, PutItemCommandInput } from "@aws-sdk/client-dynamodb";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
-import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
+import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./service_sdk.ts";
 
 /** A record. */
 export interface StoredItem {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { withResponseLimit } from "./answer_limit.ts";
+import { withResponseLimit } from "./response_limit.ts";
 import type { EC2Client } from "@aws-sdk/client-ec2";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { assumeCall, roleCredentials } from "./assume_role.ts";

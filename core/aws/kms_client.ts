@@ -6,7 +6,7 @@
  */
 import type { KMSClient } from "@aws-sdk/client-kms";
 import { classify } from "./failure.ts";
-import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
+import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./service_sdk.ts";
 
 type Sdk = typeof import("./sdk_kms.ts");
 

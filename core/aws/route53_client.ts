@@ -12,7 +12,7 @@ import type { AwsCall } from "./aws_fault.ts";
 import { classify } from "./failure.ts";
 import { requireLease, withFinalLeaseCheck } from "./lease.ts";
 import { withRetries } from "./retry.ts";
-import { type LoadedService, type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
+import { type LoadedService, type ServiceParts, ServiceSdk, type ServiceSettings } from "./service_sdk.ts";
 
 /** The record types that can point to a server. */
 export type DnsType = "A" | "AAAA" | "CNAME";

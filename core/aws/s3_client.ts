@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { onAbort } from "../base/callbacks.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
-import { incompleteResponseFault, type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
+import { incompleteResponseFault, type ServiceParts, ServiceSdk, type ServiceSettings } from "./service_sdk.ts";
 
 /** An object. */
 export interface StoredObject {

@@ -5,7 +5,7 @@
  */
 import type { SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import { defined } from "../base/defined.ts";
-import { incompleteResponseFault, type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
+import { incompleteResponseFault, type ServiceParts, ServiceSdk, type ServiceSettings } from "./service_sdk.ts";
 
 type Sdk = typeof import("./sdk_secrets.ts");
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { SNSClient } from "@aws-sdk/client-sns";
-import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./store_sdk.ts";
+import { type ServiceParts, ServiceSdk, type ServiceSettings } from "./service_sdk.ts";
 
 type Sdk = typeof import("./sdk_sns.ts");
 

@@ -18,7 +18,7 @@ import { explainName, knownNames } from "../explain/subject.ts";
 import { AgentClient, type Status } from "./agent_client.ts";
 import { type Command, print, UsageError, WorkError } from "./command.ts";
 import { openConfig } from "./config_file.ts";
-import { journalTail, printJournalTail } from "./last_words.ts";
+import { journalTail, printJournalTail } from "./journal_tail.ts";
 import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
 import { folded, type Style, styleFor, wrapped } from "../base/style.ts";

@@ -7,7 +7,7 @@
 import { IdentityError } from "../agent/identity.ts";
 import { InterconnectError } from "../agent/interconnect/interconnect.ts";
 import { KeyError } from "../agent/keys/key.ts";
-import { StateError } from "../agent/state/state_folder.ts";
+import { StateError } from "../agent/state/state_directory.ts";
 import { faultCodeOf, messageOf } from "../agent/fault_text.ts";
 import { WatchdogError } from "../agent/power/watchdog.ts";
 import { ConfigError } from "../config/problem.ts";

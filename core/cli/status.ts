@@ -69,7 +69,7 @@ reflects the cluster's health, use baton health.`,
     else {print(
         (json
           ? await fetchAndRender()
-          : await (await import("./last_words.ts")).withJournalIfDown(client, fetchAndRender)).text,
+          : await (await import("./journal_tail.ts")).withJournalIfDown(client, fetchAndRender)).text,
       );}
     return 0;
   },

@@ -17,8 +17,8 @@
  * @module
  */
 import type { Event, OperatorRequest, Output } from "./events.ts";
-import { groupsToRebuild, isReloadable, specInUse } from "./files/adopt.ts";
-import { type ConfigRevisionRecord, NO_REVISION } from "./files/edition.ts";
+import { groupsToRebuild, isReloadable, specInUse } from "./files/reload.ts";
+import { type ConfigRevisionRecord, NO_REVISION } from "./files/revision.ts";
 import type { Proposals } from "./files/proposals.ts";
 import type { Queries } from "./queries.ts";
 import { restartInPlace } from "./groups/restart_request.ts";

@@ -5,10 +5,10 @@
  *
  * @module
  */
-import { Replicas } from "./copies/copies.ts";
-import { ReplicaFitness } from "./copies/copy_fitness.ts";
+import { Replicas } from "./copies/replicas.ts";
+import { ReplicaFitness } from "./copies/replica_fitness.ts";
 import { Discards } from "./copies/discards.ts";
-import { ConfigRevisions } from "./files/editions.ts";
+import { ConfigRevisions } from "./files/revisions.ts";
 import { Regrouping } from "./files/regrouping.ts";
 import { Proposals } from "./files/proposals.ts";
 import { Replacements } from "./files/replacements.ts";
@@ -27,16 +27,16 @@ import { Claims } from "./groups/claims.ts";
 import { Decisions } from "./groups/decisions.ts";
 import { Dependencies } from "./groups/dependencies.ts";
 import { Draining } from "./groups/draining.ts";
-import { ExitDelay } from "./groups/ending.ts";
+import { ExitDelay } from "./groups/exit_delay.ts";
 import { Fitness } from "./groups/fitness.ts";
 import { GroupRun } from "./groups/group.ts";
 import { HeadStart } from "./groups/head_start.ts";
 import { Intents } from "./groups/intents.ts";
 import { Leave } from "./groups/leave.ts";
-import { PeerCandidates } from "./groups/others.ts";
+import { PeerCandidates } from "./groups/peer_candidates.ts";
 import { Precedence } from "./groups/precedence.ts";
 import { Restraints } from "./groups/restraints.ts";
-import { StartThrottle } from "./groups/starts.ts";
+import { StartThrottle } from "./groups/start_throttle.ts";
 import { Succession } from "./groups/succession.ts";
 import { Local } from "./local.ts";
 import { ClusterVersion } from "./protocol/cluster_version.ts";
@@ -62,8 +62,8 @@ import { Terminations } from "./stopping/termination.ts";
 import { Absence } from "./votes/absence.ts";
 import { Ballot } from "./votes/ballot.ts";
 import { Disk } from "./votes/disk.ts";
-import { SplitBrain } from "./votes/dual_active.ts";
-import { ExternalVote } from "./votes/further_vote.ts";
+import { SplitBrain } from "./votes/split_brain.ts";
+import { ExternalVote } from "./votes/external_vote.ts";
 import { Leases } from "./votes/lease.ts";
 import { LeaseReport } from "./votes/lease_report.ts";
 import { SwitchReleases } from "./votes/switch_release.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import type { ReasonCode } from "./reasons/code.ts";
-import type { JournalEvent, OperatorKind } from "./reasons/happening.ts";
+import type { JournalEvent, OperatorKind } from "./reasons/journal_events.ts";
 import { FAILED_STOP_CODES } from "./reasons/failed_stop.ts";
 import { NOTIFY_CODES } from "./reasons/notify.ts";
 import { RECOVERY_CODES } from "./reasons/recovery.ts";

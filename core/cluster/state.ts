@@ -13,9 +13,9 @@
  *
  * @module
  */
-import { newReplicas, type ReplicasState } from "./copies/copies.ts";
+import { newReplicas, type ReplicasState } from "./copies/replicas.ts";
 import { copyOf } from "./copy.ts";
-import { type ConfigRevisionsState, newRevisions } from "./files/editions.ts";
+import { type ConfigRevisionsState, newRevisions } from "./files/revisions.ts";
 import { newReplacements, type ReplacementsState } from "./files/replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayStillRunFrozen, newFreeze } from "./freeze/freeze.ts";
@@ -25,12 +25,12 @@ import { type ClaimsState, newClaims } from "./groups/claims.ts";
 import { type DecisionsState, newDecisions } from "./groups/decisions.ts";
 import { type DependenciesState, newDependencies } from "./groups/dependencies.ts";
 import { type DrainingState, newDraining } from "./groups/draining.ts";
-import { type ExitDelayState, newExitDelay } from "./groups/ending.ts";
+import { type ExitDelayState, newExitDelay } from "./groups/exit_delay.ts";
 import { type GroupState, newGroup } from "./groups/group_state.ts";
 import { type HeadStartState, newHeadStart } from "./groups/head_start.ts";
 import { type IntentsState, newIntents } from "./groups/intents.ts";
 import { type LeaveState, newLeave } from "./groups/leave.ts";
-import { newStartThrottle, type StartThrottleState } from "./groups/starts.ts";
+import { newStartThrottle, type StartThrottleState } from "./groups/start_throttle.ts";
 import { Local, type LocalState, newLocal } from "./local.ts";
 import { type ClusterVersionState, newClusterVersion } from "./protocol/cluster_version.ts";
 import { type GroupWaitsState, newGroupWaits } from "./protocol/group_waits.ts";
@@ -210,7 +210,7 @@ export function forkOf(state: EngineState): EngineState {
 }
 
 /**
- * Updates the state to the groups and monitors of a reloaded `spec` (`files/adopt.ts`). `resetGroups` get a fresh
+ * Updates the state to the groups and monitors of a reloaded `spec` (`files/reload.ts`). `resetGroups` get a fresh
  * state.
  */
 export function reconfigureState(state: EngineState, spec: ClusterSpec, resetGroups: readonly string[]): void {

@@ -10,8 +10,8 @@
  * @module
  */
 import { plainText } from "../base/plain_text.ts";
-import { isReloadable } from "../cluster/files/adopt.ts";
-import type { DownWhy } from "../cluster/reasons/file.ts";
+import { isReloadable } from "../cluster/files/reload.ts";
+import type { DownWhy } from "../cluster/reasons/configuration.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { voterSetOf } from "../cluster/votes/voter_set.ts";
 import { allowed, DEFAULT_SETTINGS } from "../plugin/settings.ts";

@@ -15,7 +15,7 @@ import { COMMON_MONITOR_KEYS, monitorTimes } from "./monitors.ts";
 import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, validatorOf } from "./per_server.ts";
 import { readRecovery, type TargetGroup } from "./recovery.ts";
 import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
-import { readTyped } from "./typed.ts";
+import { readTyped } from "./typed_section.ts";
 
 /** The default `host` of a check, because the service runs on this server. */
 const DEFAULT_HOST = "127.0.0.1";

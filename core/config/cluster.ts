@@ -26,7 +26,7 @@ import { checkListeners, HTTPS_SHAPE, readHttps } from "./https.ts";
 import { LAST_SERVER_SHAPE, readLastServer } from "./last_server.ts";
 import { Names, unknownName } from "./names.ts";
 import { NOTIFY_SHAPE, readNotify } from "./notify.ts";
-import { DistinctValues } from "./owned.ts";
+import { DistinctValues } from "./distinct_values.ts";
 import { PLUGINS_SHAPE, PluginTypes } from "./plugins.ts";
 import { Problems } from "./problem.ts";
 import { QUORUM_SHAPE, readQuorum, voteWarnings } from "./quorum.ts";

@@ -15,7 +15,7 @@ import { readPerServer, validatorOf } from "./per_server.ts";
 import { readRecovery, serversOfTarget, type TargetGroup } from "./recovery.ts";
 import { COMPANION, COMPANION_SHAPE, type ReadResource } from "./resources.ts";
 import { readValue } from "./shape/read.ts";
-import { loadOrReport, readWithPluginOptions } from "./typed.ts";
+import { loadOrReport, readWithPluginOptions } from "./typed_section.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
 
 /**

@@ -7,7 +7,7 @@ import type { PluginKind } from "../plugin/contract.ts";
 import { loadPlugin, type PluginOf, type PluginSources } from "../plugin/registry.ts";
 import type { PluginSettings } from "../plugin/settings.ts";
 import type { Names } from "./names.ts";
-import type { DistinctValues } from "./owned.ts";
+import type { DistinctValues } from "./distinct_values.ts";
 import type { ReadContext } from "./shape/read.ts";
 
 /** Loads the plugin of a type. If it throws, the error message is reported as a configuration problem. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { duration, formatMaximum, formatMinimum } from "../base/durations.ts";
-import { SELF_FENCING_SHARE } from "../cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../cluster/stopping/self_fencing.ts";
 import {
   agentExitMs,
   agentSelfFenceMs,
@@ -20,7 +20,7 @@ import {
   safeDetectionMs,
   worstConfirmationMs,
 } from "../cluster/timing.ts";
-import { QUICK_CHECK_INTERVAL_MS } from "../plugin/look.ts";
+import { QUICK_CHECK_INTERVAL_MS } from "../plugin/quick_check.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import { describeAgentDeath, describeGroupTimes } from "./group_times.ts";
 import {

@@ -11,7 +11,7 @@ import type { Cursor } from "./document.ts";
 import { INDIVIDUALLY_SHAPE, readPerServer, validatorOf } from "./per_server.ts";
 import { type Quorum, voteWarnings } from "./quorum.ts";
 import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
-import { readTyped } from "./typed.ts";
+import { readTyped } from "./typed_section.ts";
 
 /** Stopping an instance and confirming that it has stopped takes minutes at worst. */
 const DEFAULT_TIMEOUT_MS = 300_000;

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { retryDelayMs } from "../cluster/groups/try_pause.ts";
+import { retryDelayMs } from "../cluster/groups/retry_delay.ts";
 import { HEAD_START_MS } from "../cluster/stopping/fencing.ts";
 import { CLOCK_DRIFT, groupTiming, ROUND_TRIP_MS } from "../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "./config.ts";

@@ -17,7 +17,7 @@ import { readRecovery, recovers, RECOVERY_SHAPE, serversOfTarget, type TargetGro
 import { readServerNames } from "./servers.ts";
 import { readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
-import { readTyped } from "./typed.ts";
+import { readTyped } from "./typed_section.ts";
 
 /** The default times and counts of a monitor when its plugin has none. In milliseconds. */
 const MONITOR_DEFAULTS = {

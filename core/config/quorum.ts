@@ -18,7 +18,7 @@ import { INDIVIDUALLY_SHAPE, readPerServer, validatorOf } from "./per_server.ts"
 import type { Place } from "./problem.ts";
 import { readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
-import { readTyped } from "./typed.ts";
+import { readTyped } from "./typed_section.ts";
 
 const KEYS = {
   type: {

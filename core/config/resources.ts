@@ -17,7 +17,7 @@ import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, validatorOf, writtenOpt
 import type { Place } from "./problem.ts";
 import { readSection } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape, WordOrSectionShape } from "./shape/shape.ts";
-import { readTyped } from "./typed.ts";
+import { readTyped } from "./typed_section.ts";
 
 /** The default deadlines and retries of a resource when its plugin has none. In milliseconds. */
 const RESOURCE_DEFAULTS = {

@@ -11,7 +11,7 @@ import { traitsOf } from "../plugin/stop_plan.ts";
 import { serviceOf } from "./checked_service.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 import { coverageOf, dependsOnService } from "./coverage.ts";
-import { unobservableResource } from "./lookers.ts";
+import { unobservableResource } from "./observability.ts";
 
 /**
  * Returns the part of a configuration that the engine needs. It removes what only the agent needs and copies the rest,

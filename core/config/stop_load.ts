@@ -6,7 +6,7 @@
  * @module
  */
 import { agentSelfFenceMs, selfFencingBudget } from "../cluster/stopping/stop_budget.ts";
-import { SELF_FENCING_SHARE } from "../cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../cluster/stopping/self_fencing.ts";
 import { MAX_DETECTION_MS, timingFor } from "../cluster/timing.ts";
 import type { ClusterConfig } from "./config.ts";
 import { duration, formatMaximum } from "../base/durations.ts";

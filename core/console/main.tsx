@@ -6,7 +6,7 @@
  */
 import { render, useEffect, useState } from "hono/jsx/dom";
 import type { Summary } from "../status/summary.ts";
-import { ActionDialog } from "./actions/act.tsx";
+import { ActionDialog } from "./actions/action_dialog.tsx";
 import type { Subject } from "./actions/actions.ts";
 import { logOut, settle } from "./agent.ts";
 import { Dialog } from "./dialog.tsx";
@@ -14,11 +14,11 @@ import { Journal } from "./history/journal.tsx";
 import { Why } from "./history/why.tsx";
 import { useLive } from "./live.ts";
 import { Login } from "./login.tsx";
-import { ConnectionLost } from "./lost.tsx";
+import { ConnectionLost } from "./connection_lost.tsx";
 import { Overview } from "./overview/overview.tsx";
 import { Setup } from "./setup/setup.tsx";
 import { WhatIf } from "./what_if/what_if.tsx";
-import { ZONE } from "./words.tsx";
+import { ZONE } from "./display.tsx";
 
 const VIEWS = { "": "Overview", why: "What happened", journal: "Journal", "what-if": "What if" };
 

@@ -15,7 +15,7 @@ import { every } from "../base/callbacks.ts";
 import { delay, until } from "../base/deadline.ts";
 import { Fault } from "../base/fault.ts";
 import { DEACTIVATE_COMMAND, DISTRIBUTION, ownCommand } from "../base/own_command.ts";
-import type { JournalEvent } from "../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../cluster/reasons/journal_events.ts";
 import type { Plugin, PluginContext, PluginKind, PluginLog } from "../plugin/contract.ts";
 import { DEFAULT_SETTINGS, NOTHING_ALLOWED, type PluginSettings } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";

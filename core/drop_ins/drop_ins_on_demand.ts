@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { JournalEvent } from "../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../cluster/reasons/journal_events.ts";
 import type { DropInState } from "./drop_in.ts";
 import type { DropIns, DropInsParts } from "./drop_ins.ts";
 

@@ -25,7 +25,7 @@ import type {
   ToHost,
   ToThread,
 } from "./protocol.ts";
-import { PingTracker } from "./silence.ts";
+import { PingTracker } from "./ping_tracker.ts";
 import { killTree } from "../os/kill_tree.ts";
 
 /** The interval between pings, which check that the event loop of the plugin thread runs. */

@@ -8,10 +8,17 @@ import { symptomIn } from "../base/outside_text.ts";
 import { WARNING_OFFSET } from "../cluster/numbers.ts";
 import { appliesTo } from "./areas.ts";
 import { ADDRESS, NIC, ROUTE, SOURCE_DEST_CHECK } from "./codes/addresses.ts";
-import { BOOT, CLOCK, FOREIGN_OWNER, PACKET_FILTER, PATH, SERVERS_DIFFER } from "./codes/between.ts";
-import { UNREADABLE_PACKETS } from "./codes/unclear.ts";
+import { BOOT, CLOCK, FOREIGN_OWNER, PACKET_FILTER, PATH, SERVERS_DIFFER } from "./codes/between_servers.ts";
+import { UNREADABLE_PACKETS } from "./codes/unreadable_packets.ts";
 import { ARGUMENTS, NO_AGENT, OUTPUT, REFUSED } from "./codes/command.ts";
-import { CONFIG_CONFLICT, CONFIG_NAME, CONFIG_SYNTAX, CONFIG_TIMING, CONFIG_TYPE, CONFIG_VALUE } from "./codes/file.ts";
+import {
+  CONFIG_CONFLICT,
+  CONFIG_NAME,
+  CONFIG_SYNTAX,
+  CONFIG_TIMING,
+  CONFIG_TYPE,
+  CONFIG_VALUE,
+} from "./codes/config.ts";
 import {
   AUTOSTART,
   AWS_API_PATH,
@@ -20,9 +27,9 @@ import {
   ROUTE_MISSING,
   UNIT,
   UNPAUSABLE,
-} from "./codes/foundations.ts";
+} from "./codes/prerequisites.ts";
 import { INTERNAL, PROGRAM } from "./codes/machine.ts";
-import { ADDRESS_TAKEN, FILE_SYSTEM, NO_LINK, RECORD_CHANGED } from "./codes/names.ts";
+import { ADDRESS_TAKEN, FILE_SYSTEM, NO_LINK, RECORD_CHANGED } from "./codes/resources.ts";
 import { BGP } from "./codes/bgp.ts";
 import { MIRROR } from "./codes/mirror.ts";
 import { NOTIFICATION } from "./codes/notification.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { AgentExit } from "../agent/ending.ts";
+import type { AgentExit } from "../agent/exit.ts";
 import type { AgentParts, ExtensionFactory } from "../agent/extension.ts";
 import type { ListedCommand, TaskName } from "../cli/command.ts";
 import type { Options } from "../cli/options.ts";

@@ -13,7 +13,7 @@ import { isIPv6 } from "node:net";
 import { duration } from "../base/durations.ts";
 import { TokenBucket } from "../base/token_bucket.ts";
 import type { Reason } from "../cluster/reasons.ts";
-import type { Credentials } from "../cluster/reasons/happening.ts";
+import type { Credentials } from "../cluster/reasons/journal_events.ts";
 import { isReadable, isThisMachine } from "../compat/open_status.ts";
 import { authorized, rightOf, type TokenHashes } from "./tokens.ts";
 import { type RefusalStatus, Refused } from "./refusal.ts";

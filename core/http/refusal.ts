@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { ApplyRefusal } from "../cluster/reasons/file.ts";
+import type { ApplyRefusal } from "../cluster/reasons/configuration.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { explained, FAULT_CODES } from "../base/fault.ts";
 import { text } from "./fields.ts";

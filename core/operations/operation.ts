@@ -5,7 +5,7 @@
  * @module
  */
 import type { OperatorRequest } from "../cluster/events.ts";
-import type { JournalEvents, OperatorKind } from "../cluster/reasons/happening.ts";
+import type { JournalEvents, OperatorKind } from "../cluster/reasons/journal_events.ts";
 import type { View } from "../cluster/view.ts";
 
 /** A request that may be forwarded to another server. `leave` (shut the agent down) is always local. */

@@ -17,7 +17,7 @@ exec 3>&1 >/dev/null 2>&1 6>/dev/null 9<&0
 newline='
 '
 
-# The settings from guard_script.ts. They arrive as quoted assignments, preceded by their length in bytes.
+# The settings from switch_script.ts. They arrive as quoted assignments, preceded by their length in bytes.
 switch_name='' line_bytes='' plan='' start_supervisor='' shares=0 pool=0 stop_time=0
 cgroup='' to_fence='' ip_batch='' batched=''
 power_action='' power_ways='' other_action='' other_ways='' way_time=0 reason_file='' reason=''

@@ -15,7 +15,7 @@ import { access, cp, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DISTRIBUTION, useScriptsIn } from "../base/own_command.ts";
-import { copyExecutable } from "./windows/second_name.ts";
+import { copyExecutable } from "./windows/executable_copy.ts";
 
 /** The prefix of the names; a fingerprint of the file follows. */
 const PREFIX = "running-";

@@ -3,12 +3,12 @@
  * describes each kind.
  */
 import { type GroupView, witnessedActiveServer } from "../cluster/view.ts";
-import { offlineServer } from "./away.ts";
+import { offlineServer } from "./offline.ts";
 import { outageOf } from "./outage.ts";
-import { authorOf } from "./place.ts";
+import { authorOf } from "./location.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
-import { eligibleStandbysOf, unreadyServers } from "./reserve.ts";
-import type { ObservedState } from "./seen.ts";
+import { eligibleStandbysOf, unreadyServers } from "./standbys.ts";
+import type { ObservedState } from "./observed_state.ts";
 import { missingVotes } from "./votes.ts";
 
 /** Returns the problems of all groups. */

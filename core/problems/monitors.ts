@@ -2,7 +2,7 @@
 import type { KeepReason } from "../cluster/reasons/recovery.ts";
 import type { MonitorView } from "../cluster/view.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
-import type { ObservedState } from "./seen.ts";
+import type { ObservedState } from "./observed_state.ts";
 
 /** A recovery that starts this often within an hour is reported as a loop. */
 const RECOVERY_LOOP_THRESHOLD = 5;

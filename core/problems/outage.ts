@@ -4,15 +4,15 @@
  *
  * @module
  */
-import { lacksData } from "../cluster/copies/copy_fitness.ts";
+import { lacksData } from "../cluster/copies/replica_fitness.ts";
 import { mayBeActive } from "../cluster/groups/status.ts";
 import type { Condition } from "../cluster/reasons/why.ts";
 import type { GroupView } from "../cluster/view.ts";
-import { offlineServers } from "./away.ts";
-import { authorOf } from "./place.ts";
+import { offlineServers } from "./offline.ts";
+import { authorOf } from "./location.ts";
 import type { Discard, Outage, UnreadyServer } from "./problem.ts";
-import { unreadyServers } from "./reserve.ts";
-import type { ObservedState } from "./seen.ts";
+import { unreadyServers } from "./standbys.ts";
+import type { ObservedState } from "./observed_state.ts";
 import { failureOf } from "./troubles.ts";
 import { missingVotes, serversToContact } from "./votes.ts";
 

@@ -12,8 +12,8 @@
  */
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { Stray } from "../cluster/protocol/trouble.ts";
-import type { ReloadWait } from "../cluster/reasons/file.ts";
-import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
+import type { ReloadWait } from "../cluster/reasons/configuration.ts";
+import type { HistoryTrouble } from "../cluster/reasons/journal_events.ts";
 import type { KeepReason } from "../cluster/reasons/recovery.ts";
 import type { ReportedFailure } from "../cluster/reasons/kinds.ts";
 import type { ActiveServer, Condition, Requester, UnusableCause, Why } from "../cluster/reasons/why.ts";
@@ -92,7 +92,7 @@ export interface MissingVotes {
 export interface UnreadyServer {
   server: string;
   is: Condition | null;
-  /** Its preflight finding, if that is the reason and its release is too old to report obstacles (see `reserve.ts`). */
+  /** Its preflight finding, if that is the reason and its release is too old to report obstacles (see `standbys.ts`). */
   found: string | null;
   /** True if a start or stop of the group failed there. */
   failed: boolean;

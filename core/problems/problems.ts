@@ -5,12 +5,12 @@
  * @module
  */
 import { fenceProblems, instanceProblems, ownProblems, serverProblems } from "./servers.ts";
-import { configProblems } from "./files.ts";
+import { configProblems } from "./config.ts";
 import { groupProblems } from "./groups.ts";
-import { maintenanceProblems } from "./away.ts";
+import { maintenanceProblems } from "./offline.ts";
 import { monitorProblems } from "./monitors.ts";
 import { type Problem, PROBLEM_KINDS, type Severity } from "./problem.ts";
-import type { ObservedState } from "./seen.ts";
+import type { ObservedState } from "./observed_state.ts";
 import { troubleProblems } from "./troubles.ts";
 import { voteProblems } from "./votes.ts";
 

@@ -3,9 +3,9 @@
  * clock), their fencing and EC2 instances, and the local server. `problem.ts` describes each kind.
  */
 import type { Condition } from "../cluster/reasons/why.ts";
-import { arrivingFrom, offlineServer } from "./away.ts";
+import { arrivingFrom, offlineServer } from "./offline.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
-import type { ObservedState } from "./seen.ts";
+import type { ObservedState } from "./observed_state.ts";
 
 /** The code of the preflight finding that wall clocks differ. */
 const CLOCK_CODE = 40;

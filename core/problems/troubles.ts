@@ -5,7 +5,7 @@
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { GroupView } from "../cluster/view.ts";
 import { type Problem, problem } from "./problem.ts";
-import type { ObservedState } from "./seen.ts";
+import type { ObservedState } from "./observed_state.ts";
 
 /**
  * Returns the problems for the troubles of all servers, except those that the local server's own view already yields.

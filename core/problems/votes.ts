@@ -2,11 +2,11 @@
  * Detects problems with votes: no quorum, and an unreachable witness or tie-breaker. `problem.ts` describes each kind.
  */
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
-import { findReason } from "../cluster/reasons/within.ts";
+import { findReason } from "../cluster/reasons/find_reason.ts";
 import type { GroupView, View } from "../cluster/view.ts";
-import { offlineServers } from "./away.ts";
+import { offlineServers } from "./offline.ts";
 import { type MissingVotes, type Problem, problem } from "./problem.ts";
-import type { ObservedState } from "./seen.ts";
+import type { ObservedState } from "./observed_state.ts";
 
 /** Cached, because without quorum the result is needed for every group, and computing it scans all groups. */
 const cache = new WeakMap<ObservedState, MissingVotes>();

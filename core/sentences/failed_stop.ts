@@ -2,7 +2,7 @@
 import { measured } from "../base/durations.ts";
 import type { FailedCommand, FailedStopJournalEvents, FailedStopWhys } from "../cluster/reasons/failed_stop.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import { type Formatters, list } from "./words.ts";
+import { type Formatters, list } from "./format.ts";
 
 /** The clauses for these reasons; see `why.ts`. */
 export const FAILED_STOP_CLAUSES: Formatters<FailedStopWhys> = {

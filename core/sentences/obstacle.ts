@@ -1,6 +1,6 @@
 /** The messages for obstacles: known reasons why a server would fail to take over a group. */
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
-import { quoted } from "./words.ts";
+import { quoted } from "./format.ts";
 
 /** Describes the obstacle as a phrase that follows the server's name. */
 export function obstacleText({ kind, group = "the group", name, code, message }: Obstacle): string {

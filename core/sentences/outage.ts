@@ -4,7 +4,7 @@
  * @module
  */
 import { formatMinimum, formatPrecise, measured } from "../base/durations.ts";
-import { list } from "./words.ts";
+import { list } from "./format.ts";
 
 /** The evidence for the beginning of an outage. */
 export type OutageEvidence = "failed" | "stopped" | "switch" | "ended" | "agent-ended" | "silent";

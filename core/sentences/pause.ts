@@ -5,7 +5,7 @@
 import { measured } from "../base/durations.ts";
 import type { PauseJournalEvents, PauseWhys } from "../cluster/reasons/pause.ts";
 import type { Why } from "../cluster/reasons/why.ts";
-import { type Formatters, quoted } from "./words.ts";
+import { type Formatters, quoted } from "./format.ts";
 
 /** The clauses for these reasons; see `why.ts`. */
 export const PAUSE_CLAUSES: Formatters<PauseWhys> = {

@@ -1,6 +1,6 @@
 import { measured } from "../base/durations.ts";
 import type { RecoveryJournalEvents } from "../cluster/reasons/recovery.ts";
-import { type Formatters, list, quoted } from "./words.ts";
+import { type Formatters, list, quoted } from "./format.ts";
 
 /** The journal messages about a recovery that is cut short or deferred. */
 export const RECOVERY_MESSAGES: Formatters<RecoveryJournalEvents> = {

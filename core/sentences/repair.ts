@@ -1,5 +1,5 @@
 import type { RepairJournalEvents } from "../cluster/reasons/repair.ts";
-import type { Formatters } from "./words.ts";
+import type { Formatters } from "./format.ts";
 
 /** The journal messages about repairing a resource in place, without restarting it. */
 export const REPAIR_MESSAGES: Formatters<RepairJournalEvents> = {

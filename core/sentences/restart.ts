@@ -1,7 +1,7 @@
 /** The messages about restarting an agent while its groups keep running. */
 import { measured } from "../base/durations.ts";
 import type { RestartJournalEvents, RestartObstacle, RestartWhys } from "../cluster/reasons/restart.ts";
-import type { Formatters } from "./words.ts";
+import type { Formatters } from "./format.ts";
 
 const INSTEAD = "To keep the groups running, use `baton restart` instead of the service manager";
 

@@ -1,7 +1,7 @@
 import { measured } from "../base/durations.ts";
 import type { Stray } from "../cluster/protocol/trouble.ts";
 import type { ServiceJournalEvents } from "../cluster/reasons/service.ts";
-import type { Formatters } from "./words.ts";
+import type { Formatters } from "./format.ts";
 
 /** The journal messages about the state of a service, as its checks and probes report it. */
 export const SERVICE_MESSAGES: Formatters<ServiceJournalEvents> = {

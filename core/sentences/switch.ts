@@ -1,6 +1,6 @@
 import type { SwitchJournalEvents } from "../cluster/reasons/switch.ts";
-import type { TrackingGap } from "../cluster/stopping/sight.ts";
-import { type Formatters, withFullStop } from "./words.ts";
+import type { TrackingGap } from "../cluster/stopping/process_tracking.ts";
+import { type Formatters, withFullStop } from "./format.ts";
 
 /**
  * The journal messages about dead man's switches: the helper processes that stop a group if its agent dies or hangs.

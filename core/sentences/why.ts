@@ -17,13 +17,13 @@ import type {
   Why,
   Whys,
 } from "../cluster/reasons/why.ts";
-import type { ReplicaState } from "../cluster/copies/copy.ts";
+import type { ReplicaState } from "../cluster/copies/replica.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { obstacleRemedy, obstacleText } from "./obstacle.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
-import { formatByKind, type Formatters, joinClauses, list, quoted } from "./words.ts";
+import { formatByKind, type Formatters, joinClauses, list, quoted } from "./format.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
 
 const CLAUSES: Formatters<Whys> = {

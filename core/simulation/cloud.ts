@@ -8,7 +8,7 @@
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { Random } from "./random.ts";
 import { ExternalService } from "./network.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 
 /** The latency and fault rates of cloud requests. The faults are mutually exclusive, and apply in this order. */
 export interface CloudConditions {

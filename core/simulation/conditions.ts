@@ -5,7 +5,7 @@
  */
 
 /**
- * Whether Baton can track the processes of a service: `seen`, or one of the tracking gaps of `sight.ts`. Baton can't
+ * Whether Baton can track the processes of a service: `seen`, or one of the tracking gaps of `process_tracking.ts`. Baton can't
  * kill processes that it does not track.
  */
 export const TRACKING_STATES = ["seen", "no-member", "no-cgroup", "client", "escaped", "login"] as const;

@@ -9,7 +9,7 @@ import { deadlineMs, inheritedDeadlineMs, powerMs, switchBudget } from "../clust
 import { fireSwitch, firingDeadlineMs, type SwitchFiring, type SwitchPort } from "../cluster/stopping/switch_rules.ts";
 import type { GroupTiming } from "../cluster/timing.ts";
 import type { GroupHost } from "./group_host.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 
 /** The machine is off after this share of the time allowed for the last resort (a reboot or shutdown). */
 const POWER_SHARE = 0.95;

@@ -7,7 +7,7 @@
 import type { Command } from "../cluster/events.ts";
 import type { Random } from "./random.ts";
 import { ExternalService } from "./network.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 
 /** The latency and fault rates of fence requests. */
 export interface FenceConditions {

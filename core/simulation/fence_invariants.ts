@@ -8,7 +8,7 @@
  * @module
  */
 import type { Event, Output } from "../cluster/events.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 import { Violation } from "./trace.ts";
 
 /** The tracked state of one agent run. */

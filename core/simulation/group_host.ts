@@ -19,11 +19,11 @@ import {
   type StopRequest,
   type StopStep,
 } from "../cluster/stopping/executor.ts";
-import { type Processes, trackingGapAfter } from "../cluster/stopping/sight.ts";
+import { type Processes, trackingGapAfter } from "../cluster/stopping/process_tracking.ts";
 import { inStopOrder, type PlannedResource, type StopTraits } from "../cluster/stopping/stop_plan.ts";
 import type { TrackingState } from "./conditions.ts";
 import type { Invariants } from "./invariants.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 
 /** The processes that an agent finds after the start of a service. */
 const ALL_TRACKED: Processes = { all: ["app (100)"], clients: [], outside: [] };

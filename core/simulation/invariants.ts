@@ -13,7 +13,7 @@ import type { Queries } from "../cluster/queries.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
 import { Violation } from "./trace.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 
 /** The maximum number of groups that may be starting on one server, independent of the engine's own limit. */
 const MAX_CONCURRENT_STARTS = 4;

@@ -7,8 +7,8 @@
  */
 import { Engine } from "../cluster/engine.ts";
 import { type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
-import { groupsToRebuild } from "../cluster/files/adopt.ts";
-import type { ConfigRevision, PreparedConfig } from "../cluster/files/edition.ts";
+import { groupsToRebuild } from "../cluster/files/reload.ts";
+import type { ConfigRevision, PreparedConfig } from "../cluster/files/revision.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
@@ -22,9 +22,9 @@ import {
 import type { WorkConditions } from "./conditions.ts";
 import { previousEvent, previousHeartbeat, previousSpec } from "./previous_release.ts";
 import type { Random } from "./random.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 import { SlowProcessor } from "./slow_processor.ts";
-import type { MachineWorld } from "./surroundings.ts";
+import type { MachineWorld } from "./machine_world.ts";
 import { Violation } from "./trace.ts";
 import { type InjectedFailures, Work } from "./work.ts";
 

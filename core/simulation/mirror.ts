@@ -9,9 +9,9 @@
  *
  * @module
  */
-import type { Replica, ReplicaState } from "../cluster/copies/copy.ts";
+import type { Replica, ReplicaState } from "../cluster/copies/replica.ts";
 import type { Random } from "./random.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 import { Violation } from "./trace.ts";
 
 const OUTDATED_MESSAGE = "it needs access to data that is up to date";

@@ -13,7 +13,7 @@ import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { Random } from "./random.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 import { Violation } from "./trace.ts";
 
 /** The time between two checks while a start waits for them, and at other times. */

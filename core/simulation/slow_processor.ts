@@ -6,7 +6,7 @@
  */
 import { canWait, type Event } from "../cluster/events.ts";
 import { type Heartbeat, isSameIncarnation } from "../cluster/protocol/message.ts";
-import type { Server } from "./scene.ts";
+import type { Server } from "./world_view.ts";
 
 /** The event queue of one server. */
 export class SlowProcessor {

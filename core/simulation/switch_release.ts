@@ -7,7 +7,7 @@
  */
 import type { SwitchRelease } from "../cluster/protocol/message.ts";
 import type { Network } from "./network.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 
 /** The shares of releases that are not sent, that are sent late, and that an attacker records and replays. */
 export interface ReleaseFaults {

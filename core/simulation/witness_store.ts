@@ -8,7 +8,7 @@
 import type { Command, WitnessOutcome, WitnessRecord } from "../cluster/events.ts";
 import { ExternalService } from "./network.ts";
 import type { Random } from "./random.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 
 /** The latency and fault rates of the store. The faults are mutually exclusive, and apply in this order. */
 export interface WitnessConditions {

@@ -16,7 +16,7 @@ import { GroupHost, type StopJob } from "./group_host.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 import { type ReleaseWorld, SwitchReleases } from "./switch_release.ts";
 import { switchWaitsMs } from "../cluster/freeze/restarts.ts";
 

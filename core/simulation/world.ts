@@ -20,13 +20,13 @@ import { Machine } from "./machine.ts";
 import { Mirror } from "./mirror.ts";
 import { Network, type NetworkConditions } from "./network.ts";
 import { type Random, seedOf, type Streams, streamsOf } from "./random.ts";
-import type { Server, WorldView } from "./scene.ts";
+import type { Server, WorldView } from "./world_view.ts";
 import { type ServiceFault, Services } from "./services.ts";
-import type { MachineWorld } from "./surroundings.ts";
+import type { MachineWorld } from "./machine_world.ts";
 import type { ReleaseFaults } from "./switch_release.ts";
 import { TieBreaker, WitnessStore } from "./witness_store.ts";
 import { type Line, Violation } from "./trace.ts";
-import { HeartbeatDelivery } from "./understanding.ts";
+import { HeartbeatDelivery } from "./heartbeat_delivery.ts";
 
 /** The simulated world. */
 export class World implements MachineWorld {

@@ -5,13 +5,13 @@
  * @module
  */
 import type { GroupView } from "../cluster/view.ts";
-import { type GroupLocation, groupLocationOf } from "../problems/place.ts";
+import { type GroupLocation, groupLocationOf } from "../problems/location.ts";
 import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
-import { eligibleStandbysOf } from "../problems/reserve.ts";
+import { eligibleStandbysOf } from "../problems/standbys.ts";
 import { serves } from "../problems/troubles.ts";
 import { briefTitle, outageTitle, type TitleFacts } from "../sentences/outage.ts";
-import { describeProblem } from "../sentences/problems/tell.ts";
+import { describeProblem } from "../sentences/problems/describe.ts";
 import type { LatestChange } from "../agent/reports.ts";
 import type { AgentView } from "../agent/agent.ts";
 

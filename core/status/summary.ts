@@ -6,7 +6,7 @@
  */
 import type { AgentView } from "../agent/agent.ts";
 import type { Took } from "../agent/groups/resource_times.ts";
-import { type MoveTarget, moveTargets } from "../problems/reserve.ts";
+import { type MoveTarget, moveTargets } from "../problems/standbys.ts";
 import type { Layout } from "./layout.ts";
 import { reportOf, type StatusReport } from "./report.ts";
 

@@ -10,7 +10,7 @@ import { formatWithCode } from "../cluster/numbers.ts";
 import type { Severity } from "../problems/problem.ts";
 import type { Verdict } from "../problems/problems.ts";
 import { voters } from "../sentences/why.ts";
-import { list } from "../sentences/words.ts";
+import { list } from "../sentences/format.ts";
 import { type Style, wrapped } from "../base/style.ts";
 import type { GroupReport, MonitorReport, ProblemReport, StatusReport } from "./report.ts";
 import { type Cell, table } from "./table.ts";

@@ -8,7 +8,7 @@
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { AwsEipOptions } from "../lib/aws_options.ts";
-import { networkInterface, nicOfEni } from "../lib/eni_waiting.ts";
+import { networkInterface, nicOfEni } from "../lib/eni_cache.ts";
 
 /**
  * Returns the NIC that should have `privateIp`, if no NIC has it. Baton does not configure an ENI's primary address,

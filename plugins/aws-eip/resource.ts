@@ -12,7 +12,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
 import { retryUntilDeadline, retryUntilVisible } from "../lib/retry.ts";
 import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
-import { eniLinkFault } from "../lib/eni_waiting.ts";
+import { eniLinkFault } from "../lib/eni_cache.ts";
 import { configurePrivateIp } from "./private_ip.ts";
 import { targetOf } from "./plan.ts";
 import { locateEni, ownInterface } from "../lib/own_eni.ts";

@@ -8,7 +8,7 @@ import type { Ec2, NetworkInterface } from "../../core/aws/ec2.ts";
 import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
-import { candidateNics, eniLinkFault, localNic, subnetCidrs } from "../lib/eni_waiting.ts";
+import { candidateNics, eniLinkFault, localNic, subnetCidrs } from "../lib/eni_cache.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
 import { retryUntilDeadline, retryUntilVisible } from "../lib/retry.ts";
 import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";

@@ -9,7 +9,7 @@ import type { Nic } from "../../core/os/machine_state.ts";
 import type { ActivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
-import { candidateNics, eniLinkFault, localNic, vpcCidrs } from "../lib/eni_waiting.ts";
+import { candidateNics, eniLinkFault, localNic, vpcCidrs } from "../lib/eni_cache.ts";
 import { together } from "../../core/base/deadline.ts";
 import { retryUntilDeadline } from "../lib/retry.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";

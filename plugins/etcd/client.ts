@@ -7,7 +7,7 @@
 import { defined } from "../../core/base/defined.ts";
 import type * as z from "zod/mini";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { base64, fromBase64, rangeResponse, tokenResponse, txnResponse } from "./answers.ts";
+import { base64, fromBase64, rangeResponse, tokenResponse, txnResponse } from "./responses.ts";
 import { EtcdFault, invalidResponseFault, noResponseFault, notSent, refusalFault } from "./fault.ts";
 import { type EtcdRequest, postJson, type TlsFiles } from "./request.ts";
 import { hostOf, resolver } from "../../core/base/resolver.ts";

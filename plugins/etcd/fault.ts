@@ -8,7 +8,7 @@ import { isTimeout } from "../../core/base/deadline.ts";
 import { DeadlineExceeded } from "../../core/aws/aws_call.ts";
 import { classify } from "../../core/aws/failure.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { errorResponse } from "./answers.ts";
+import { errorResponse } from "./responses.ts";
 import type { EtcdResponse } from "./request.ts";
 
 /** The gRPC status codes in etcd's responses. 16 is UNAUTHENTICATED. */

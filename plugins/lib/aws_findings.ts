@@ -9,7 +9,7 @@ import type { InspectedInterface, InspectedTable, TrialCall } from "../../core/a
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { errorFinding, type Finding, findingOfThrown, okFinding } from "../../core/plugin/finding.ts";
-import { nicOfEni, type NicOptions } from "./eni_waiting.ts";
+import { nicOfEni, type NicOptions } from "./eni_cache.ts";
 import { linkFinding } from "./link.ts";
 import { hasItsMac, ownershipOf } from "./own_eni.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ServiceSettings } from "../../core/aws/store_sdk.ts";
+import type { ServiceSettings } from "../../core/aws/service_sdk.ts";
 import { defined } from "../../core/base/defined.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";

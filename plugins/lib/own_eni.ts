@@ -12,7 +12,7 @@ import type { PluginContext, PreflightContext } from "../../core/plugin/contract
 import { together, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { freshInterface, networkInterface } from "./eni_waiting.ts";
+import { freshInterface, networkInterface } from "./eni_cache.ts";
 
 /** The time limit for the metadata service to identify this instance, in milliseconds. */
 const IDENTITY_MS = 2_000;

@@ -8,7 +8,7 @@ import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { delay } from "../../core/base/deadline.ts";
 import { Fault } from "../../core/base/fault.ts";
-import { freshInterface } from "./eni_waiting.ts";
+import { freshInterface } from "./eni_cache.ts";
 
 /** The number of reads to confirm that the check was switched off. */
 const MAX_POLLS = 5;

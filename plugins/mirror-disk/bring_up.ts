@@ -10,7 +10,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { CopyLook } from "../../core/plugin/mirrored.ts";
 import { commandFault, drbdadmUntil, procText, readState, splitBrainsIn } from "./commands.ts";
-import { hasMarker, mirrorSettingsOf, removeMarker } from "./folder.ts";
+import { hasMarker, mirrorSettingsOf, removeMarker } from "./mirror_directory.ts";
 import { CREATED_FILE, DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import { type MirrorDiskOptions, volumesIn } from "./options.ts";
 import { isOurs, nodeIdIn, resourceFile } from "./resource_file.ts";

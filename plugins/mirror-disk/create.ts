@@ -7,7 +7,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { bringUp, writeFiles } from "./bring_up.ts";
 import { drbdadmUntil, readState } from "./commands.ts";
-import { mirrorSettingsOf, removeMarker } from "./folder.ts";
+import { mirrorSettingsOf, removeMarker } from "./mirror_directory.ts";
 import { CREATED_FILE, DISK_FAILED_FILE, newReplicaId, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
 import type { MirrorState } from "./state.ts";
@@ -23,7 +23,7 @@ const NO_SPACE_REMEDY =
 
 /**
  * Turns this server's partition into a replica. Its content is lost, unless `keepData` makes it the data of the mirror.
- * The caller must have run the checks in `guard.ts`.
+ * The caller must have run the checks in `overwrite_guard.ts`.
  */
 export async function createReplica(context: Context, keepData = false): Promise<void> {
   const { name, exec, files } = context;

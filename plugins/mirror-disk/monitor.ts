@@ -14,7 +14,7 @@ import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { procText, recentState, splitBrainsIn } from "./commands.ts";
-import { assessMirror, type MirrorHealth } from "./judgement.ts";
+import { assessMirror, type MirrorHealth } from "./health.ts";
 import { stalledMs } from "./progress.ts";
 import { minorsOf } from "./state.ts";
 

@@ -13,7 +13,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { delay } from "../../core/base/deadline.ts";
 import { clearLeavingMarker, hasAllVolumes, withoutReconnecting } from "./bring_up.ts";
 import { drbdadmUntil, readState } from "./commands.ts";
-import { hasMarker } from "./folder.ts";
+import { hasMarker } from "./mirror_directory.ts";
 import { SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
 import { isResyncing, type MirrorState } from "./state.ts";

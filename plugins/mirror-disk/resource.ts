@@ -12,7 +12,7 @@ import { normal } from "../../core/plugin/verdict.ts";
 import { bringUp, outdate, readReplicaState, resumeWrites } from "./bring_up.ts";
 import { readState } from "./commands.ts";
 import { excludesSecondWriter } from "./exclusive.ts";
-import { assessMirror } from "./judgement.ts";
+import { assessMirror } from "./health.ts";
 import { isRaw, MIRROR_DISK_OPTIONS, type MirrorDiskOptions, optionProblems, volumesIn } from "./options.ts";
 import { promote } from "./promote.ts";
 import { eachVolume } from "./system.ts";

@@ -9,7 +9,7 @@ import { logOf, tell } from "./chapters.ts";
 import { tellWitness } from "./sound_vote.ts";
 import { DemoCluster, EC2_LATENCY_MS } from "./cluster.ts";
 import { goAhead } from "./priority.ts";
-import { removeDirectory } from "./remove_folder.ts";
+import { removeDirectory } from "./remove_directory.ts";
 import { type Step, Story } from "./story.ts";
 import { table } from "./table.ts";
 import { taskOptions } from "./task_options.ts";

@@ -14,7 +14,7 @@ import { privateAddressActions } from "./private_addresses.ts";
 import { routeTableActions } from "./route_tables.ts";
 import { routeServerActions } from "./route_servers.ts";
 import { routeActions } from "./routes.ts";
-import { stopActions } from "./instance_ends.ts";
+import { stopActions } from "./instance_stops.ts";
 import { runActions } from "./run_instances.ts";
 import { snapshotActions } from "./snapshots.ts";
 import { volumeActions } from "./volumes.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { online, until } from "../e2e/waiting.ts";
 import { BUILD_MS } from "../lab/cache.ts";
 import { run } from "../lab/commands.ts";

@@ -1,7 +1,7 @@
 /** The buttons of the demo: each fault moves the group while the console of the other server shows it. */
 import { serveButtons } from "../../sandbox/demo/buttons.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { allReady, until } from "../e2e/waiting.ts";
 import { assertAccessible, browserTest } from "./browser.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../baton.ts";
 import { online, until } from "../e2e/waiting.ts";
 import { ROOT } from "../unit/docs_pages.ts";

@@ -1,12 +1,12 @@
 /** Serves the real HTTP endpoint for a simulated cluster, so that every run shows the same state. */
-import { findOutageReport } from "../../core/features/history/find_story.ts";
+import { findOutageReport } from "../../core/features/history/find_outage.ts";
 import { simulateWhatIf } from "../../core/features/whatif/hidden_command.ts";
-import { buildWhyReport } from "../../core/features/history/story/story.ts";
+import { buildWhyReport } from "../../core/features/history/story/report.ts";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";
 import { type DescribedView, describeView } from "../../core/sentences/view.ts";
-import { DEFAULT_TIMES } from "../../core/features/whatif/model/question.ts";
+import { DEFAULT_TIMES } from "../../core/features/whatif/model/scenario.ts";
 import { statusOf } from "../unit/cli/healthy_status.ts";
 import { BEGIN_MS, RecordedCluster } from "../unit/history/recorded.ts";
 import { agentOf, TOKEN } from "../unit/http/endpoint.ts";

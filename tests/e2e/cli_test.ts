@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../baton.ts";
 
 const VIP = fileURLToPath(new URL("../../examples/guide-vip.yaml", import.meta.url));

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import { Lateness } from "../../sandbox/demo/lateness.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { assertContains, contains, jsonLines } from "./facts.ts";
 import { allReady, answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 

@@ -2,7 +2,7 @@
  * The part of an agent that runs drop-ins, with real host processes, and a fake heartbeat timer that measures whether
  * the agent's thread is blocked.
  */
-import type { JournalEvent } from "../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../core/cluster/reasons/journal_events.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Contexts } from "../../core/agent/contexts.ts";
@@ -17,7 +17,7 @@ import type { PluginKind } from "../../core/plugin/contract.ts";
 import { DEFAULT_SETTINGS, type PluginSettings } from "../../core/plugin/settings.ts";
 import { setEnv } from "../environment/variables.ts";
 import type { Verdict } from "../../core/plugin/verdict.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { Stopwatch } from "../unit/stopwatch.ts";
 
 const HEARTBEAT_MS = 200;

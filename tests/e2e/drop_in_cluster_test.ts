@@ -4,7 +4,7 @@ import type { AgentView } from "../../core/agent/agent.ts";
 import { exists } from "./waiting.ts";
 import { askToStop } from "../../sandbox/demo/ask_to_stop.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { eventually } from "./drop_in_agent.ts";
 import { batonCommand } from "../baton.ts";
 

@@ -8,7 +8,7 @@ import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import mount from "../../examples/plugins/mount.ts";
 import postgresPing from "../../examples/plugins/postgres-ping.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { createBench } from "../conformance/bench.ts";
 import { succeeds } from "../needs.ts";
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { askToStop } from "../../sandbox/demo/ask_to_stop.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../baton.ts";
 
 /** An agent that still runs after this time is killed. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { batonCommand } from "../baton.ts";
 
 async function baton(args: string[], env: Record<string, string> = {}) {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import type { Times } from "../../sandbox/demo/times.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { countRequests, serveHttp } from "./counted_requests.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";

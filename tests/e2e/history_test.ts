@@ -5,13 +5,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { recordsIn } from "../../core/features/history/record_schema.ts";
-import { MAX_RECORDS_PER_RESPONSE } from "../../core/features/history/questions.ts";
+import { MAX_RECORDS_PER_RESPONSE } from "../../core/features/history/rpcs.ts";
 import { HISTORY_FILE, Store } from "../../core/features/history/store.ts";
 import type { HistoryEvent } from "../../core/features/history/story/record.ts";
 import { toldOutage } from "../../sandbox/demo/asked_why.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, ensureActiveOn, online, until } from "./waiting.ts";

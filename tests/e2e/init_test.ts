@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { eipTopology, startSandbox, type Topology, vipTopology } from "../../sandbox/mod.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { tooWide } from "../unit/cli/too_wide.ts";
 import { BATON } from "../baton.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
 import { assertContains, jsonLines } from "./facts.ts";
 import { answerOf, ensureActiveOn, statusOf, until } from "./waiting.ts";

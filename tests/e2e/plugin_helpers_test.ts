@@ -1,7 +1,7 @@
 /** The helper functions of a plugin's context, used by a drop-in in its host. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { DropInAgent } from "./drop_in_agent.ts";
 import { SYSTEM_FILE } from "./system.ts";
 

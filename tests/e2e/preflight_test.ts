@@ -1,7 +1,7 @@
 /** `baton check --here` and `--all` on real processes, and the IAM policy compared with the EC2 calls of a run. */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { eventually } from "../unit/agent/helpers.ts";
 import { ensureActiveOn } from "./waiting.ts";
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
 import { assertContains } from "./facts.ts";
 import { allReady, ensureActiveOn, online, until } from "./waiting.ts";

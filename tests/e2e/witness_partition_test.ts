@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { contains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, answerOf, ensureActiveOn, until } from "./waiting.ts";

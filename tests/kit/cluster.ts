@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 
 /** A server with an agent. */
 export interface Host {

@@ -35,7 +35,7 @@ export const EQUIVALENT: readonly Equivalent[] = [
     why: "two readings of a clock with fractions meet the bound by chance only, and both answers are in time there",
   },
   {
-    file: "core/features/history/find_story.ts",
+    file: "core/features/history/find_outage.ts",
     from:
       "if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing, ...actions };",
     to:

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import manifest from "../../deno.json" with { type: "json" };
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
-import { removeDirectory } from "../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../sandbox/demo/remove_directory.ts";
 import { buildExecutable } from "../build/executable.ts";
 import { countRequests, serveHttp } from "../e2e/counted_requests.ts";
 import { STANDARD } from "../e2e/times.ts";

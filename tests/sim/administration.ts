@@ -9,7 +9,7 @@
 import type { Command, ServiceReport } from "../../core/cluster/events.ts";
 import type { ClusterSpec, MonitorSpec } from "../../core/cluster/spec.ts";
 import { Random } from "../../core/simulation/random.ts";
-import type { Server } from "../../core/simulation/scene.ts";
+import type { Server } from "../../core/simulation/world_view.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { APP, CheckedService, GROUP, REFUSED, type TimedMonitor, VIP } from "./checked_service.ts";

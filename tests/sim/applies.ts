@@ -3,12 +3,12 @@
  * around their engines. It is less careful than they are. It removes running groups, changes the witness under them,
  * and lets agents restart in any order, because the engines alone must prevent split brain.
  *
- * A *revision* summarizes the applied changes (`editions.ts`); a *stamp* stores it in a witness record.
+ * A *revision* summarizes the applied changes (`revisions.ts`); a *stamp* stores it in a witness record.
  */
-import { groupsToRebuild, isReloadable } from "../../core/cluster/files/adopt.ts";
+import { groupsToRebuild, isReloadable } from "../../core/cluster/files/reload.ts";
 import { type Difference, differenceOf } from "../../core/cluster/files/difference.ts";
-import type { ConfigRevision, Proposal } from "../../core/cluster/files/edition.ts";
-import { waitsForGivers, waitsForServers } from "../../core/cluster/files/take_up.ts";
+import type { ConfigRevision, Proposal } from "../../core/cluster/files/revision.ts";
+import { waitsForGivers, waitsForServers } from "../../core/cluster/files/reload_waits.ts";
 import type { View } from "../../core/cluster/view.ts";
 import { REVISIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
@@ -189,7 +189,7 @@ export class Applies {
       this.#meetsDemands(one, one.spec === one.file ? difference : differenceTo(file, one), decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
       !asked.every(isReady) || (absent.length > 0 && !options.without);
-    // A running server would not learn of a removal without a revision (`still-runs` in `demands.ts`).
+    // A running server would not learn of a removal without a revision (`still-runs` in `preconditions.ts`).
     if (decision.proposal === null && !options.unasked && asked.some(({ as }) => !servers.includes(as))) return false;
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
     if (presented) this.presented += 1;
@@ -341,7 +341,7 @@ export class Applies {
     return spec.timing === before.spec.timing && 2 * view.votes.visible.length > total;
   }
 
-  /** The rules of `demands.ts` that the engines can't do without. */
+  /** The rules of `preconditions.ts` that the engines can't do without. */
   #meetsDemands({ engine }: Machine, { times, givers, removed, disjoint }: Difference, hasRevision: boolean): boolean {
     const { groups } = engine!.view();
     const mustBeDown = (name: string) => times !== undefined || disjoint || [...givers, ...removed].includes(name);

@@ -4,7 +4,7 @@
 import type { Command, EngineVerdict } from "../../core/cluster/events.ts";
 import { GRACE_CHECK_DELAY } from "../../core/cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../../core/cluster/spec.ts";
-import type { Server, WorldView } from "../../core/simulation/scene.ts";
+import type { Server, WorldView } from "../../core/simulation/world_view.ts";
 import { Services } from "../../core/simulation/services.ts";
 
 /** A monitor with the times that only an agent knows. */

@@ -28,14 +28,14 @@ export const MUTANTS_OF_LOAD: readonly Mutant[] = [
   {
     name: "all groups begin at once",
     within: 300,
-    file: "groups/starts.ts",
+    file: "groups/start_throttle.ts",
     from: "const STARTS_AT_ONCE = 4;",
     to: "const STARTS_AT_ONCE = 100;",
   },
   {
     name: "groups that are up keep others from beginning",
     within: 300,
-    file: "groups/starts.ts",
+    file: "groups/start_throttle.ts",
     from: '(phase === "claiming" || phase === "activating") && nowMs - sinceMs < detectionMs',
     to: 'phase !== "offline" && phase !== "sweeping" && sinceMs < Infinity',
   },

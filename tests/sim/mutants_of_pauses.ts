@@ -128,7 +128,7 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     within: 500,
     pauses: true,
     kind: "two",
-    file: "stopping/emergency_stop.ts",
+    file: "stopping/self_fencing.ts",
     from: "    this.state.deadlineMs = Infinity;\n",
     to: "",
   },

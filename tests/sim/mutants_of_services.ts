@@ -143,7 +143,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "members: a switch vouches for a service that has left no member",
     within: 1,
     history: "unseen_service_that_outlives_its_switch.txt",
-    file: "stopping/sight.ts",
+    file: "stopping/process_tracking.ts",
     from: 'return all.length === 0 ? { kind: "no-member" } : undefined;',
     to: "return undefined;",
   },

@@ -73,7 +73,7 @@ export function endFaults(world: World, applies?: Applies): boolean {
 
 /**
  * Returns whether a quorum needs a server that has lost its state, and waits to learn it from a terminated server. Such
- * a cluster stays safe, but can't recover (`core/cluster/votes/forgetful.ts`).
+ * a cluster stays safe, but can't recover (`core/cluster/votes/lost_state.ts`).
  */
 function isStranded({ machines }: World): boolean {
   const waiting = machines.filter(({ name, spec, engine }) => {

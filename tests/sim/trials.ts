@@ -4,7 +4,7 @@
  */
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import type { GroupSpec } from "../../core/cluster/spec.ts";
-import { selfFenceBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts";
+import { selfFenceBudgetMs } from "../../core/cluster/stopping/self_fencing.ts";
 import { worstConfirmationMs } from "../../core/cluster/timing.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { HEALTHY_WORK } from "../../core/simulation/conditions.ts";

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { Engine } from "../../core/cluster/engine.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";
-import { encodeState } from "../../core/agent/interconnect/news.ts";
+import { encodeState } from "../../core/agent/interconnect/heartbeat_state.ts";
 
 const SEEDS = Number(Deno.env.get("BATON_SEEDS") ?? 8);
 

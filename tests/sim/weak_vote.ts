@@ -4,7 +4,7 @@
  * hear each other again, both stop, and neither starts until an operator has intervened.
  */
 import { strict as assert } from "node:assert";
-import { findReason } from "../../core/cluster/reasons/within.ts";
+import { findReason } from "../../core/cluster/reasons/find_reason.ts";
 import { clusterOf } from "./kinds.ts";
 import type { Line } from "../../core/simulation/trace.ts";
 import { World } from "../../core/simulation/world.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PingTracker } from "../../core/drop_ins/silence.ts";
+import { PingTracker } from "../../core/drop_ins/ping_tracker.ts";
 
 function silences(waitedPerPingMs) {
   let waitedMs = 9_000;

@@ -238,7 +238,7 @@ const POWER_FILES = [
   "core/win32/ntdll.ts",
 ];
 /** The files that may call `Os.power`, so that power actions are suppressed, counted and observed in one place. */
-const POWER_CALLERS = ["core/agent/power/machine_end.ts"];
+const POWER_CALLERS = ["core/agent/power/power_actions.ts"];
 /** Only one file may instantiate a real OS, so that nothing on a simulated machine escapes its directory. */
 const REAL_MACHINES = /\bnew\s+(?:LinuxOs|WindowsOs)\s*\(/g;
 const MACHINE_CHOICE = "core/os/mod.ts";
@@ -392,7 +392,7 @@ export function violations(path: string, source: string): string[] {
     forbid(code, BARE_CALLBACKS, "runs a callback without a name; use core/base/callbacks.ts");
   }
   if (REASON_PACKAGES.includes(pkg) || (inAgent && feature !== "notify" && feature !== "preflight")) {
-    forbid(source, MESSAGE_PORT, "takes a sentence; give the reason a kind in core/cluster/reasons/happening.ts");
+    forbid(source, MESSAGE_PORT, "takes a sentence; give the reason a kind in core/cluster/reasons/journal_events.ts");
     forbid(source, MESSAGE_FACT, "is a sentence; give the reason a kind in core/cluster/reasons, with its facts");
   }
   if (!CONSOLE_PACKAGES.includes(pkg) && !path.startsWith("sandbox/demo/")) {

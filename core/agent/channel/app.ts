@@ -13,9 +13,9 @@
 import { type Context, Hono } from "hono";
 import { Buffer } from "node:buffer";
 import { createHash, randomBytes, randomUUID } from "node:crypto";
-import type { TrafficError, TrafficRefusal } from "../../cluster/reasons/happening.ts";
+import type { TrafficError, TrafficRefusal } from "../../cluster/reasons/journal_events.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
-import type { Handler } from "./question.ts";
+import type { Handler } from "./rpc.ts";
 import type { Sealer } from "./sealer.ts";
 
 /** The HTTP statuses of refusals. */

@@ -2,18 +2,18 @@
  * The RPC channel between agents, for everything that is not a heartbeat: HTTP over TCP, on the addresses and ports of
  * the interconnect, encrypted with the cluster key. No decision about where a group runs depends on it.
  *
- * To add an RPC, declare it (`question.ts`), pass its handler to {@linkcode Channel.open}, and call
+ * To add an RPC, declare it (`rpc.ts`), pass its handler to {@linkcode Channel.open}, and call
  * {@linkcode Channel.ask}.
  *
  * @module
  */
-import type { TrafficError } from "../../cluster/reasons/happening.ts";
+import type { TrafficError } from "../../cluster/reasons/journal_events.ts";
 import { type HttpLimits, HttpServer } from "../../base/http_server.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { createChannelApp } from "./app.ts";
 import { Client, type HeldConnection, MAX_REQUEST_BYTES } from "./client.ts";
-import type { Handler, Rpc } from "./question.ts";
+import type { Handler, Rpc } from "./rpc.ts";
 import { Sealer } from "./sealer.ts";
 
 /** The settings of a channel. */

@@ -15,7 +15,7 @@ import type { Endpoint } from "../../plugin/options.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { digest, type Reply, STATUS } from "./app.ts";
-import { Declined, type Rpc } from "./question.ts";
+import { Declined, type Rpc } from "./rpc.ts";
 import type { Sealer } from "./sealer.ts";
 
 /** The dependencies of a client. */

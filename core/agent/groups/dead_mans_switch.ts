@@ -61,8 +61,8 @@ import { defined } from "../../base/defined.ts";
 import { duration, measured } from "../../base/durations.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { ownCommand, RELEASE_COMMAND } from "../../base/own_command.ts";
-import type { JournalEvent } from "../../cluster/reasons/happening.ts";
-import { type TrackingGap, trackingGapOf } from "../../cluster/stopping/sight.ts";
+import type { JournalEvent } from "../../cluster/reasons/journal_events.ts";
+import { type TrackingGap, trackingGapOf } from "../../cluster/stopping/process_tracking.ts";
 import {
   deadlineMs,
   inheritedDeadlineMs,

@@ -19,7 +19,7 @@ import { atMost } from "../../base/deadline.ts";
 import { frozenTextOfFirstRelease } from "../../compat/frozen_digest.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import { digestOf, replaceSynced } from "../../base/synced_files.ts";
-import { StateError } from "../state/state_folder.ts";
+import { StateError } from "../state/state_directory.ts";
 
 /** The longest wait for a disk that hangs, in milliseconds. */
 const DISK_TIMEOUT_MS = 2_000;

@@ -10,7 +10,7 @@
  */
 import { delay } from "../../base/deadline.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
-import type { TrackingGap } from "../../cluster/stopping/sight.ts";
+import type { TrackingGap } from "../../cluster/stopping/process_tracking.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { DroppedAddress, ServiceFence } from "../../os/fencing.ts";
 import { resourceMark } from "../../os/marked_processes.ts";

@@ -13,11 +13,11 @@ import { atMost, bounded, elapsed, isTimeout, until } from "../../base/deadline.
 import { defined } from "../../base/defined.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
-import { retryDelayMs } from "../../cluster/groups/try_pause.ts";
+import { retryDelayMs } from "../../cluster/groups/retry_delay.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
-import type { Unprepared } from "../../cluster/reasons/happening.ts";
+import type { Unprepared } from "../../cluster/reasons/journal_events.ts";
 import { selfFencingMode, type StopProgress } from "../../cluster/stopping/executor.ts";
-import { type TrackingGap, trackingGapAfter } from "../../cluster/stopping/sight.ts";
+import { type TrackingGap, trackingGapAfter } from "../../cluster/stopping/process_tracking.ts";
 import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import { agentSelfFenceMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
@@ -31,16 +31,16 @@ import { failureDetailsOf, rawMessageOf } from "../fault_text.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
-import { ScanBarrier } from "./gathering.ts";
-import { CleanupQueue } from "./sweep_queue.ts";
+import { ScanBarrier } from "./scan_barrier.ts";
+import { CleanupQueue } from "./cleanup_queue.ts";
 import { GroupFences } from "./group_fences.ts";
 import { GroupStops } from "./group_stops.ts";
 import { InFlightStarts, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
-import { GroupProcesses } from "./members.ts";
+import { GroupProcesses } from "./group_processes.ts";
 import { Overlaps, type UnfinishedStart } from "./overlaps.ts";
 import { StartPolicies } from "./start_policies.ts";
-import { type CleanupFailure, evaluateCleanup, STARTUP_CLEANUP_TIMEOUT_MS } from "./sweep.ts";
+import { type CleanupFailure, evaluateCleanup, STARTUP_CLEANUP_TIMEOUT_MS } from "./cleanup_failures.ts";
 import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
 
 /** An order that concerns one group. */

@@ -30,7 +30,7 @@ import { rawMessageOf } from "../fault_text.ts";
 import type { GroupFences } from "./group_fences.ts";
 import type { InFlightStarts, RunningStops } from "./in_flight.ts";
 import { formatProcesses } from "./leftover_processes.ts";
-import type { GroupProcesses } from "./members.ts";
+import type { GroupProcesses } from "./group_processes.ts";
 import type { StartPolicies } from "./start_policies.ts";
 
 /** The interval between checks of whether the group may stay paused, and the timeout of one check. */

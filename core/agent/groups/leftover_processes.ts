@@ -1,5 +1,5 @@
 /**
- * Finds leftover processes that belong to no resource (`members.ts`), such as those that a monitor's checks or a
+ * Finds leftover processes that belong to no resource (`group_processes.ts`), such as those that a monitor's checks or a
  * recovery script have left. Baton does not kill them, but reports them to the operator.
  *
  * Processes are recognized by their *mark*, an ID of the group or monitor that is set in their environment.
@@ -8,7 +8,7 @@
  */
 import { createHash } from "node:crypto";
 import { elapsed } from "../../base/deadline.ts";
-import type { JournalEvent } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/journal_events.ts";
 import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import type { PluginContext } from "../../plugin/contract.ts";

@@ -5,7 +5,7 @@
  * 2. An HMAC over the rest.
  * 3. A line of JSON with the cluster, the addressee, the heartbeat's header (`pulse`: timestamps and acknowledgements)
  *    and the digest of the sender's state. Each server gets only the acknowledgement that is meant for it.
- * 4. The sender's state (`news.ts`), unless the addressee already has it.
+ * 4. The sender's state (`heartbeat_state.ts`), unless the addressee already has it.
  *
  * The HMAC proves that the heartbeat comes from a holder of the key and was not modified. The engine detects replays:
  * by a sequence number within one incarnation (run) of an agent, and across incarnations by requiring proof that the
@@ -18,7 +18,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import * as z from "zod/mini";
 import type { Heartbeat } from "../../cluster/protocol/message.ts";
 import { firstProblem, heartbeatHeaderSchema, name } from "../schemas.ts";
-import { type EncodedState, encodeState, StateReader } from "./news.ts";
+import { type EncodedState, encodeState, StateReader } from "./heartbeat_state.ts";
 
 const MAGIC = Buffer.from("BTN1");
 const HASH_BYTES = 32;

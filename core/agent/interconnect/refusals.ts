@@ -7,7 +7,7 @@
  */
 import { TokenBucket } from "../../base/token_bucket.ts";
 import { defined } from "../../base/defined.ts";
-import type { JournalEvent, TrafficError } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent, TrafficError } from "../../cluster/reasons/journal_events.ts";
 
 /** The same refusal is logged again after this time, with the number of repetitions. */
 const REPORT_INTERVAL_MS = 60_000;

@@ -12,7 +12,7 @@
  */
 import { createHmac } from "node:crypto";
 import { bounded, elapsed } from "../../base/deadline.ts";
-import { changeDetector } from "../../base/file_stamp.ts";
+import { changeDetector } from "../../base/change_detector.ts";
 import type { Heartbeat } from "../../cluster/protocol/message.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import { readKeys } from "./key.ts";

@@ -20,7 +20,7 @@ import type { Os } from "../../os/os.ts";
 import { startingFor } from "../../os/programs.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { sanitizeVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
-import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/look.ts";
+import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/quick_check.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { failureDetailsOf } from "../fault_text.ts";
 import { formatProcesses, lingeringProcesses, withMark } from "../groups/leftover_processes.ts";

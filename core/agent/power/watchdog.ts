@@ -15,7 +15,7 @@
  * @module
  */
 import { duration } from "../../base/durations.ts";
-import type { JournalEvent } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/journal_events.ts";
 import type { Timing } from "../../cluster/timing.ts";
 import type { ClusterConfig, WatchdogConfig } from "../../config/config.ts";
 import { feedEveryMs, resetWithinMs, watchdogProblems } from "../../config/watchdog.ts";

@@ -28,7 +28,7 @@ import {
   hasOnlyNumberErrors,
   withoutInvalidRequests,
 } from "../schemas.ts";
-import { StateError } from "./state_folder.ts";
+import { StateError } from "./state_directory.ts";
 
 /** The server to which a state belongs. Another server's state is never used. */
 export interface Owner {

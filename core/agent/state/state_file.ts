@@ -30,12 +30,12 @@ import { later } from "../../base/callbacks.ts";
 import { atMost } from "../../base/deadline.ts";
 import { rename, retryWhileInUse } from "../../base/held_files.ts";
 import { makePrivateDirectory } from "../../base/private_files.ts";
-import type { JournalEvent } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/journal_events.ts";
 import { type DurableState, emptyDurableState } from "../../cluster/votes/durable.ts";
 import type { MachineFacts } from "../../os/os.ts";
 import { type LoadedState, type Owner, parseStateFile, serializeState, type UnusableFile } from "./envelope.ts";
-import { DirectoryWatch } from "./folder_watch.ts";
-import { checkOwnership, lockFile, StateError } from "./state_folder.ts";
+import { DirectoryWatch } from "./directory_watch.ts";
+import { checkOwnership, lockFile, StateError } from "./state_directory.ts";
 
 /** The result of loading the state at startup. */
 export interface RecoveredState {

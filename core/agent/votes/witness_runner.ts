@@ -7,7 +7,7 @@
  * @module
  */
 import type { Command, Event, WitnessOutcome } from "../../cluster/events.ts";
-import type { Unprepared } from "../../cluster/reasons/happening.ts";
+import type { Unprepared } from "../../cluster/reasons/journal_events.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import { formatWithCode } from "../../cluster/numbers.ts";
 import type { WitnessConfig } from "../../config/config.ts";

@@ -10,7 +10,7 @@ import type { MonitorView, SuspensionView } from "../../cluster/view.ts";
 import { type CommandSpec, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
 import { OPERATIONS } from "../../operations/table.ts";
 import type { DescribedView } from "../../sentences/view.ts";
-import { list } from "../../sentences/words.ts";
+import { list } from "../../sentences/format.ts";
 import { AgentClient } from "../agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
 import {
@@ -23,7 +23,7 @@ import {
   URL_HELP,
   VERBOSE_PROGRESS,
 } from "../options.ts";
-import { withJournalOnExit } from "../last_words.ts";
+import { withJournalOnExit } from "../journal_tail.ts";
 import { printDone, type Result } from "../result.ts";
 import { awaitAndPrintGoals, type Goal, groupGoal, waitOf } from "./goals.ts";
 import { drainProgress, type GroupRequest } from "./progress.ts";

@@ -9,7 +9,7 @@ import { elapsed, until } from "../../base/deadline.ts";
 import { localClock } from "../../base/local_time.ts";
 import type { StatusReport } from "../../status/report.ts";
 import { printMessage, WorkError } from "../command.ts";
-import { onReaderGone, printStreamLine } from "../reader.ts";
+import { onReaderGone, printStreamLine } from "../stream_output.ts";
 import { onSignals } from "../signals.ts";
 
 const POLL_INTERVAL_MS = 1_000;

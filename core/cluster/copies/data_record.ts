@@ -1,6 +1,6 @@
 /**
  * The data record: what a voter persists about the replicas of a group's mirrored data, namely which of them have every
- * acknowledged write. `copies.ts` has the rules and their proof.
+ * acknowledged write. `replicas.ts` has the rules and their proof.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
  * Stores the data records that this server knows, as a voter and as a candidate, and merges in those of its peers. A
- * data record lists the current replicas of a mirrored group. `copies.ts` has the rules and their proof.
+ * data record lists the current replicas of a mirrored group. `replicas.ts` has the rules and their proof.
  *
  * @module
  */
@@ -59,7 +59,7 @@ export class DataRecords {
 
   /**
    * If the sender has lost its state, doubts the records of the groups that are frozen there. Only the sender could
-   * have known whether it continued alone (`copies.ts`).
+   * have known whether it continued alone (`replicas.ts`).
    */
   doubtFrozen({ from, groups }: AdmittedHeartbeat, pins: Pins): void {
     for (const { name, mirrored } of this.local.spec.groups) {
@@ -94,7 +94,7 @@ export class DataRecords {
   /** Returns why the replica on `server` is known to lack acknowledged writes; undefined if it is not. */
   whyBehind(group: string, server: string, replica: OwnReplica | undefined): Condition | undefined {
     const record = this.of(group);
-    // An empty record is treated like no record: the replicas must then connect first (`copy_fitness.ts`).
+    // An empty record is treated like no record: the replicas must then connect first (`replica_fitness.ts`).
     if (record === undefined || Object.keys(record.current).length === 0) return undefined;
     if (replica?.discards !== undefined && !isLater(record, replica.discards)) return undefined;
     const volume = record.current[server];

@@ -1,6 +1,6 @@
 /**
  * Handles an operator's request to discard the writes that only a lost server's replica has, so that this server can
- * run a mirrored group. The request applies to one claim. It expires with any later data record (`copies.ts`), and when
+ * run a mirrored group. The request applies to one claim. It expires with any later data record (`replicas.ts`), and when
  * a server with a current replica becomes reachable.
  *
  * The operator discards what the other server has now, but no write that it acknowledges later. This server must
@@ -22,9 +22,9 @@ import { warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { Votes } from "../votes/votes.ts";
-import type { ReplicasState } from "./copies.ts";
+import type { ReplicasState } from "./replicas.ts";
 import { isLater } from "./data_record.ts";
-import { lacksData } from "./copy_fitness.ts";
+import { lacksData } from "./replica_fitness.ts";
 
 /** The pending requests to discard writes on this server. */
 export class Discards {

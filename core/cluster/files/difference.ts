@@ -1,6 +1,6 @@
 /**
  * Compares two configurations, as far as the differences affect which server may run which resource. The result goes
- * into the next configuration revision (`edition.ts`).
+ * into the next configuration revision (`revision.ts`).
  *
  * @module
  */

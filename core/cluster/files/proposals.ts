@@ -1,18 +1,18 @@
 /**
  * Decides whether this server may apply a new configuration to the cluster now, and with which revision. Both `baton
- * apply` and its dry run use this. `editions.ts` explains revisions, and their stamps in the witness.
+ * apply` and its dry run use this. `revisions.ts` explains revisions, and their stamps in the witness.
  *
  * @module
  */
 import type { Local } from "../local.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
-import type { ApplyObstacle } from "../reasons/file.ts";
+import type { ApplyObstacle } from "../reasons/configuration.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import { REVISIONS_VERSION } from "../votes/durable.ts";
 import type { Witness } from "../votes/witness.ts";
 import type { Difference } from "./difference.ts";
-import { FINAL_RETIMING_STAGE, nextRevision, type Proposal, stampKey } from "./edition.ts";
-import type { ConfigRevisions } from "./editions.ts";
+import { FINAL_RETIMING_STAGE, nextRevision, type Proposal, stampKey } from "./revision.ts";
+import type { ConfigRevisions } from "./revisions.ts";
 import type { Regrouping } from "./regrouping.ts";
 import type { Retiming } from "./retiming.ts";
 
@@ -52,7 +52,7 @@ export interface ProposalDecision {
 /** The progress of stamping a proposal. `overtaken`: another server has stamped a record for a competing change. */
 export type Stamping = "done" | "waits" | "overtaken";
 
-/** More generations than an absent server can have committed unnoticed (`editions.ts`). */
+/** More generations than an absent server can have committed unnoticed (`revisions.ts`). */
 const SKIPPED_GENERATIONS = 1_000;
 
 /** Evaluates configuration changes on the server that coordinates them. */

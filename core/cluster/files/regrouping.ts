@@ -4,7 +4,7 @@
  *
  * ## Why a resource never runs twice
  *
- * Generation n *closes* such a group P: a server that knows the revision claims P only if it runs n (`editions.ts`). If
+ * Generation n *closes* such a group P: a server that knows the revision claims P only if it runs n (`revisions.ts`). If
  * resources of P may have moved, P is a *giver*, and the groups that may have received them are its *heirs*. No server
  * claims an heir before P is **cleared**. P is cleared when a server S that runs n has a lease for P from a majority of
  * votes that have all persisted the revision.
@@ -41,8 +41,8 @@ import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../votes/vote_names.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Witness } from "../votes/witness.ts";
-import { generationOf, isUncleared, withGeneration } from "./edition.ts";
-import type { ConfigRevisions } from "./editions.ts";
+import { generationOf, isUncleared, withGeneration } from "./revision.ts";
+import type { ConfigRevisions } from "./revisions.ts";
 
 /** Clears closed groups, and holds back the groups that wait for that. */
 export class Regrouping {

@@ -8,7 +8,7 @@
  * So every server records the machine on which each peer runs, and ignores heartbeats from any other machine with that
  * name until the old one is **proven gone**: EC2 has terminated it, it was fenced, or an operator has declared it gone.
  * Silence is no proof. A server without state does nothing until all others accept its heartbeats
- * (`votes/forgetful.ts`), so one peer that knows the old machine is enough. A machine no longer counts as gone once its
+ * (`votes/lost_state.ts`), so one peer that knows the old machine is enough. A machine no longer counts as gone once its
  * heartbeats arrive again.
  *
  * @module

@@ -41,8 +41,8 @@ import { type ClusterTimes, neededWaitMs } from "../timing.ts";
 import type { Disk } from "../votes/disk.ts";
 import type { Leases } from "../votes/lease.ts";
 import { type Lease, newLease } from "../votes/lease_record.ts";
-import { type ConfigRevisionRecord, FINAL_RETIMING_STAGE } from "./edition.ts";
-import type { ConfigRevisions } from "./editions.ts";
+import { type ConfigRevisionRecord, FINAL_RETIMING_STAGE } from "./revision.ts";
+import type { ConfigRevisions } from "./revisions.ts";
 
 /** Returns the timing that a server with this configuration uses in its current stage. */
 export function timesInUse(config: ClusterTimes, { edition: { times }, stage }: ConfigRevisionRecord): ClusterTimes {

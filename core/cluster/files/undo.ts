@@ -21,7 +21,7 @@
  */
 import type { GroupState } from "../groups/group_state.ts";
 import { mayBeActive } from "../groups/status.ts";
-import type { FailedChange, Rollback, UndoBar } from "../reasons/file.ts";
+import type { FailedChange, Rollback, UndoBar } from "../reasons/configuration.ts";
 import type { EngineState } from "../state.ts";
 import type { HeartbeatConfigWatch } from "../protocol/message.ts";
 import type { View } from "../view.ts";

@@ -42,7 +42,7 @@
  *
  * - After a **restart**, the agent reads the pins from disk.
  * - A voter that has **lost its disk** abstains until it has received a heartbeat from every other server
- *   (`votes/forgetful.ts`), and every heartbeat contains the sender's pins.
+ *   (`votes/lost_state.ts`), and every heartbeat contains the sender's pins.
  * - A **holder that has lost its disk** recovers its own pin in the same way. The others may not yet know that the pin
  *   was confirmed, although the operator does. So the holder keeps the group down until a thaw, as after a reboot.
  * - A **transferred vote** arrives in a heartbeat, and so with the giver's pins.
@@ -57,7 +57,7 @@
  * missing, the agent stops what is left. The pin stays, so no server starts the group until an operator thaws it.
  *
  * A pin that was ended because A was off records that cause. A server that receives it distrusts its replica of the
- * group's data, because A may have written alone (`copies/copy_fitness.ts`). By step 3, the next active server has
+ * group's data, because A may have written alone (`copies/replica_fitness.ts`). By step 3, the next active server has
  * received it.
  *
  * A server to which a group is pinned is never fenced, because its silence does not indicate a failure.

@@ -11,7 +11,7 @@
  * 1. From its first heartbeat on, a server reports that something may be running there. It stops reporting this only
  *    when a cleanup has succeeded, or when it has won the group, so that its lease covers the instance.
  * 2. No server claims the group while it receives such a report. A new voter votes only after it has received a
- *    heartbeat from every server (`votes/forgetful.ts`), and the same holds for a new claimant.
+ *    heartbeat from every server (`votes/lost_state.ts`), and the same holds for a new claimant.
  * 3. Claims are only delayed, so the proofs about leases are unchanged.
  *
  * A group that has ever been won is cleaned up as usual, because the running instance is then a stray or a leftover.

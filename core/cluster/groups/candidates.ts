@@ -11,7 +11,7 @@ import type { Fitness } from "./fitness.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
 import type { Local } from "../local.ts";
-import type { PeerCandidates } from "./others.ts";
+import type { PeerCandidates } from "./peer_candidates.ts";
 import { type Candidate, place, type Placement } from "./placement.ts";
 import type { Precedence } from "./precedence.ts";
 import type { Why } from "../reasons/why.ts";

@@ -12,8 +12,8 @@
  */
 import { assert } from "../assert.ts";
 import type { Discards } from "../copies/discards.ts";
-import type { ReplicaFitness } from "../copies/copy_fitness.ts";
-import type { ConfigRevisions } from "../files/editions.ts";
+import type { ReplicaFitness } from "../copies/replica_fitness.ts";
+import type { ConfigRevisions } from "../files/revisions.ts";
 import type { Regrouping } from "../files/regrouping.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
@@ -24,7 +24,7 @@ import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Ballot } from "../votes/ballot.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
-import type { StartThrottle } from "./starts.ts";
+import type { StartThrottle } from "./start_throttle.ts";
 import type { Succession } from "./succession.ts";
 
 /** The facts that are needed when a claim is won. */

@@ -21,7 +21,7 @@ import type { GroupWaits } from "../protocol/group_waits.ts";
 import { checkOf, monitorsAfterStart } from "../recovery/grace.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import { SelfFencing } from "../stopping/emergency_stop.ts";
+import { SelfFencing } from "../stopping/self_fencing.ts";
 import type { GroupSpec, ResourceSpec } from "../spec.ts";
 import { GroupFacts, type GroupState } from "./group_state.ts";
 import { handsOver, toPreactivate } from "./overlap.ts";

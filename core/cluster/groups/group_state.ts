@@ -7,7 +7,7 @@
  */
 import type { Lease } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
-import { type FailedCleanup, newSelfFencing, type Pause, type SelfFencingState } from "../stopping/emergency_stop.ts";
+import { type FailedCleanup, newSelfFencing, type Pause, type SelfFencingState } from "../stopping/self_fencing.ts";
 import { Failures, type FailuresState, newFailures } from "../recovery/failures.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupSpec } from "../spec.ts";

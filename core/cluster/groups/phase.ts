@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { SelfFenceRetry } from "../stopping/emergency_stop.ts";
+import type { SelfFenceRetry } from "../stopping/self_fencing.ts";
 import type { Requester, Why } from "../reasons/why.ts";
 import type { FinalCause, GroupFinalAction, PowerAction } from "../spec.ts";
 import type { GroupStatus } from "./status.ts";

@@ -51,7 +51,7 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
 
 /**
  * Returns the status to report. With a tie-breaker, a server that has legitimately taken the group over stops it if the
- * previous holder reports that it may be active (`votes/dual_active.ts`). So a fenced holder that may have a successor
+ * previous holder reports that it may be active (`votes/split_brain.ts`). So a fenced holder that may have a successor
  * reports `offline`, as it would during its startup cleanup.
  */
 function statusOf({ local, leases }: Parts, run: GroupRun): GroupStatus {

@@ -19,7 +19,7 @@
  * @module
  */
 import type { Lease } from "../votes/lease_record.ts";
-import type { ExternalVote } from "../votes/further_vote.ts";
+import type { ExternalVote } from "../votes/external_vote.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Local } from "../local.ts";
 import type { Peers } from "./peers.ts";

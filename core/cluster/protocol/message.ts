@@ -9,8 +9,8 @@
  * @module
  */
 import type { DataRecord, OwnReplica } from "../copies/data_record.ts";
-import type { FailedChange, UndoBar } from "../reasons/file.ts";
-import type { ConfigRevisionRecord } from "../files/edition.ts";
+import type { FailedChange, UndoBar } from "../reasons/configuration.ts";
+import type { ConfigRevisionRecord } from "../files/revision.ts";
 import type { KnownMachine } from "../files/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { Condition, Requester } from "../reasons/why.ts";
@@ -101,7 +101,7 @@ export interface Heartbeat {
   obstacles?: readonly Obstacle[];
 }
 
-/** The sender's configuration revision: its summary of all applied configuration changes (`files/editions.ts`). */
+/** The sender's configuration revision: its summary of all applied configuration changes (`files/revisions.ts`). */
 export interface HeartbeatRevision extends ConfigRevisionRecord {
   /** The generation of the configuration that it runs. */
   runs: number;

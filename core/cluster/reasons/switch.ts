@@ -1,4 +1,4 @@
-import type { TrackingGap } from "../stopping/sight.ts";
+import type { TrackingGap } from "../stopping/process_tracking.ts";
 
 /**
  * The journal events about dead man's switches (the processes that stop a group if its agent dies or hangs), and about

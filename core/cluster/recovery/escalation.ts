@@ -11,7 +11,7 @@
 import type { Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { info, warning } from "../reasons.ts";
-import type { JournalEvent } from "../reasons/happening.ts";
+import type { JournalEvent } from "../reasons/journal_events.ts";
 import type { Step, Why } from "../reasons/why.ts";
 import type { FinalAction, MonitorSpec, RecoveryStep, RecoveryTarget } from "../spec.ts";
 

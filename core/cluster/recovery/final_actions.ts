@@ -28,7 +28,7 @@ import type { Local } from "../local.ts";
 import type { GroupHooks } from "../groups/phase.ts";
 import { error, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";
-import type { SelfFenceRetry } from "../stopping/emergency_stop.ts";
+import type { SelfFenceRetry } from "../stopping/self_fencing.ts";
 import type { FinalAction, FinalCause, GroupFinalAction, PowerAction } from "../spec.ts";
 
 /** The counts of final actions. */

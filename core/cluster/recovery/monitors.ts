@@ -11,7 +11,7 @@ import type { FinalActions } from "./final_actions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
-import type { ReplicasState } from "../copies/copies.ts";
+import type { ReplicasState } from "../copies/replicas.ts";
 import type { HeartbeatIncident } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { isConclusive } from "./evidence.ts";
@@ -22,7 +22,7 @@ import { isUnproven, MonitorRun, type MonitorState } from "./monitor_run.ts";
 import type { Why } from "../reasons/why.ts";
 import { suspendedVia, suspensionIn } from "../protocol/standing.ts";
 import type { FinalAction, MonitorSpec, RecoveryTarget } from "../spec.ts";
-import type { StartThrottle } from "../groups/starts.ts";
+import type { StartThrottle } from "../groups/start_throttle.ts";
 
 /** The monitors of one server. */
 export class Monitors implements RecoveryActions {

@@ -36,7 +36,7 @@
  *
  * @module
  */
-import type { ReplicaFitness } from "../copies/copy_fitness.ts";
+import type { ReplicaFitness } from "../copies/replica_fitness.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import { isUpOrStarting } from "../groups/status.ts";
@@ -50,7 +50,7 @@ import type { Lease } from "../votes/lease_record.ts";
 import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import type { Pause } from "./emergency_stop.ts";
+import type { Pause } from "./self_fencing.ts";
 import type { Fencing } from "./fencing.ts";
 
 /** Resumes or kills this server's paused groups. */

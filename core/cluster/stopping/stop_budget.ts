@@ -40,7 +40,7 @@
  *
  * @module
  */
-import { SELF_FENCING_SHARE, selfFenceBudgetMs } from "./emergency_stop.ts";
+import { SELF_FENCING_SHARE, selfFenceBudgetMs } from "./self_fencing.ts";
 import type { ClusterSpec } from "../spec.ts";
 import type { GroupTiming } from "../timing.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import type { DataRecord } from "../copies/data_record.ts";
-import type { ConfigRevisionRecord } from "../files/edition.ts";
+import type { ConfigRevisionRecord } from "../files/revision.ts";
 import type { KnownMachine } from "../files/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { Intent } from "../protocol/message.ts";
@@ -35,7 +35,7 @@ export interface DurableState {
   voteRecords: Record<string, VoteRecord>;
   /** Group -> its pins, which reserve it for a server (`freeze/pins.ts`). */
   pins: Record<string, GroupPins>;
-  /** Group -> its latest data record, which lists the current replicas (`copies/copies.ts`). It may have none. */
+  /** Group -> its latest data record, which lists the current replicas (`copies/replicas.ts`). It may have none. */
   data: Record<string, DataRecord>;
   /**
    * Group whose local replica has failed and may lack writes -> the volumes of the replicas that were connected then.
@@ -46,7 +46,7 @@ export interface DurableState {
   volumes: Record<string, Readonly<Record<string, string>>>;
   /** Group -> how often its local replica has failed. */
   failures: Record<string, number>;
-  /** Groups for which this server may have lost a data record (`copies/copy_fitness.ts`). */
+  /** Groups for which this server may have lost a data record (`copies/replica_fitness.ts`). */
   forgot: Record<string, true>;
   intents: Record<string, Intent>;
   /** Group -> the latest version of its intent whose move has been executed, so that no move happens twice. */
@@ -65,10 +65,10 @@ export interface DurableState {
   theirDetectionMs: Record<string, number>;
   /**
    * Servers that an operator has confirmed to be off since this server lost its state. It need not wait for their
-   * heartbeats before it votes (`forgetful.ts`). Absent if there are none.
+   * heartbeats before it votes (`lost_state.ts`). Absent if there are none.
    */
   vouched?: string[];
-  /** The configuration revision (`files/editions.ts`). Absent if there has been none. */
+  /** The configuration revision (`files/revisions.ts`). Absent if there has been none. */
   editions?: ConfigRevisionRecord;
   /** Server -> its machine. Absent if none is known. */
   machines?: Record<string, KnownMachine>;

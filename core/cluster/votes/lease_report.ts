@@ -4,7 +4,7 @@
  * @module
  */
 import type { Absence } from "./absence.ts";
-import type { ExternalVote } from "./further_vote.ts";
+import type { ExternalVote } from "./external_vote.ts";
 import type { Leases } from "./lease.ts";
 import type { Lease } from "./lease_record.ts";
 import type { Local } from "../local.ts";

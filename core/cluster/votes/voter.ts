@@ -17,7 +17,7 @@
  *    and after writing C, v's vote record no longer names A.
  *
  * A restart loses nothing that matters: the voter persists its vote record first, and counts silence from its own
- * start. After a lost disk, a voter abstains until it has received a heartbeat from every server (`forgetful.ts`).
+ * start. After a lost disk, a voter abstains until it has received a heartbeat from every server (`lost_state.ts`).
  *
  * ## Other votes
  *
@@ -44,7 +44,7 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { generationOf, NO_REVISION } from "../files/edition.ts";
+import { generationOf, NO_REVISION } from "../files/revision.ts";
 import { isInForce } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
 import {
@@ -58,7 +58,7 @@ import type { FencingState } from "../stopping/fence_target.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info } from "../reasons.ts";
 import type { Condition, Why } from "../reasons/why.ts";
-import { awaitedServers, recordConfirmedOff } from "./forgetful.ts";
+import { awaitedServers, recordConfirmedOff } from "./lost_state.ts";
 import {
   advancedTo,
   emptyVoteRecord,
@@ -257,8 +257,8 @@ export class Voter {
   }
 
   /**
-   * Returns why another server lacks the current configuration revision (`files/editions.ts`) or some of the group's
-   * data (`copies/copies.ts`); undefined if it has both. This server itself does not claim a group without them.
+   * Returns why another server lacks the current configuration revision (`files/revisions.ts`) or some of the group's
+   * data (`copies/replicas.ts`); undefined if it has both. This server itself does not claim a group without them.
    */
   #whyOutdated(group: string, claimant: string): Condition | undefined {
     if (claimant === this.local.me) return undefined;

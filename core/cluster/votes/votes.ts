@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ExternalVote } from "./further_vote.ts";
+import type { ExternalVote } from "./external_vote.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
 import type { Local } from "../local.ts";

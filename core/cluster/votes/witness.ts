@@ -34,18 +34,18 @@
  * others, may create it again. An operator's confirmation that a server is off counts as reaching it: its groups are
  * down, and when it returns it needs a majority, which shares a vote with the new holder's. It may have won epochs that
  * only it and the deleted record knew, so the new holder skips far more epochs than that. The new holder's mirrored
- * data is then in doubt (`copies/copy_fitness.ts`). If no record shows a later configuration, only the operator can
+ * data is then in doubt (`copies/replica_fitness.ts`). If no record shows a later configuration, only the operator can
  * know of one.
  *
  * ## Stamps
  *
  * A record also has a *stamp*: the generation of the configuration in which its group last changed. It keeps a server
- * with an outdated configuration from winning this vote (`files/editions.ts`).
+ * with an outdated configuration from winning this vote (`files/revisions.ts`).
  *
  * @module
  */
-import { type Stamp, stampKey } from "../files/edition.ts";
-import type { ConfigRevisions } from "../files/editions.ts";
+import { type Stamp, stampKey } from "../files/revision.ts";
+import type { ConfigRevisions } from "../files/revisions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../copies/data_record.ts";
 import type { Disk } from "./disk.ts";

@@ -2,7 +2,7 @@
  * Counts the votes that have persisted a given fact about a group together with a vote record that names this server
  * and its epoch. Such a voter can't have voted for another server before, because epochs only grow. The fact is a pin,
  * which reserves the group for a server (`freeze/pins.ts`), or a data record, which lists the current replicas
- * (`copies/copies.ts`).
+ * (`copies/replicas.ts`).
  *
  * @module
  */

@@ -2,8 +2,8 @@ import { useState } from "hono/jsx/dom";
 import type { SearchPage } from "../../features/history/search.ts";
 import type { Summary } from "../../status/summary.ts";
 import { usePrefilled } from "../prefilled.ts";
-import { State, timeText } from "../words.tsx";
-import { useQuery } from "./reading.ts";
+import { State, timeText } from "../display.tsx";
+import { useQuery } from "./use_query.ts";
 
 /**
  * The console's journal view: the entries of all servers, newest first. It shows only entries that contain all `words`.

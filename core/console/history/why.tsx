@@ -1,8 +1,8 @@
 import { defined } from "../../base/defined.ts";
 import type { Summary } from "../../status/summary.ts";
 import type { WhyAnswer } from "../../features/history/why_route.ts";
-import { Section, timeText } from "../words.tsx";
-import { useQuery } from "./reading.ts";
+import { Section, timeText } from "../display.tsx";
+import { useQuery } from "./use_query.ts";
 import { Timeline } from "./timeline.tsx";
 
 /** Returns the link to a group's latest state change, or to the one at `ms` (milliseconds since 1970). */

@@ -1,7 +1,7 @@
 import { measured } from "../../base/durations.ts";
 import type { GroupSummary, Summary } from "../../status/summary.ts";
 import { whyLink } from "../history/why.tsx";
-import { Section, State, timeText } from "../words.tsx";
+import { Section, State, timeText } from "../display.tsx";
 import { ActionsButton, type OpenActions, shortList, Table } from "./table.tsx";
 
 /**

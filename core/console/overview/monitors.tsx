@@ -1,6 +1,6 @@
 import { measured } from "../../base/durations.ts";
 import type { Colour, Summary } from "../../status/summary.ts";
-import { Section, State, type Tone } from "../words.tsx";
+import { Section, State, type Tone } from "../display.tsx";
 import { ActionsButton, type OpenActions, Table } from "./table.tsx";
 
 /** The label and tone for each state of a replica. The states are named after EXPRESSCLUSTER's colours. */

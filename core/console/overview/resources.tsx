@@ -1,6 +1,6 @@
 import { measured } from "../../base/durations.ts";
 import type { Summary } from "../../status/summary.ts";
-import { Section, State } from "../words.tsx";
+import { Section, State } from "../display.tsx";
 import { Table } from "./table.tsx";
 
 /** The plain names of a resource's states. */

@@ -1,6 +1,6 @@
 import { measured } from "../../base/durations.ts";
 import type { ServerSummary, Summary } from "../../status/summary.ts";
-import { capitalize, Section, State } from "../words.tsx";
+import { capitalize, Section, State } from "../display.tsx";
 import { ActionsButton, type OpenActions, shortList } from "./table.tsx";
 
 /** The servers, grouped by availability zone. */

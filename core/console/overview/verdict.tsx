@@ -1,6 +1,6 @@
 import type { Summary } from "../../status/summary.ts";
 import { whyLink } from "../history/why.tsx";
-import { capitalize, State, timeText, toneOf } from "../words.tsx";
+import { capitalize, State, timeText, toneOf } from "../display.tsx";
 
 /** The number of problems that are shown without expanding the list. */
 const MAX_SHOWN = 4;

@@ -5,7 +5,7 @@
  */
 import { type Child, useLayoutEffect, useRef, useState } from "hono/jsx/dom";
 import type { Note } from "../../features/setup/routes.ts";
-import { State } from "../words.tsx";
+import { State } from "../display.tsx";
 import { isValues, type Schema, type Shape, shapeOf, textOf, valueOf, type Values } from "./shapes.ts";
 
 /** The state that all fields share. */

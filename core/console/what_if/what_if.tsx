@@ -1,10 +1,10 @@
 import { useEffect, useRef } from "hono/jsx/dom";
 import { measured } from "../../base/durations.ts";
 import type { Summary } from "../../status/summary.ts";
-import type { WhatIfResult } from "../../features/whatif/question.ts";
-import { useQuery } from "../history/reading.ts";
+import type { WhatIfResult } from "../../features/whatif/request.ts";
+import { useQuery } from "../history/use_query.ts";
 import { Timeline } from "../history/timeline.tsx";
-import { Section, State, toneOf } from "../words.tsx";
+import { Section, State, toneOf } from "../display.tsx";
 
 /** With more servers than this, only the links of the server that served the page are offered. */
 const MAX_SERVERS_FOR_ALL_LINKS = 6;

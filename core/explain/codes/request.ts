@@ -6,7 +6,7 @@
 import { inArea } from "../areas.ts";
 import type { Cause, CodeEntry } from "../entry.ts";
 import { AWS_ACCESS } from "./aws_access.ts";
-import { AWS_RESOURCES } from "./aws_things.ts";
+import { AWS_RESOURCES } from "./aws_resources.ts";
 
 /** Causes in the store that holds the witness. */
 const STORES: readonly Cause[] = [

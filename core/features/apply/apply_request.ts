@@ -1,5 +1,5 @@
 /** A request to apply a new configuration (the text of a `cluster.yaml`) to all servers. */
-import type { FailedChange } from "../../cluster/reasons/file.ts";
+import type { FailedChange } from "../../cluster/reasons/configuration.ts";
 import type { DropInFiles } from "./drop_in_files.ts";
 export interface ApplyRequest {
   text: string;

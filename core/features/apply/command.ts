@@ -22,7 +22,7 @@ import {
   readText,
   send,
   waitOf,
-} from "./sending.ts";
+} from "./cli_steps.ts";
 
 /** `baton apply`. */
 export const apply: Command = {

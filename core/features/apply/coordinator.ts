@@ -5,28 +5,28 @@
  *
  * If the cluster has a witness, the coordinator *stamps* it between the two phases: it writes the new generation into
  * the witness's record of each group, so that a server with an older configuration can't acquire a changed group
- * (`core/cluster/files/editions.ts`). An apply is `strict` if a server is left out; then the stamps are required.
+ * (`core/cluster/files/revisions.ts`). An apply is `strict` if a server is left out; then the stamps are required.
  *
  * @module
  */
-import type { Rpc } from "../../agent/channel/question.ts";
+import type { Rpc } from "../../agent/channel/rpc.ts";
 import { elapsed, isTimeout } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
-import type { Proposal } from "../../cluster/files/edition.ts";
+import type { Proposal } from "../../cluster/files/revision.ts";
 import type { Proposals, Stamping } from "../../cluster/files/proposals.ts";
 import { hasNext } from "../../cluster/numbers.ts";
-import type { ApplyObstacle, ApplyRefusal, ConfigMistake } from "../../cluster/reasons/file.ts";
+import type { ApplyObstacle, ApplyRefusal, ConfigMistake } from "../../cluster/reasons/configuration.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import type { View } from "../../cluster/view.ts";
 import { WITNESS_VOTE } from "../../cluster/votes/vote_names.ts";
 import type { Change, ChangeImpact } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
-import { cannotStartText, configRefusalText, mistakeText } from "../../sentences/file.ts";
+import { cannotStartText, configRefusalText, mistakeText } from "../../sentences/config.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import type { Applied } from "./config_store.ts";
-import { interruptedGroups, unmetPreconditions } from "./demands.ts";
+import { interruptedGroups, unmetPreconditions } from "./preconditions.ts";
 import { dropInDigests } from "./drop_in_files.ts";
-import { Occupied } from "./hold.ts";
+import { Occupied } from "./prepare_lock.ts";
 import type { Participant, Prepared } from "./participant.ts";
 import {
   abortFile,
@@ -36,7 +36,7 @@ import {
   PRETEST_TIMEOUT_MS,
   pretestFile,
   type PretestResult,
-} from "./questions.ts";
+} from "./rpcs.ts";
 import { watchOf } from "./watch_plan.ts";
 
 /** The outcome of an apply. */
@@ -496,7 +496,7 @@ function replacedButNotLeftOut({ replaced }: Change, without: readonly string[])
 
 /**
  * A new server has no vote records, and votes only once it has heard from all the others
- * (`core/cluster/votes/forgetful.ts`). Until then its vote only raises the majority, and groups that are online now
+ * (`core/cluster/votes/lost_state.ts`). Until then its vote only raises the majority, and groups that are online now
  * would go down.
  */
 function missingVotes(view: View, { added }: Change, absent: readonly string[]): ApplyObstacle[] {

@@ -4,7 +4,7 @@ import { downGroups } from "../../agent/view.ts";
 import { readConfigText } from "../../config/load.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import { type ApplyOutcome, ApplyRefused } from "./coordinator.ts";
-import { ConfigChanges } from "./file_changes.ts";
+import { ConfigChanges } from "./config_changes.ts";
 import { reconfigure } from "./reconfigure.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {

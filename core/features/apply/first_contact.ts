@@ -18,7 +18,7 @@ import { ConfigError } from "../../config/problem.ts";
 import { createOs } from "../../os/mod.ts";
 import { addMissingDropIns, type DropInFiles } from "./drop_in_files.ts";
 import { replacementAddresses } from "./joining.ts";
-import { fetchFile } from "./questions.ts";
+import { fetchFile } from "./rpcs.ts";
 
 /**
  * How long to wait for a `requestJoin` (a UDP request to accept our TCP connection) to arrive, and the timeout for the

@@ -13,11 +13,11 @@ import { editedText, valuesIn } from "../../config/edited_text.ts";
 import { readConfigText } from "../../config/load.ts";
 import { endpointText } from "../../config/servers.ts";
 import type { Endpoint } from "../../plugin/options.ts";
-import type { AnyRpc } from "../../agent/channel/question.ts";
+import type { AnyRpc } from "../../agent/channel/rpc.ts";
 import { Interconnect, interconnectOf } from "../../agent/interconnect/interconnect.ts";
 import type { KeyRing } from "../../agent/keys/key_ring.ts";
 import { ConfigStore } from "./config_store.ts";
-import { type FileVersion, versionSchema } from "./questions.ts";
+import { type FileVersion, versionSchema } from "./rpcs.ts";
 
 /**
  * The response to a join request: the configuration with the new address, or a refusal. `waits`: the refusal is

@@ -9,7 +9,7 @@ import type { LoadConfig } from "../../agent/extension.ts";
 import { adviceFor, exposed } from "../../base/ownership.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
-import type { ReloadWait } from "../../cluster/reasons/file.ts";
+import type { ReloadWait } from "../../cluster/reasons/configuration.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText } from "../../config/load.ts";
 import type { Content } from "./config_store.ts";

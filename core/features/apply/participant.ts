@@ -1,41 +1,41 @@
 /**
  * The participant of the two-phase commit that applies a new configuration; every agent has one. It responds to the
  * coordinator (`coordinator.ts`), fetches versions that it has missed, switches the agent to the committed version when
- * that is safe (`take_up.ts`), and starts the rollback of a version that does not work.
+ * that is safe (`rollout.ts`), and starts the rollback of a version that does not work.
  *
  * Every server first prepares a version: it validates it with its own plugins and stores it. The version is committed
  * once the coordinator has committed it, or has *stamped* the witness (written the new generation to its records) with
- * all servers prepared (`core/cluster/files/editions.ts`). A server that missed this sees in the heartbeats that a peer
+ * all servers prepared (`core/cluster/files/revisions.ts`). A server that missed this sees in the heartbeats that a peer
  * has a newer version, and fetches it.
  *
  * @module
  */
-import { type Ask, type Handler, handler } from "../../agent/channel/question.ts";
+import { type Ask, type Handler, handler } from "../../agent/channel/rpc.ts";
 import type { FileView, PeerFile } from "../../agent/reports.ts";
 import { later } from "../../base/callbacks.ts";
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/files/difference.ts";
-import type { ConfigRevision } from "../../cluster/files/edition.ts";
+import type { ConfigRevision } from "../../cluster/files/revision.ts";
 import type { Proposals } from "../../cluster/files/proposals.ts";
 import { allowsUndo, rollbackOf, undoOf } from "../../cluster/files/undo.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import { error, info, warning } from "../../cluster/reasons.ts";
-import type { ApplyRefusal, ReloadWait, Rollback } from "../../cluster/reasons/file.ts";
+import type { ApplyRefusal, ReloadWait, Rollback } from "../../cluster/reasons/configuration.ts";
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
 import { differenceBetween } from "../../config/outline.ts";
-import { configWaitText, rollbackAuthor } from "../../sentences/file.ts";
+import { configWaitText, rollbackAuthor } from "../../sentences/config.ts";
 import { ChangeWatch } from "./change_watch.ts";
 import { type Applied, type Content, MAX_AUTHOR_LENGTH } from "./config_store.ts";
 import type { DropInFiles } from "./drop_in_files.ts";
-import { unmetPreconditions } from "./demands.ts";
-import { PeerConfigs } from "./file_news.ts";
+import { unmetPreconditions } from "./preconditions.ts";
+import { PeerConfigs } from "./peer_configs.ts";
 import { firstLineOf } from "./first_line.ts";
-import { Busy, InDoubt, Occupied, Outdated, PrepareLock } from "./hold.ts";
+import { Busy, InDoubt, Occupied, Outdated, PrepareLock } from "./prepare_lock.ts";
 import { LocalFiles } from "./local_files.ts";
 import { Presenter, type PresenterHost } from "./presenter.ts";
 import {
@@ -46,8 +46,8 @@ import {
   prepareFile,
   pretestFile,
   type PretestResult,
-} from "./questions.ts";
-import { Rollout, type RolloutHost } from "./take_up.ts";
+} from "./rpcs.ts";
+import { Rollout, type RolloutHost } from "./rollout.ts";
 import type { Rejected } from "./trial.ts";
 import { Versions, type VersionsHost } from "./versions.ts";
 
@@ -286,7 +286,7 @@ export class Participant {
       this.#change = prepared.change;
       this.#notifyEngine();
       // A server that is shutting down may already have transferred its vote to a server that this apply leaves out
-      // (`core/cluster/files/editions.ts`).
+      // (`core/cluster/files/revisions.ts`).
       if (applied.plan?.strict) this.#assertNotStopping();
       const hasChange = generation === applied.generation - 1;
       if (applied.undoes && hasChange && !allowsUndo(this.#watch.of(generation), applied.undoes.group)) {
@@ -561,7 +561,7 @@ export class Participant {
 
   /**
    * Returns whether a fetched version would replace a later prepared one that may be committed elsewhere
-   * (`editions.ts`).
+   * (`revisions.ts`).
    */
   #awaitsLater(generation: number): boolean {
     return (this.versions.prepared?.generation ?? 0) > generation &&

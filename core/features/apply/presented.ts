@@ -10,7 +10,7 @@
  */
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import type { PeerConfigs } from "./file_news.ts";
+import type { PeerConfigs } from "./peer_configs.ts";
 
 /** An edited `cluster.yaml` that changes shared settings. */
 export interface Presented {

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import type { ReloadWait } from "../../cluster/reasons/file.ts";
+import type { ReloadWait } from "../../cluster/reasons/configuration.ts";
 import type { View } from "../../cluster/view.ts";
 import { changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import { dropInsOf } from "./drop_in_files.ts";
-import type { PeerConfigs } from "./file_news.ts";
+import type { PeerConfigs } from "./peer_configs.ts";
 import { firstLineOf } from "./first_line.ts";
 import { agreementOn, type Presented } from "./presented.ts";
 

@@ -14,7 +14,7 @@ import { bounded, elapsed } from "../../base/deadline.ts";
 import { openConfig, SILENT_LOG } from "../../cli/config_file.ts";
 import { trustDropIn } from "../../cli/trust.ts";
 import { serves } from "../../cluster/files/undo.ts";
-import type { ConfigMistake } from "../../cluster/reasons/file.ts";
+import type { ConfigMistake } from "../../cluster/reasons/configuration.ts";
 import { isRefusal } from "../../cluster/recovery/evidence.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
 import type { EngineState } from "../../cluster/state.ts";
@@ -28,7 +28,7 @@ import { syntaxErrors } from "../../cli/script_syntax.ts";
 import { resourceFindings } from "../preflight/plugins.ts";
 import type { Content } from "./config_store.ts";
 import { differingTypes, type DropInFiles, writeDropIns } from "./drop_in_files.ts";
-import { PRETEST_TIMEOUT_MS, type PretestResult } from "./questions.ts";
+import { PRETEST_TIMEOUT_MS, type PretestResult } from "./rpcs.ts";
 import { sameNamedResource } from "./watch_plan.ts";
 
 /** A check must fail this many times in a row, with this delay between the attempts. */

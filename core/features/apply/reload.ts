@@ -10,7 +10,7 @@ import { configPath } from "../../cli/config_file.ts";
 import { type Options, readOptions } from "../../cli/options.ts";
 import { printFinalJson, printStep } from "../../cli/result.ts";
 import { WaitReporter } from "../../cli/waiting.ts";
-import type { ApplyRefusal } from "../../cluster/reasons/file.ts";
+import type { ApplyRefusal } from "../../cluster/reasons/configuration.ts";
 import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { ConfigStore } from "./config_store.ts";
 import {
@@ -27,7 +27,7 @@ import {
   send,
   type Sent,
   waitOf,
-} from "./sending.ts";
+} from "./cli_steps.ts";
 import { readServerFiles } from "./startup.ts";
 
 /** A reload retries for `total` while another apply is in progress, with random delays of up to `maxDelay`. */

@@ -25,7 +25,7 @@ import {
   printPlan,
   send,
   waitOf,
-} from "./sending.ts";
+} from "./cli_steps.ts";
 import { readServerFiles } from "./startup.ts";
 
 export const rollback: Command = {

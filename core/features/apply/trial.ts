@@ -7,9 +7,9 @@
  * @module
  */
 import { join } from "node:path";
-import type { StartFailure } from "../../cluster/reasons/file.ts";
+import type { StartFailure } from "../../cluster/reasons/configuration.ts";
 import { atMost } from "../../base/deadline.ts";
-import { EXIT_STATUS } from "../../agent/ending.ts";
+import { EXIT_STATUS } from "../../agent/exit.ts";
 import { count } from "../../agent/schemas.ts";
 import { replaceSynced } from "../../base/synced_files.ts";
 import * as z from "zod/mini";

@@ -9,7 +9,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { type Applied, type Committed, ConfigStore, type Content } from "./config_store.ts";
 import { logCommit } from "./config_log.ts";
 import { dropInDigests, type DropInFiles, dropInsOf, stagedDropIns } from "./drop_in_files.ts";
-import type { FileVersion } from "./questions.ts";
+import type { FileVersion } from "./rpcs.ts";
 import type { Startup } from "./startup.ts";
 import { type Rejected, Trial } from "./trial.ts";
 

@@ -10,7 +10,7 @@ import { longestOutage } from "../../config/longest_outage.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
-import { drillClient, type DrillParams, type DrillRun, runDrill } from "./rehearsal.ts";
+import { drillClient, type DrillParams, type DrillRun, runDrill } from "./run_drill.ts";
 import { drillText, type DrillVerdict, expectedOutageMs, isProbed, limitOf, verdictOf } from "./text.ts";
 import { Probe } from "./probe.ts";
 import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";

@@ -10,11 +10,11 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
-import { eligibleStandbysOf, withoutVoteObstacles } from "../../problems/reserve.ts";
-import type { ObservedState } from "../../problems/seen.ts";
-import { describeProblem } from "../../sentences/problems/tell.ts";
+import { eligibleStandbysOf, withoutVoteObstacles } from "../../problems/standbys.ts";
+import type { ObservedState } from "../../problems/observed_state.ts";
+import { describeProblem } from "../../sentences/problems/describe.ts";
 import { clause } from "../../sentences/why.ts";
-import { list } from "../../sentences/words.ts";
+import { list } from "../../sentences/format.ts";
 
 /** The reason why a drill is refused. `carrier` is the group's active server. */
 export type DrillRefusal =

@@ -10,7 +10,7 @@ import type { DrillMethod } from "../../cluster/reasons/drill.ts";
 import type { LongestOutage } from "../../config/longest_outage.ts";
 import { renderWhyReport } from "../history/why_text.ts";
 import { type Style, wrapped } from "../../base/style.ts";
-import type { DrillParams, DrillRun } from "./rehearsal.ts";
+import type { DrillParams, DrillRun } from "./run_drill.ts";
 
 /** The verdict of a drill. */
 export interface DrillVerdict {

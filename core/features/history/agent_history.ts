@@ -5,7 +5,7 @@
  * @module
  */
 import type { HeldConnection } from "../../agent/channel/client.ts";
-import { type Ask, type Handler, handler, type RpcCaller } from "../../agent/channel/question.ts";
+import { type Ask, type Handler, handler, type RpcCaller } from "../../agent/channel/rpc.ts";
 import type { Clock } from "../../agent/clock.ts";
 import type { AgentParts } from "../../agent/extension.ts";
 import type { Interconnect } from "../../agent/interconnect/interconnect.ts";
@@ -13,19 +13,19 @@ import type { Journal } from "../../agent/journal.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import type { Engine } from "../../cluster/engine.ts";
 import { error, info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { HistoryTrouble } from "../../cluster/reasons/happening.ts";
-import { findOutageReport, type FoundOutageReport, type OutageSelector } from "./find_story.ts";
+import type { HistoryTrouble } from "../../cluster/reasons/journal_events.ts";
+import { findOutageReport, type FoundOutageReport, type OutageSelector } from "./find_outage.ts";
 import { subjectOf } from "./check_evidence.ts";
 import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
-import { historyRpc, longPollRpc, MAX_RECORDS_PER_RESPONSE, toLocalClock } from "./questions.ts";
+import { historyRpc, longPollRpc, MAX_RECORDS_PER_RESPONSE, toLocalClock } from "./rpcs.ts";
 import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import { recordsIn } from "./record_schema.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
 import type { HistoryQuery } from "./store.ts";
 import type { HistoryRecord } from "./story/record.ts";
-import type { Change } from "./story/story.ts";
+import type { Change } from "./story/report.ts";
 
 /** What the history needs from the agent. */
 interface AgentHistoryParts extends Omit<RecorderParts, "add"> {

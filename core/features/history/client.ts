@@ -5,10 +5,10 @@
  * @module
  */
 import { defined } from "../../base/defined.ts";
-import type { OutageSelector } from "./find_story.ts";
+import type { OutageSelector } from "./find_outage.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { recordsIn } from "./record_schema.ts";
-import { MAX_RECORDS_PER_RESPONSE } from "./questions.ts";
+import { MAX_RECORDS_PER_RESPONSE } from "./rpcs.ts";
 import { faultOf, type HistoryQuery, Store } from "./store.ts";
 import { localTime } from "../../base/local_time.ts";
 import { plainValue } from "../../base/plain_text.ts";

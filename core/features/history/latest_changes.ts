@@ -13,7 +13,7 @@ import type { GroupChanges, LatestChange } from "../../agent/reports.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { View } from "../../cluster/view.ts";
 import { groupOf, type HistoryRecord } from "./story/record.ts";
-import type { Change } from "./story/story.ts";
+import type { Change } from "./story/report.ts";
 import type { HistoryQuery } from "./store.ts";
 
 /** What {@linkcode LatestChanges} needs from the agent. */

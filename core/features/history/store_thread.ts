@@ -7,7 +7,7 @@
  */
 import { later, runNamed } from "../../base/callbacks.ts";
 import type { HistoryRecord } from "./story/record.ts";
-import { buildWhyReport, changesOf } from "./story/story.ts";
+import { buildWhyReport, changesOf } from "./story/report.ts";
 import { faultOf, Store } from "./store.ts";
 import type { FromStore, StoreStart, ToStore } from "./thread_messages.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { HistoryRecord } from "./story/record.ts";
-import type { Change, ReportQuery, WhyReport } from "./story/story.ts";
+import type { Change, ReportQuery, WhyReport } from "./story/report.ts";
 import type { HistoryQuery, StoreFault, StoreLimits } from "./store.ts";
 
 /** Requests the changes of a group that this server's selected records and `others` show. */

@@ -5,13 +5,13 @@
  */
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
-import { messageOf } from "../../sentences/reason.ts";
+import { messageOf } from "../../sentences/journal.ts";
 import { briefTitle, outageTitle } from "../../sentences/outage.ts";
 import { type DescribedOutage, describeOutage } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
-import type { FoundOutageReport } from "./find_story.ts";
+import type { FoundOutageReport } from "./find_outage.ts";
 import { hasRight } from "../../http/access.ts";
-import { currentStateOf, type Present } from "../../http/present.ts";
+import { currentStateOf, type Present } from "../../http/current_state.ts";
 import { Refused } from "../../http/refusal.ts";
 import { json, reply, route } from "../../http/route.ts";
 import { text } from "../../http/fields.ts";

@@ -34,7 +34,7 @@ import { contactCluster } from "../apply/first_contact.ts";
 import { preflightAlone } from "../preflight/command.ts";
 import { adoptionNotes, joiningNotes, reinstallationNotes, removalNotes, removalText } from "./announce.ts";
 import { closeFirewall, openFirewall } from "./firewall.ts";
-import { installConfigFiles, installExecutable } from "./places.ts";
+import { installConfigFiles, installExecutable } from "./system_files.ts";
 
 const INSTALLER = Deno.build.os === "windows" ? WINDOWS_SERVICE : SYSTEMD;
 /** The timeout for requests to the service manager. */

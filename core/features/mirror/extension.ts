@@ -1,6 +1,6 @@
 import type { Extension, ExtensionHost } from "../../agent/extension.ts";
 import { Mirrors } from "./mirrors.ts";
-import type { MirrorRecovery } from "./recover_apart.ts";
+import type { MirrorRecovery } from "./recover_process.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {
     /** Recovers this server's replica. Returns what was done, or would be. */
@@ -20,6 +20,6 @@ export function extend({ parts, groups, contexts, background, handle, journal, s
     }),
   );
   const recoverMirror = async (recovery: MirrorRecovery) =>
-    (await import("./recover_apart.ts")).recoverInChildProcess({ ...parts, url: parts.url ?? "" }, recovery);
+    (await import("./recover_process.ts")).recoverInChildProcess({ ...parts, url: parts.url ?? "" }, recovery);
   return { api: { recoverMirror } };
 }

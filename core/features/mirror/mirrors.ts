@@ -18,8 +18,8 @@ import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { ExecResult } from "../../os/exec_result.ts";
 import { REMOVAL_BATCH, REMOVAL_FILE } from "../../plugin/mirrored.ts";
 import { mirroredIn, mirrorHome } from "./context.ts";
-import { ReplicaRunner } from "./copy_runner.ts";
-import { ResumeRequests } from "./questions.ts";
+import { ReplicaRunner } from "./replica_runner.ts";
+import { ResumeRequests } from "./resume_requests.ts";
 
 /** What the mirrors need from the agent. */
 export interface MirrorsParts {

@@ -5,7 +5,7 @@
  */
 import { checkSplitBrain } from "../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../plugins/mirror-disk/commands.ts";
-import { assessMirror } from "../../../plugins/mirror-disk/judgement.ts";
+import { assessMirror } from "../../../plugins/mirror-disk/health.ts";
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { followProgress } from "../../../plugins/mirror-disk/progress.ts";
 import { isResyncing } from "../../../plugins/mirror-disk/state.ts";
@@ -17,7 +17,7 @@ import { printResult } from "../../cli/result.ts";
 import { folded } from "../../base/style.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { fetchHistory } from "../history/client.ts";
-import { MAX_RECORDS_PER_RESPONSE } from "../history/questions.ts";
+import { MAX_RECORDS_PER_RESPONSE } from "../history/rpcs.ts";
 import { reasonIn } from "../history/story/serving.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;

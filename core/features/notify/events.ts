@@ -5,8 +5,8 @@
  * @module
  */
 import type { JournalLine } from "../../agent/journal.ts";
-import { authorOf } from "../../problems/place.ts";
-import type { ObservedState } from "../../problems/seen.ts";
+import { authorOf } from "../../problems/location.ts";
+import type { ObservedState } from "../../problems/observed_state.ts";
 import { type Alert, EVENT_TTL_MS } from "./alert.ts";
 
 /** A failover or move to this server that is in progress: it has acquired the group, which is not online yet. */

@@ -7,13 +7,13 @@ import { join } from "node:path";
 import type { Extension, ExtensionHost } from "../../agent/extension.ts";
 import { replaceSynced } from "../../base/synced_files.ts";
 import { Background } from "../../agent/background.ts";
-import { handler } from "../../agent/channel/question.ts";
+import { handler } from "../../agent/channel/rpc.ts";
 import { faultText } from "../../agent/fault_text.ts";
 import { atMost } from "../../base/deadline.ts";
 import { info, warning } from "../../cluster/reasons.ts";
-import { EMPTY_STATE, SavedStateStore } from "./memory.ts";
+import { EMPTY_STATE, SavedStateStore } from "./saved_state.ts";
 import type { Notifier } from "./notifier.ts";
-import { receiverRpc } from "./question.ts";
+import { receiverRpc } from "./rpc.ts";
 
 /** The time allowed for saving the notifier's state when the agent stops. */
 const SAVE_TIMEOUT_MS = 1_000;

@@ -1,21 +1,21 @@
 /**
  * Notifies the receivers in `cluster.yaml` of problems and failovers. It only reads the agent's view, and no cluster
- * decision waits for it. Only a shutdown by a final recovery action does, for as long as `core/agent/ending.ts` allows.
+ * decision waits for it. Only a shutdown by a final recovery action does, for as long as `core/agent/exit.ts` allows.
  *
  * @module
  */
-import type { Ask } from "../../agent/channel/question.ts";
+import type { Ask } from "../../agent/channel/rpc.ts";
 import type { JournalLine } from "../../agent/journal.ts";
 import { elapsed, withDeadline } from "../../base/deadline.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import { problemsOf } from "../../problems/problems.ts";
-import type { ObservedState } from "../../problems/seen.ts";
+import type { ObservedState } from "../../problems/observed_state.ts";
 import { type Alert, alertOf, withoutLog } from "./alert.ts";
 import { EventDetector, type EventsParts } from "./events.ts";
-import type { SavedState } from "./memory.ts";
-import { type ReceiverRequest, receiverRpc, type ReceiverState } from "./question.ts";
+import type { SavedState } from "./saved_state.ts";
+import { type ReceiverRequest, receiverRpc, type ReceiverState } from "./rpc.ts";
 import { Receiver } from "./receiver.ts";
 import { RequestedOutages } from "./requested.ts";
 import type { Sender } from "./senders/sender.ts";

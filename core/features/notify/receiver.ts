@@ -13,8 +13,8 @@ import { bounded, delay, elapsed } from "../../base/deadline.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import { type Alert, EVENT_TTL_MS, isFor, type Notification, notificationOf } from "./alert.ts";
 import { Ledger, type SharedLedger } from "./ledger.ts";
-import type { SavedReceiverState } from "./memory.ts";
-import type { ReceiverState } from "./question.ts";
+import type { SavedReceiverState } from "./saved_state.ts";
+import type { ReceiverState } from "./rpc.ts";
 import type { Sender } from "./senders/sender.ts";
 
 /** The intervals of a receiver, in milliseconds. */

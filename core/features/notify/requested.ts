@@ -5,9 +5,9 @@
  * @module
  */
 import type { GroupView } from "../../cluster/view.ts";
-import { authorOf } from "../../problems/place.ts";
+import { authorOf } from "../../problems/location.ts";
 import type { Problem } from "../../problems/problem.ts";
-import type { ObservedState } from "../../problems/seen.ts";
+import type { ObservedState } from "../../problems/observed_state.ts";
 
 /** A move is over, or was dropped, once its group has stayed online for this many observations. */
 const SETTLED_OBSERVATIONS = 5;

@@ -20,7 +20,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { DropIns } from "../../drop_ins/drop_ins.ts";
 import { createOs } from "../../os/mod.ts";
 import { unknownFinding } from "../../plugin/finding.ts";
-import { latencyText, type MachineLatency, measureLatency, sustainableDetectionMs } from "./pace.ts";
+import { latencyText, type MachineLatency, measureLatency, sustainableDetectionMs } from "./latency.ts";
 import type { PreflightParts } from "./parts.ts";
 import { usesEc2, witnessRecordFindings } from "./plugins.ts";
 import { readinessOf } from "./report.ts";

@@ -1,7 +1,7 @@
 import type { Extension, ExtensionHost } from "../../agent/extension.ts";
 import type { PreflightState } from "../../agent/reports.ts";
 import { pathViews, unclearServers } from "../../agent/view.ts";
-import { preflightRpc } from "./question.ts";
+import { preflightRpc } from "./rpc.ts";
 import { PreflightRunner } from "./runner.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {

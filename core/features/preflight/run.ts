@@ -19,7 +19,7 @@ import {
 import { bootFindings } from "./boot.ts";
 import { cloudFindings } from "./cloud.ts";
 import { machineFindings } from "./machine.ts";
-import { prerequisiteFindings } from "./own.ts";
+import { prerequisiteFindings } from "./prerequisites.ts";
 import type { PreflightParts } from "./parts.ts";
 import { pauseFindings } from "./pause.ts";
 import { peerFindings, type PeerSurvey } from "./peers.ts";

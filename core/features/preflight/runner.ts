@@ -15,7 +15,7 @@ import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
-import { obstacleOf } from "../../problems/reserve.ts";
+import { obstacleOf } from "../../problems/standbys.ts";
 import { bootTime } from "./boot.ts";
 import { obstaclesOf, withWriteFailure } from "./obstacles.ts";
 import type { InboundPath, PeerAnswer, PeerSurvey } from "./peers.ts";
@@ -23,9 +23,9 @@ import { readinessOf, readyNow } from "./report.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import type { Contexts } from "../../agent/contexts.ts";
-import { type Handler, handler } from "../../agent/channel/question.ts";
+import { type Handler, handler } from "../../agent/channel/rpc.ts";
 import { pathDownMs } from "../../agent/interconnect/interconnect.ts";
-import { type PeerReply, type PreflightAnswer, preflightAnswer, preflightRpc, queryPreflight } from "./question.ts";
+import { type PeerReply, type PreflightAnswer, preflightAnswer, preflightRpc, queryPreflight } from "./rpc.ts";
 import { readRecord } from "../../agent/votes/witness_record.ts";
 
 /** The dependencies of a runner. */

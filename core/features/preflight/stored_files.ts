@@ -8,7 +8,7 @@
 import type { PreflightState, ReportedFinding } from "../../agent/reports.ts";
 import { versionMismatchIn } from "../history/store.ts";
 import { FrozenDefinitions } from "../../agent/groups/frozen_definitions.ts";
-import { StateError } from "../../agent/state/state_folder.ts";
+import { StateError } from "../../agent/state/state_directory.ts";
 import { storedState } from "../../agent/state/state_file.ts";
 import { isInForce, NO_PIN } from "../../cluster/freeze/pin.ts";
 import { FAULT_CODES } from "../../base/fault.ts";

@@ -13,7 +13,7 @@ import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
 import { SANDBOX_VARIABLE } from "../../os/mod.ts";
 import type { Os } from "../../os/os.ts";
 import { commandLine } from "../../win32/command_line.ts";
-import { measureLatency, sustainableDetectionMs } from "../preflight/pace.ts";
+import { measureLatency, sustainableDetectionMs } from "../preflight/latency.ts";
 
 /** What all tests share. `name` is unique to this run. */
 export interface TestEnvironment {

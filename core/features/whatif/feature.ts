@@ -13,9 +13,11 @@ export default {
     },
   ],
   flags: { "move --dry-run": async (options) => (await import("./dry_move.ts")).dryMove(options) },
-  queries: { "what-if": async (call, query) => (await import("./ask.ts")).whatIfQuery(call, query) },
+  queries: { "what-if": async (call, query) => (await import("./run_what_if.ts")).whatIfQuery(call, query) },
   hidden: { [WHAT_IF_COMMAND]: async () => (await import("./hidden_command.ts")).main() },
   agent: ({ parts, view }) => ({
-    api: { whatIf: async (request) => (await import("./ask.ts")).runWhatIf(parts.config, view().view, request) },
+    api: {
+      whatIf: async (request) => (await import("./run_what_if.ts")).runWhatIf(parts.config, view().view, request),
+    },
   }),
 } satisfies Feature;

@@ -7,17 +7,17 @@
 import os from "node:os";
 import { deserialize } from "node:v8";
 import type { Engine } from "../../cluster/engine.ts";
-import { withFullStop } from "../../sentences/words.ts";
+import { withFullStop } from "../../sentences/format.ts";
 import type { Machine } from "../../simulation/machine.ts";
 import type { World } from "../../simulation/world.ts";
 import { Recorder } from "../history/recorder.ts";
 import type { HistoryRecord } from "../history/story/record.ts";
-import { buildWhyReport } from "../history/story/story.ts";
+import { buildWhyReport } from "../history/story/report.ts";
 import { describeOutage } from "../history/story/text.ts";
 import { simulateScenario } from "./model/outcome.ts";
-import { nameOf, type Scenario } from "./model/question.ts";
-import { afterText, outageText, splitBrainText } from "./model/tell.ts";
-import type { WhatIfResult } from "./question.ts";
+import { nameOf, type Scenario } from "./model/scenario.ts";
+import { afterText, outageText, splitBrainText } from "./model/describe.ts";
+import type { WhatIfResult } from "./request.ts";
 
 /** Runs the command. Returns the exit status. */
 export async function main(): Promise<number> {

@@ -6,7 +6,7 @@
 import type { ClusterConfig } from "../../config/config.ts";
 import { zonesOf } from "../../config/servers.ts";
 import { nearest } from "../../base/nearest.ts";
-import { DEFAULT_TIMES, type Fault, type TimedFault, type Times } from "./model/question.ts";
+import { DEFAULT_TIMES, type Fault, type TimedFault, type Times } from "./model/scenario.ts";
 import { UsageError } from "../../cli/command.ts";
 import { durationOf, type Options } from "../../cli/options.ts";
 

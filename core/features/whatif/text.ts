@@ -20,7 +20,7 @@ import {
   splitBrainGroups,
   splitBrainText,
   traceLines,
-} from "./model/tell.ts";
+} from "./model/describe.ts";
 import { folded, type Style } from "../../base/style.ts";
 
 /** The indentation of wrapped trace lines: past the time and the beginning of the server's name. */

@@ -11,7 +11,7 @@
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { type ArmedSwitch, startDeadMansSwitch } from "../dead_mans_switch.ts";
 import { childEnvironment } from "../environment.ts";
-import { shellSwitchProgram } from "../guard_script.ts";
+import { shellSwitchProgram } from "../switch_script.ts";
 import { linesOf } from "../lines.ts";
 import { raiseSessionPriority } from "../priority.ts";
 import { startInSession } from "../session.ts";

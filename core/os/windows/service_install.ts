@@ -14,7 +14,7 @@ import { SC_ACTION, SERVICE_DESCRIPTIONW, SERVICE_FAILURE_ACTIONSW } from "../..
 import { SERVICE_NAME, SERVICE_RESTART_MS, SERVICE_STOP_MS, type ServiceInstaller } from "../service_manager.ts";
 import { registerEventSource, removeEventSource } from "./event_log.ts";
 import { windowsFault } from "./fault.ts";
-import { PROCESSES_KEY } from "./service_members.ts";
+import { PROCESSES_KEY } from "./service_processes.ts";
 import { AUTO_START, CONFIG, OWN_PROCESS, RESTART, stopService, withManager, withService } from "./services.ts";
 
 const [SC_MANAGER_CREATE_SERVICE, SERVICE_ALL_ACCESS] = [0x2, 0xf_01ff];

@@ -22,7 +22,7 @@ import type { StopOptions } from "../service_control.ts";
 import { SERVICE_NAME } from "../service_manager.ts";
 import { ERROR, windowsFault } from "./fault.ts";
 import { killProcess, processParents, programOf } from "./processes.ts";
-import { serviceProcesses } from "./service_members.ts";
+import { serviceProcesses } from "./service_processes.ts";
 
 /** The key of all services in the registry. */
 export const SERVICES_KEY = "SYSTEM\\CurrentControlSet\\Services";

@@ -22,7 +22,7 @@ import type { DeadMansSwitch, SwitchPlan } from "../os.ts";
 import { LINES, SWITCH_NAME } from "../switch_lines.ts";
 import { sharesOwnJob } from "./jobs.ts";
 import { killProcess } from "./processes.ts";
-import { copyExecutable } from "./second_name.ts";
+import { copyExecutable } from "./executable_copy.ts";
 import { spawn } from "./spawn.ts";
 
 /** The timeout for each response of a switch. A virus scanner may read a new executable first. */

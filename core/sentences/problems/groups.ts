@@ -3,10 +3,10 @@ import { measured } from "../../base/durations.ts";
 import type { Frozen } from "../../problems/problem.ts";
 import { strayRemedy } from "../service.ts";
 import { clause, requesterText } from "../why.ts";
-import { list, quoted } from "../words.ts";
-import { bringBackStep, confirmOffStep, makeReadyStep, unreadyText, votesText, votesTodo } from "./away.ts";
+import { list, quoted } from "../format.ts";
+import { bringBackStep, confirmOffStep, makeReadyStep, unreadyText, votesText, votesTodo } from "./remedies.ts";
 import { describeFirstStart, describeOutage } from "./outage.ts";
-import type { ProblemFormatters, ProblemText } from "./told.ts";
+import type { ProblemFormatters, ProblemText } from "./problem_text.ts";
 
 type Kinds =
   | "dual-active"

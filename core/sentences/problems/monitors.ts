@@ -1,8 +1,8 @@
 /** The description and next steps for each problem of a monitor. `core/problems/problem.ts` describes the facts. */
 import { duration } from "../../base/durations.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
-import { quoted } from "../words.ts";
-import type { ProblemFormatters } from "./told.ts";
+import { quoted } from "../format.ts";
+import type { ProblemFormatters } from "./problem_text.ts";
 
 type Kinds =
   | "monitor-error"

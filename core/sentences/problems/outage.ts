@@ -3,12 +3,20 @@
  * the causes.
  */
 import { measured } from "../../base/durations.ts";
-import { lacksData } from "../../cluster/copies/copy_fitness.ts";
+import { lacksData } from "../../cluster/copies/replica_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
 import { activeServersText, clause, reasonText, requesterText } from "../why.ts";
-import { list, quoted } from "../words.ts";
-import { bringBackStep, confirmOffStep, isDiskless, makeReadyStep, unreadyText, votesText, votesTodo } from "./away.ts";
-import type { ProblemText } from "./told.ts";
+import { list, quoted } from "../format.ts";
+import {
+  bringBackStep,
+  confirmOffStep,
+  isDiskless,
+  makeReadyStep,
+  unreadyText,
+  votesText,
+  votesTodo,
+} from "./remedies.ts";
+import type { ProblemText } from "./problem_text.ts";
 
 /** Describes the outage of `group`. */
 export function describeOutage(cause: Outage, group: string): ProblemText {

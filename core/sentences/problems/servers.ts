@@ -5,9 +5,9 @@
 import { measured } from "../../base/durations.ts";
 import { obstacleRemedy, obstacleText } from "../obstacle.ts";
 import { conditionText, reasonText } from "../why.ts";
-import { list, quoted, withFullStop } from "../words.ts";
-import { bringBackStep, confirmOffStep, makeReadyStep, unreadyText, votesText, votesTodo } from "./away.ts";
-import type { ProblemFormatters } from "./told.ts";
+import { list, quoted, withFullStop } from "../format.ts";
+import { bringBackStep, confirmOffStep, makeReadyStep, unreadyText, votesText, votesTodo } from "./remedies.ts";
+import type { ProblemFormatters } from "./problem_text.ts";
 
 type Kinds =
   | "no-majority"

@@ -9,7 +9,7 @@ import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { type Finding, warningFinding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_FILE } from "../../../core/plugin/mirrored.ts";
 import { execIfInstalled } from "../commands.ts";
-import { ensureFile, mirrorSettingsOf } from "../folder.ts";
+import { ensureFile, mirrorSettingsOf } from "../mirror_directory.ts";
 import { PARTITION_FILE, REPLICA_MARKERS } from "../metadata.ts";
 import { isInside, isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { WRITTEN_BY_BATON } from "../resource_file.ts";

@@ -17,7 +17,7 @@ import { type Finding, warningFinding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { mountAt } from "../../lib/mounted.ts";
 import { execIfInstalled } from "../commands.ts";
-import { ensureFile, mirrorSettingsOf } from "../folder.ts";
+import { ensureFile, mirrorSettingsOf } from "../mirror_directory.ts";
 import { PARTITION_FILE, volumeFile } from "../metadata.ts";
 import { minorOf, volumesIn } from "../options.ts";
 import {
@@ -68,7 +68,7 @@ export const WINDOWS: DrbdSystem = {
   checkFormat: () => Promise.resolve(),
   replicaId: () => Promise.resolve(null),
   nodeId: () => Promise.resolve(undefined),
-  // Nothing to erase: on Windows, `../guard.ts` accepts only partitions without a file system.
+  // Nothing to erase: on Windows, `../overwrite_guard.ts` accepts only partitions without a file system.
   erase: () => Promise.resolve(),
   writeReplicaId: () => Promise.resolve(),
   format,

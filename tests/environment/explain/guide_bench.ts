@@ -26,7 +26,7 @@ import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { eipTopology, type Sandbox, startSandbox, type Topology, vipTopology } from "../../../sandbox/mod.ts";
 import { freePorts, idleSwitch, quiet } from "../../unit/agent/helpers.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 import { setEnv } from "../variables.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 

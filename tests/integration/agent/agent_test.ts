@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { clause } from "../../../core/sentences/why.ts";
 import { createSocket } from "node:dgram";
 import { join } from "node:path";
-import { POWER_WINDOW_MS } from "../../../core/agent/power/machine_end.ts";
+import { POWER_WINDOW_MS } from "../../../core/agent/power/power_actions.ts";
 import { InterconnectError } from "../../../core/agent/interconnect/interconnect.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { pluginLoader } from "../../../core/config/context.ts";

@@ -1,4 +1,4 @@
-import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
-import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/self_fencing.ts";
 import type { Event } from "../../../core/cluster/events.ts";
 import { agentSelfFenceMs } from "../../../core/cluster/stopping/stop_budget.ts";
 import { type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { lockFile } from "../../../core/agent/state/state_folder.ts";
+import { lockFile } from "../../../core/agent/state/state_directory.ts";
 
 Deno.test("a lock that its holder releases soon is waited for, and one that stays held is not granted", async () => {
   const path = await Deno.makeTempFile({ prefix: "baton-lock-" });

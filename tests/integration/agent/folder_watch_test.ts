@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { DirectoryWatch } from "../../../core/agent/state/folder_watch.ts";
+import { DirectoryWatch } from "../../../core/agent/state/directory_watch.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 

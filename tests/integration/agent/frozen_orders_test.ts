@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions.ts";
 import type { Watchdog } from "../../../core/agent/power/watchdog.ts";
-import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import { down, recording, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { eventually, FakeOs, inFolder } from "../../unit/agent/helpers.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { GroupOrder } from "../../../core/agent/groups/group_orders.ts";
-import { retryDelayMs } from "../../../core/cluster/groups/try_pause.ts";
+import { retryDelayMs } from "../../../core/cluster/groups/retry_delay.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { down, recording, selfFencing, unabortable, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";

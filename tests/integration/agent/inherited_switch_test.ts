@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { InheritedSwitch, noteWaitingSwitch } from "../../../core/agent/groups/inherited_switch.ts";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
-import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/switch_script.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
 import { eventually, inFolder, sleep } from "../../unit/agent/helpers.ts";
 import { stops } from "../os/plan.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { JournalEvent, TrafficRefusal } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent, TrafficRefusal } from "../../../core/cluster/reasons/journal_events.ts";
 import { createSocket } from "node:dgram";
 import * as z from "zod/mini";
-import { handler, type Rpc } from "../../../core/agent/channel/question.ts";
+import { handler, type Rpc } from "../../../core/agent/channel/rpc.ts";
 import { PacketFilter } from "../../../core/agent/interconnect/packet_filter.ts";
 import {
   Interconnect,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import { join } from "node:path";
 import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
 import { leftoversOf, markOf } from "../../../core/agent/groups/leftover_processes.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
-import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { readLogins } from "../../../core/os/linux/logins.ts";
 import { exec } from "../../../core/os/exec.ts";

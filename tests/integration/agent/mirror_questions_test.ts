@@ -1,7 +1,7 @@
 /** The handler script that DRBD runs to ask the agent whether writes may continue, tested with a real shell. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
+import { ResumeRequests } from "../../../core/features/mirror/resume_requests.ts";
 import { HANDLER } from "../../../plugins/mirror-disk/linux/handler.ts";
 import { LEAVING_FILE } from "../../../plugins/mirror-disk/metadata.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { POWER_WINDOW_MS, PowerActions, PowerLog } from "../../../core/agent/power/machine_end.ts";
+import { POWER_WINDOW_MS, PowerActions, PowerLog } from "../../../core/agent/power/power_actions.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { clause } from "../../../core/sentences/why.ts";

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
-import { PowerActions, PowerLog } from "../../../core/agent/power/machine_end.ts";
+import { PowerActions, PowerLog } from "../../../core/agent/power/power_actions.ts";
 import { PowerReasons } from "../../../core/agent/power/power_reasons.ts";
-import { messageOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/journal.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { wordingOf } from "../../wording.ts";
 

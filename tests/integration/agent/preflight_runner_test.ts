@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Agent } from "../../../core/agent/agent.ts";
-import { preflightAnswer, preflightRpc, queryPreflight } from "../../../core/features/preflight/question.ts";
+import { preflightAnswer, preflightRpc, queryPreflight } from "../../../core/features/preflight/rpc.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";

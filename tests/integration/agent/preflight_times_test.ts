@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import type { View } from "../../../core/cluster/view.ts";
 import { PreflightRunner, type PreflightRunnerParts } from "../../../core/features/preflight/runner.ts";
-import { preflightAnswer } from "../../../core/features/preflight/question.ts";
+import { preflightAnswer } from "../../../core/features/preflight/rpc.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { loadConfig } from "../../../core/config/load.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { TokenBucket } from "../../../core/base/token_bucket.ts";
 import { RefusalLog } from "../../../core/agent/interconnect/refusals.ts";
-import type { JournalEvent, TrafficError } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent, TrafficError } from "../../../core/cluster/reasons/journal_events.ts";
 
 function listening(): { reported: JournalEvent[]; at: { ms: number }; refusals: RefusalLog } {
   const reported: JournalEvent[] = [];

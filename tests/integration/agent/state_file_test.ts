@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import fc from "fast-check";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { StateError } from "../../../core/agent/state/state_folder.ts";
+import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { withSlowSyncs } from "../../unit/agent/slow_syncs.ts";

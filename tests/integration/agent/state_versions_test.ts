@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { StateError } from "../../../core/agent/state/state_folder.ts";
+import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { FILES, recall, saveThree, stateOf } from "./state_files.ts";
 import { masked } from "../messages.ts";

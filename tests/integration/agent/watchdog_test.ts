@@ -1,4 +1,4 @@
-import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { openWatchdog, Watchdog, WatchdogError } from "../../../core/agent/power/watchdog.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { MAX_RESPONSE_BYTES, withResponseLimit } from "../../../core/aws/answer_limit.ts";
+import { MAX_RESPONSE_BYTES, withResponseLimit } from "../../../core/aws/response_limit.ts";
 import { faultOf, withBench } from "./helpers.ts";
 
 const CHUNK = "x".repeat(1024 * 1024);

@@ -5,7 +5,7 @@ import type { Imds } from "../../../core/aws/imds.ts";
 import { S3Objects } from "../../../core/aws/s3_client.ts";
 import "../../../core/aws/sdk_dynamodb.ts";
 import "../../../core/aws/sdk_s3.ts";
-import { ServiceSdk } from "../../../core/aws/store_sdk.ts";
+import { ServiceSdk } from "../../../core/aws/service_sdk.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { accessWithStaticKeys } from "../../conformance/sandbox_way.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type DrillParams, runDrill } from "../../../core/features/drill/rehearsal.ts";
+import { type DrillParams, runDrill } from "../../../core/features/drill/run_drill.ts";
 import { WaitReporter } from "../../../core/cli/waiting.ts";
 import { Probe } from "../../../core/features/drill/probe.ts";
 import { info } from "../../../core/cluster/reasons.ts";

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { IdentityError } from "../../../core/agent/identity.ts";
 import { InterconnectError } from "../../../core/agent/interconnect/interconnect.ts";
 import { KeyError } from "../../../core/agent/keys/key.ts";
-import { StateError } from "../../../core/agent/state/state_folder.ts";
+import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { WatchdogError } from "../../../core/agent/power/watchdog.ts";
 import { UsageError, WorkError } from "../../../core/cli/command.ts";
 import { journalText } from "../../../core/cli/logging.ts";

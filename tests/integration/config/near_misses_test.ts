@@ -1,6 +1,6 @@
 /** Configurations with the variations and mistakes that people really write, loaded with the real types. */
 import assert from "node:assert/strict";
-import { encodeState, MAX_STATE_BYTES } from "../../../core/agent/interconnect/news.ts";
+import { encodeState, MAX_STATE_BYTES } from "../../../core/agent/interconnect/heartbeat_state.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { editedText, valuesIn } from "../../../core/config/edited_text.ts";
 import { GROUPS } from "../../../core/config/cluster.ts";

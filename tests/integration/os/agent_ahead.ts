@@ -2,7 +2,7 @@
 import os from "node:os";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/switch_script.ts";
 import { raisePriority } from "../../../core/os/priority.ts";
 import { stops } from "./plan.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { shellSwitchProgram, type SwitchShell } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram, type SwitchShell } from "../../../core/os/switch_script.ts";
 import { LINE_BYTES, LINES } from "../../../core/os/switch_lines.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { activatingFor } from "../../../core/os/programs.ts";

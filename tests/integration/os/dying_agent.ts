@@ -4,7 +4,7 @@
  */
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/switch_script.ts";
 import { activatingFor, watchPrograms } from "../../../core/os/programs.ts";
 import { stops } from "./plan.ts";
 

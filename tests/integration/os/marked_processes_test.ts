@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { shellSwitchProgram, type SwitchShell } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram, type SwitchShell } from "../../../core/os/switch_script.ts";
 import { belonging, killMarked, marked, type ProcessRow } from "../../../core/os/marked_processes.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
 import { stops } from "./plan.ts";

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/switch_script.ts";
 import { cgroupOf, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { cgroupOf } from "../../../core/os/linux/cgroups.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { shellSwitchProgram } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram } from "../../../core/os/switch_script.ts";
 import { sysRqCommand } from "../../../core/os/linux/power.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
 import { LINES, ticks } from "../../../core/os/switch_lines.ts";

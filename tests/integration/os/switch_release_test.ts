@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { ownCommand, RELEASE_COMMAND } from "../../../core/base/own_command.ts";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
-import { shellSwitchProgram, type SwitchShell } from "../../../core/os/guard_script.ts";
+import { shellSwitchProgram, type SwitchShell } from "../../../core/os/switch_script.ts";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { killMarked, MARK_VARIABLE } from "../../../core/os/marked_processes.ts";
 import type { SwitchPlan } from "../../../core/os/os.ts";

@@ -1,6 +1,6 @@
 /** The helper that acts for a mirror on Windows outside the agent, tested in a real directory with a fake DRBD. */
 import assert from "node:assert/strict";
-import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
+import { ResumeRequests } from "../../../core/features/mirror/resume_requests.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
 import { RESUME_WRITES_STATUS } from "../../../plugins/mirror-disk/windows/batch.ts";

@@ -3,7 +3,7 @@ import type { ClusterSpec, MonitorSpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { advise } from "../../../core/features/whatif/model/advice.ts";
 import { simulateScenario } from "../../../core/features/whatif/model/outcome.ts";
-import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/question.ts";
+import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/scenario.ts";
 import { gather, report } from "../../../core/features/whatif/model/report.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 import { wordingOf } from "../../wording.ts";

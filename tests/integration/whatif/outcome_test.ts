@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { ROUND_TRIP_MS, type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { failed, type GroupOutcome, simulateScenario } from "../../../core/features/whatif/model/outcome.ts";
-import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/question.ts";
+import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/scenario.ts";
 import type { Kind } from "../../sim/kinds.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 import "../../property_seed.ts";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { OperatorRequest } from "../../../core/cluster/events.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { simulateScenario } from "../../../core/features/whatif/model/outcome.ts";
-import { startingStateOf } from "../../../core/features/whatif/model/present.ts";
-import { DEFAULT_TIMES, type Fault } from "../../../core/features/whatif/model/question.ts";
+import { startingStateOf } from "../../../core/features/whatif/model/starting_state.ts";
+import { DEFAULT_TIMES, type Fault } from "../../../core/features/whatif/model/scenario.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
 /** Lets a cluster run, and then asks what a fault would do to it. */

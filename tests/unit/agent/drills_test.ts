@@ -1,10 +1,10 @@
 /** Tests failover drills in a simulated cluster: which agent acts, and which agents log the drill. */
 import assert from "node:assert/strict";
-import { type Ask, Declined } from "../../../core/agent/channel/question.ts";
+import { type Ask, Declined } from "../../../core/agent/channel/rpc.ts";
 import { type DrillRequest, Drills } from "../../../core/features/drill/drills.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { drillRefusalText } from "../../../core/features/drill/refusals.ts";
-import { messageOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/journal.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";

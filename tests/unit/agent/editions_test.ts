@@ -1,6 +1,6 @@
 /** Tests when a heartbeat contains the sender's full state, and when only a digest of it. */
 import assert from "node:assert/strict";
-import { StateSender } from "../../../core/agent/interconnect/news.ts";
+import { StateSender } from "../../../core/agent/interconnect/heartbeat_state.ts";
 import { heartbeatOf, manyGroups } from "./helpers.ts";
 
 const INTERVAL_MS = 100;

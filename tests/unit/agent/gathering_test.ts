@@ -1,6 +1,6 @@
 /** Tests how the startup cleanups of several groups wait for each other to share one scan for leftover processes. */
 import assert from "node:assert/strict";
-import { ScanBarrier } from "../../../core/agent/groups/gathering.ts";
+import { ScanBarrier } from "../../../core/agent/groups/scan_barrier.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 

@@ -8,7 +8,7 @@ import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { DeadMansSwitch, Os, SwitchPlan } from "../../../core/os/os.ts";
 import type { MonitorPlugin, PluginLog, ResourcePlugin, TieBreakerPlugin } from "../../../core/plugin/contract.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
-import { removeDirectory } from "../../../sandbox/demo/remove_folder.ts";
+import { removeDirectory } from "../../../sandbox/demo/remove_directory.ts";
 
 /** Runs `work` in a temporary directory, and removes the directory afterwards. */
 export async function inFolder(work: (dir: string) => Promise<void>): Promise<void> {

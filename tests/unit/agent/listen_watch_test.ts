@@ -1,7 +1,7 @@
 /** A service that clients of the group's address can't reach is reported, and a loopback-only side port is not. */
 import assert from "node:assert/strict";
-import { unboundPort } from "../../../core/agent/listen_check.ts";
-import { ListenWatch } from "../../../core/agent/listen_watch.ts";
+import { unboundPort } from "../../../core/agent/watchers/listen_check.ts";
+import { ListenWatch } from "../../../core/agent/watchers/listen_watch.ts";
 import { loopbackPort } from "../../../core/config/checked_ports.ts";
 import { delay } from "../../../core/base/deadline.ts";
 import { hasRedirect, type Listener } from "../../../core/os/linux/listeners.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type AgentStatus, operateRpc, Operations } from "../../../core/agent/operations.ts";
-import type { Ask } from "../../../core/agent/channel/question.ts";
+import type { Ask } from "../../../core/agent/channel/rpc.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import type { HeartbeatGroup } from "../../../core/cluster/protocol/message.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";

@@ -3,7 +3,7 @@ import { createHmac } from "node:crypto";
 import { Buffer } from "node:buffer";
 import { deflateSync } from "node:zlib";
 import fc from "fast-check";
-import { encodeState, MAX_STATE_BYTES, StateReader } from "../../../core/agent/interconnect/news.ts";
+import { encodeState, MAX_STATE_BYTES, StateReader } from "../../../core/agent/interconnect/heartbeat_state.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import { MAX_REASON_LENGTH } from "../../../core/agent/schemas.ts";
 import type { Heartbeat, HeartbeatGroup } from "../../../core/cluster/protocol/message.ts";

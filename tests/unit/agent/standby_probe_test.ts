@@ -1,6 +1,6 @@
 /** Tests how a standby probes for resources that run although their group is not active there. */
 import assert from "node:assert/strict";
-import { StandbyProbe } from "../../../core/agent/standby_probe.ts";
+import { StandbyProbe } from "../../../core/agent/watchers/standby_probe.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 import vip from "../../../plugins/aws-vip/resource.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { StateError } from "../../../core/agent/state/state_folder.ts";
+import { StateError } from "../../../core/agent/state/state_directory.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { inFolder } from "./helpers.ts";
 import { withSlowSyncs } from "./slow_syncs.ts";

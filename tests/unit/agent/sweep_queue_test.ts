@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CleanupQueue } from "../../../core/agent/groups/sweep_queue.ts";
+import { CleanupQueue } from "../../../core/agent/groups/cleanup_queue.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 

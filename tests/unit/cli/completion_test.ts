@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { candidates } from "../../../core/cli/completion/answer.ts";
+import { candidates } from "../../../core/cli/completion/candidates.ts";
 import { COMMANDS } from "../../../core/app/commands.ts";
 
 const NAMES = { GROUP: ["orders"], SERVER: ["server1", "server2"], MONITOR: ["web"], RESOURCE: ["db"] };

@@ -4,7 +4,7 @@ import { UsageError } from "../../../core/cli/command.ts";
 import { drill } from "../../../core/features/drill/command.ts";
 import { drillText, verdictOf } from "../../../core/features/drill/text.ts";
 import { type Check, measuredOutage } from "../../../core/features/drill/measured_outage.ts";
-import type { DrillParams, DrillRun } from "../../../core/features/drill/rehearsal.ts";
+import type { DrillParams, DrillRun } from "../../../core/features/drill/run_drill.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { wordingOf } from "../../wording.ts";
 

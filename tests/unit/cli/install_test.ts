@@ -1,7 +1,7 @@
 /** Tests the messages of `baton install` and `baton uninstall`, and their checks of the machine. */
 import assert from "node:assert/strict";
 import { adoptionNotes, removalNotes, removalText } from "../../../core/features/install/announce.ts";
-import { isHiddenFromSudo } from "../../../core/features/install/places.ts";
+import { isHiddenFromSudo } from "../../../core/features/install/system_files.ts";
 import { powerOffFindings } from "../../../core/features/preflight/cloud.ts";
 import { foreignUnitIn } from "../../../core/os/linux/systemd_unit.ts";
 import { withIds } from "../../../core/aws/own_interfaces.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { journalTail } from "../../../core/cli/last_words.ts";
+import { journalTail } from "../../../core/cli/journal_tail.ts";
 
 const line = (text: string) => ({
   time: "2026-01-01T00:00:00.000Z",

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { latencyText, sustainableDetectionMs } from "../../../core/features/preflight/pace.ts";
+import { latencyText, sustainableDetectionMs } from "../../../core/features/preflight/latency.ts";
 import { timingFor } from "../../../core/cluster/timing.ts";
 import { slowWriteMs } from "../../../core/cluster/votes/disk.ts";
 

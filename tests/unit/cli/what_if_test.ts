@@ -1,8 +1,8 @@
 /** Tests the console's query "What if this fails now?". */
 import assert from "node:assert/strict";
 import { simulateWhatIf } from "../../../core/features/whatif/hidden_command.ts";
-import { faultsIn, type WhatIfResult } from "../../../core/features/whatif/question.ts";
-import { DEFAULT_TIMES } from "../../../core/features/whatif/model/question.ts";
+import { faultsIn, type WhatIfResult } from "../../../core/features/whatif/request.ts";
+import { DEFAULT_TIMES } from "../../../core/features/whatif/model/scenario.ts";
 import { RecordedCluster } from "../history/recorded.ts";
 import { endpointOf } from "../http/endpoint.ts";
 import { wordingOf } from "../../wording.ts";

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { localTime } from "../../../core/base/local_time.ts";
 import { WorkError } from "../../../core/cli/command.ts";
-import { buildWhyReport } from "../../../core/features/history/story/story.ts";
+import { buildWhyReport } from "../../../core/features/history/story/report.ts";
 import type { Phase } from "../../../core/features/history/story/phases.ts";
 import { describeOutage } from "../../../core/features/history/story/text.ts";
 import { briefTitle, type OutageEvidence } from "../../../core/sentences/outage.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { findOutageReport } from "../../../core/features/history/find_story.ts";
+import { findOutageReport } from "../../../core/features/history/find_outage.ts";
 import { earlierLines, renderWhyReport } from "../../../core/features/history/why_text.ts";
-import { currentStateOf } from "../../../core/http/present.ts";
+import { currentStateOf } from "../../../core/http/current_state.ts";
 import { viewAfter } from "../problems/healthy.ts";
 import { BEGAN_MS, sampleOutage } from "../http/told.ts";
 import { statusOf } from "./healthy_status.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { trackingGapAfter, trackingGapOf } from "../../../core/cluster/stopping/sight.ts";
+import { trackingGapAfter, trackingGapOf } from "../../../core/cluster/stopping/process_tracking.ts";
 import { ENGINE_CLIENTS, running } from "../../../core/os/engine_clients.ts";
 
 const SEEN = { all: ["nginx (process 7)"], clients: [], outside: [] };

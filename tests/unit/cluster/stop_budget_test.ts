@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/self_fencing.ts";
 import {
   agentExitMs,
   agentSelfFenceMs,

@@ -1,6 +1,6 @@
 /** An outage lasts from the last check that has passed to the next one that does. */
 import assert from "node:assert/strict";
-import { buildWhyReport, changesOf } from "../../../core/features/history/story/story.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/story/report.ts";
 import { describeOutage } from "../../../core/features/history/story/text.ts";
 import { wordingOf } from "../../wording.ts";
 

@@ -1,10 +1,10 @@
 /** Tests notifications across a restart of the agent: the next notifier continues from the stored state. */
 import assert from "node:assert/strict";
 import { withLogQuote } from "../../../core/base/log_quote.ts";
-import { notificationWaitMs } from "../../../core/agent/ending.ts";
+import { notificationWaitMs } from "../../../core/agent/exit.ts";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import type { Notification } from "../../../core/features/notify/alert.ts";
-import { SavedStateStore } from "../../../core/features/notify/memory.ts";
+import { SavedStateStore } from "../../../core/features/notify/saved_state.ts";
 import { Notifier } from "../../../core/features/notify/notifier.ts";
 import { sleep } from "../agent/helpers.ts";
 import { timerTest } from "../fake_clock.ts";

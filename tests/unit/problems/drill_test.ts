@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { DrillMethod } from "../../../core/cluster/reasons/drill.ts";
 import { type DrillRefusal, drillRefusalText, planDrill } from "../../../core/features/drill/refusals.ts";
-import type { ObservedState } from "../../../core/problems/seen.ts";
+import type { ObservedState } from "../../../core/problems/observed_state.ts";
 import { healthy, viewAfter } from "./healthy.ts";
 import { wordingOf } from "../../wording.ts";
 

@@ -1,7 +1,7 @@
 /** Builds what-if queries for the tests. */
 import type { ClusterSpec } from "../../../core/cluster/spec.ts";
 import { type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
-import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/question.ts";
+import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/scenario.ts";
 import { clusterOf, type Kind } from "../../sim/kinds.ts";
 
 /** The cluster of a kind, with the fast timing unless another is given. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { nameOf } from "../../../core/features/whatif/model/question.ts";
+import { nameOf } from "../../../core/features/whatif/model/scenario.ts";
 import { MAX_FULLY_SIMULATED, simulatedServers, standardFaults } from "../../../core/features/whatif/model/standard.ts";
 import { specOf } from "./bench.ts";
 import { wordingOf } from "../../wording.ts";

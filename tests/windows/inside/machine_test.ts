@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { delay, withDeadline } from "../../../core/base/deadline.ts";
 import { programOf } from "../../../core/os/windows/processes.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
-import { PROCESSES_KEY, serviceProcesses } from "../../../core/os/windows/service_members.ts";
+import { PROCESSES_KEY, serviceProcesses } from "../../../core/os/windows/service_processes.ts";
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
 import { ENVIRONMENT_KEY, setInPath } from "../../../core/os/windows/search_path.ts";
 import { readTexts, readUnexpanded, writeValue } from "../../../core/win32/registry.ts";

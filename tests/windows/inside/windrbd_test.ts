@@ -1,6 +1,6 @@
 /** The helper programs of a mirror disk, as `cmd` starts them. Wine has no WinDRBD, so the test simulates it. */
 import assert from "node:assert/strict";
-import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
+import { ResumeRequests } from "../../../core/features/mirror/resume_requests.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
 import { handlerBatch, handlerIn, removalBatch } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { writePrivate } from "../../../core/base/private_files.ts";
 import { readUnexpanded } from "../../../core/win32/registry.ts";
 import { ENVIRONMENT_KEY } from "../../../core/os/windows/search_path.ts";
-import { serviceProcesses } from "../../../core/os/windows/service_members.ts";
+import { serviceProcesses } from "../../../core/os/windows/service_processes.ts";
 import { killProcess } from "../../../core/os/windows/processes.ts";
 import { Machine } from "../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";

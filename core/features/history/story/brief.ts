@@ -6,7 +6,7 @@
  */
 import { measured } from "../../../base/durations.ts";
 import type { Phase } from "./phases.ts";
-import type { OutageReport } from "./story.ts";
+import type { OutageReport } from "./report.ts";
 
 /** Describes how the outage began; undefined if the full text has no shorter form. */
 export function briefBeginning({ group, began, from, because }: OutageReport): string | undefined {

@@ -8,12 +8,12 @@ import { briefTitle, outageTitle } from "../../../sentences/outage.ts";
 import { asStep, briefBeginning, briefPhase } from "./brief.ts";
 import type { Drill } from "./drill.ts";
 import type { Phase } from "./phases.ts";
-import type { OutageReport } from "./story.ts";
+import type { OutageReport } from "./report.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 import { formatWithCode } from "../../../cluster/numbers.ts";
-import { messageOf } from "../../../sentences/reason.ts";
+import { messageOf } from "../../../sentences/journal.ts";
 import { measured } from "../../../base/durations.ts";
-import { list, quoted } from "../../../sentences/words.ts";
+import { list, quoted } from "../../../sentences/format.ts";
 import { explainedVoters } from "../../../sentences/why.ts";
 
 /**

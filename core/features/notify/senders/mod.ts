@@ -6,7 +6,7 @@
  */
 import { createImds } from "../../../aws/imds_client.ts";
 import { SnsTopic } from "../../../aws/sns_client.ts";
-import type { ServiceSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/service_sdk.ts";
 import { defined } from "../../../base/defined.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { AwsConfig } from "../../../config/config.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { AwsSecret } from "../../../aws/secrets_client.ts";
-import type { ServiceSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/service_sdk.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import { readSecretFile } from "../../../base/secret_file.ts";
 import { type Destination, secretsOf, type SecretSource } from "../../../config/receiver.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { rootCertificates } from "node:tls";
-import type { ServiceSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/service_sdk.ts";
 import { until } from "../../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { SmtpDestination } from "../../../config/receiver.ts";

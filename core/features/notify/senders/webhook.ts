@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
-import type { ServiceSettings } from "../../../aws/store_sdk.ts";
+import type { ServiceSettings } from "../../../aws/service_sdk.ts";
 import { Fault, FAULT_CODES } from "../../../base/fault.ts";
 import type { WebhookDestination } from "../../../config/receiver.ts";
 import { type Alert, type Notification, textOf } from "../alert.ts";

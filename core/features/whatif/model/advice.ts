@@ -5,7 +5,7 @@
  * @module
  */
 import { type Outcome, simulateScenario } from "./outcome.ts";
-import type { Scenario } from "./question.ts";
+import type { Scenario } from "./scenario.ts";
 import { type Proposal, proposals } from "./rules.ts";
 
 /** An outage counts as better only if it is shorter than this share of the former one. */

@@ -5,13 +5,13 @@
  */
 import { TIE_BREAKER_VOTE } from "../../../cluster/votes/vote_names.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
-import { list } from "../../../sentences/words.ts";
+import { list } from "../../../sentences/format.ts";
 import { clause, voters } from "../../../sentences/why.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { World } from "../../../simulation/world.ts";
 import type { ServingSpan, Span, SplitBrainSpan } from "./ledger.ts";
-import type { Scenario } from "./question.ts";
-import { settleMs, SimulatedCluster } from "./stage.ts";
+import type { Scenario } from "./scenario.ts";
+import { settleMs, SimulatedCluster } from "./simulated_cluster.ts";
 
 /** A split brain: the time in which two or more servers held a group at once. */
 export interface SplitBrainOutcome {

@@ -7,7 +7,7 @@
 import type { ClusterSpec, GroupSpec, MonitorSpec } from "../../../cluster/spec.ts";
 import { type Timing, TIMING_PRESETS } from "../../../cluster/timing.ts";
 import { withServers } from "../../../simulation/with_servers.ts";
-import type { Scenario } from "./question.ts";
+import type { Scenario } from "./scenario.ts";
 
 /** A modified scenario, and its label: `with a witness`. */
 export interface Remedy {

@@ -5,8 +5,8 @@
  */
 import { type Advice, adviceKey, advise } from "./advice.ts";
 import { failed, type Outcome, simulateScenario } from "./outcome.ts";
-import { nameOf, type Scenario } from "./question.ts";
-import { splitBrainGroups } from "./tell.ts";
+import { nameOf, type Scenario } from "./scenario.ts";
+import { splitBrainGroups } from "./describe.ts";
 
 /** A scenario with its outcome. */
 export interface Report {

@@ -6,15 +6,15 @@
  * @module
  */
 import { duration, measured } from "../../../base/durations.ts";
-import { findReason } from "../../../cluster/reasons/within.ts";
+import { findReason } from "../../../cluster/reasons/find_reason.ts";
 import { timingFor } from "../../../cluster/timing.ts";
-import { SELF_FENCING_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
-import { list } from "../../../sentences/words.ts";
+import { SELF_FENCING_SHARE } from "../../../cluster/stopping/self_fencing.ts";
+import { list } from "../../../sentences/format.ts";
 import type { GroupOutcome, Outcome } from "./outcome.ts";
-import type { Scenario } from "./question.ts";
+import type { Scenario } from "./scenario.ts";
 import * as remedies from "./remedies.ts";
 import type { Remedy } from "./remedies.ts";
-import { longestStopMs } from "./stage.ts";
+import { longestStopMs } from "./simulated_cluster.ts";
 
 /** Advice that has not been tried yet. */
 export interface Proposal {

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ClusterSpec } from "../../../cluster/spec.ts";
-import type { Fault } from "./question.ts";
+import type { Fault } from "./scenario.ts";
 
 /** With up to this many servers, faults are simulated on all of them. */
 export const MAX_FULLY_SIMULATED = 6;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Busy, PrepareLock } from "../../../../core/features/apply/hold.ts";
+import { Busy, PrepareLock } from "../../../../core/features/apply/prepare_lock.ts";
 import { fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
 import { wordingOf } from "../../../wording.ts";

@@ -1,7 +1,7 @@
 /** Attacks on the channel (the encrypted RPC connection between agents) by a party without the cluster key. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { handler } from "../../../../core/agent/channel/question.ts";
+import { handler } from "../../../../core/agent/channel/rpc.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { at, echo, echoing, overRelay, pair, type Relay, sendRaw, soon } from "./helpers.ts";
 import { rejectionOf } from "../../messages.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import * as z from "zod/mini";
-import { done, handler, type Rpc } from "../../../../core/agent/channel/question.ts";
+import { done, handler, type Rpc } from "../../../../core/agent/channel/rpc.ts";
 import { KeyRing } from "../../../../core/agent/keys/key_ring.ts";
 import type { Endpoint } from "../../../../core/plugin/options.ts";
 import { freePorts, heartbeatOf } from "../../../unit/agent/helpers.ts";

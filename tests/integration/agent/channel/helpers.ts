@@ -1,10 +1,10 @@
 /**
  * Helpers for testing the channel (the encrypted RPC connection between agents) in one process, and a tampering relay.
  */
-import type { TrafficError } from "../../../../core/cluster/reasons/happening.ts";
+import type { TrafficError } from "../../../../core/cluster/reasons/journal_events.ts";
 import * as z from "zod/mini";
 import { Channel, type ChannelSettings } from "../../../../core/agent/channel/channel.ts";
-import { type Handler, handler, type Rpc } from "../../../../core/agent/channel/question.ts";
+import { type Handler, handler, type Rpc } from "../../../../core/agent/channel/rpc.ts";
 import { KeyRing } from "../../../../core/agent/keys/key_ring.ts";
 import type { Endpoint } from "../../../../core/plugin/options.ts";
 import { freePorts } from "../../../unit/agent/helpers.ts";

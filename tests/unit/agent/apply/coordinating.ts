@@ -2,7 +2,7 @@
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import type { Participant } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
-import { commitFile, type FileVersion, prepareFile, pretestFile } from "../../../../core/features/apply/questions.ts";
+import { commitFile, type FileVersion, prepareFile, pretestFile } from "../../../../core/features/apply/rpcs.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { Change } from "../../../../core/config/change.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the preconditions that the cluster must meet before `baton apply` accepts a change. */
 import assert from "node:assert/strict";
-import { unmetPreconditions } from "../../../../core/features/apply/demands.ts";
-import type { ApplyObstacle } from "../../../../core/cluster/reasons/file.ts";
+import { unmetPreconditions } from "../../../../core/features/apply/preconditions.ts";
+import type { ApplyObstacle } from "../../../../core/cluster/reasons/configuration.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import { changeOf } from "../../../../core/config/change.ts";
 import { pluginLoader } from "../../../../core/config/context.ts";

@@ -1,8 +1,8 @@
 /** Tests the order in which agents restart for a new configuration, and where their groups move meanwhile. */
 import assert from "node:assert/strict";
-import { PeerConfigs } from "../../../../core/features/apply/file_news.ts";
-import { moveTargetOf, STANDBY_READY_TIMEOUT_MS, waitsFor } from "../../../../core/features/apply/take_up.ts";
-import type { ReloadWait } from "../../../../core/cluster/reasons/file.ts";
+import { PeerConfigs } from "../../../../core/features/apply/peer_configs.ts";
+import { moveTargetOf, STANDBY_READY_TIMEOUT_MS, waitsFor } from "../../../../core/features/apply/rollout.ts";
+import type { ReloadWait } from "../../../../core/cluster/reasons/configuration.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
 interface Facts {

@@ -1,10 +1,10 @@
 /** Tests what an agent does with a committed configuration: reload it, restart, or exit. */
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
-import { PeerConfigs } from "../../../../core/features/apply/file_news.ts";
-import { Rollout, type RolloutHost } from "../../../../core/features/apply/take_up.ts";
+import { PeerConfigs } from "../../../../core/features/apply/peer_configs.ts";
+import { Rollout, type RolloutHost } from "../../../../core/features/apply/rollout.ts";
 import { info, type Reason, warning } from "../../../../core/cluster/reasons.ts";
-import type { ReloadWait } from "../../../../core/cluster/reasons/file.ts";
+import type { ReloadWait } from "../../../../core/cluster/reasons/configuration.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { ClusterConfig } from "../../../../core/config/config.ts";
 import { read, yaml } from "../../config/fakes.ts";

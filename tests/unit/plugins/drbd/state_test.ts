@@ -1,7 +1,7 @@
 /** Tests the parsing and evaluation of output that DRBD 8.4 produced on real kernels. */
 import assert from "node:assert/strict";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
-import { assessMirror } from "../../../../plugins/mirror-disk/judgement.ts";
+import { assessMirror } from "../../../../plugins/mirror-disk/health.ts";
 import { isInSync, parseState } from "../../../../plugins/mirror-disk/state.ts";
 
 /** The output of `drbdsetup events2 --now --statistics` for these states. */

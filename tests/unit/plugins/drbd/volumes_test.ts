@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readReplicaState, volumeIdentityOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
-import { guardOverwrite } from "../../../../plugins/mirror-disk/guard.ts";
+import { guardOverwrite } from "../../../../plugins/mirror-disk/overwrite_guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
 import { isInSync, isResyncing, parseState } from "../../../../plugins/mirror-disk/state.ts";
 import { FakeMirrorServer } from "./played.ts";

@@ -4,7 +4,7 @@ import { Fault, FAULT_CODES } from "../../../../core/base/fault.ts";
 import type { Mount, Volumes } from "../../../../core/os/volumes.ts";
 import { activateContext } from "../../../../core/plugin/context.ts";
 import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
-import { guardOverwrite } from "../../../../plugins/mirror-disk/guard.ts";
+import { guardOverwrite } from "../../../../plugins/mirror-disk/overwrite_guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
 import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
 import { promote } from "../../../../plugins/mirror-disk/promote.ts";

@@ -1,0 +1,147 @@
+/**
+ * Finds and terminates the processes that were started for a group's resources. A resource is down when its stop has
+ * succeeded and none of its processes is left. Processes are identified by a *mark*, an ID that names their cgroup and
+ * is set in their environment (`core/os/marked_processes.ts`).
+ *
+ * @module
+ */
+import { until, withDeadline } from "../../base/deadline.ts";
+import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import type { JournalEvent } from "../../cluster/reasons/journal_events.ts";
+import type { Processes } from "../../cluster/stopping/process_tracking.ts";
+import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { awaitExit, endProcesses, type Leftovers } from "../../os/end_processes.ts";
+import { ENGINE_CLIENTS, REMOTE_SHELLS, running } from "../../os/engine_clients.ts";
+import { resourceMark } from "../../os/marked_processes.ts";
+import type { Os } from "../../os/os.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
+import { formatProcesses } from "./leftover_processes.ts";
+
+/** The dependencies of process tracking. */
+export interface ProcessesParts {
+  os: Pick<Os, "marked" | "killMarked" | "cgroups" | "serviceMembers">;
+  server: string;
+  /** The mark of the group. If absent, no processes are tracked. */
+  mark?: string | undefined;
+  report(journalEvent: JournalEvent): void;
+}
+
+/** The processes of one group. */
+export class GroupProcesses {
+  constructor(private readonly group: () => GroupConfig, private readonly parts: ProcessesParts) {}
+
+  /** Returns whether a resource runs programs, so that it can have processes. */
+  canHaveProcesses(resource: ResourceConfig): boolean {
+    return this.parts.mark !== undefined && traitsOf(resource, this.parts.server).programs === true;
+  }
+
+  /** Returns the name and PID of each process that must exit when a resource stops. */
+  async of(resource: ResourceConfig, signal: AbortSignal): Promise<string[]> {
+    const mark = this.#markToTerminate(resource);
+    return mark === undefined ? [] : await until(this.parts.os.marked(mark, signal), signal);
+  }
+
+  /** Returns whether a resource is a service whose manager may not hold all of its processes. */
+  isUnit(resource: ResourceConfig): boolean {
+    return traitsOf(resource, this.parts.server).occupies?.kind === "service" &&
+      this.parts.os.serviceMembers !== undefined;
+  }
+
+  /**
+   * Call before a resource starts. Returns a function that lists the processes that the start has left. With `isUp`, an
+   * earlier agent has started the resource.
+   */
+  async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Processes>> {
+    const { os, server, mark = "" } = this.parts;
+    const { cgroups } = os;
+    if (this.isUnit(resource)) {
+      return async () => {
+        const all = await os.serviceMembers!(traitsOf(resource, server).occupies!.name, signal);
+        return { all, clients: running(ENGINE_CLIENTS, all), outside: [] };
+      };
+    }
+    const clientsIn = (all: string[]) => running([...ENGINE_CLIENTS, ...REMOTE_SHELLS], all);
+    if (cgroups === undefined) {
+      // A job object holds all processes of the group.
+      const before = isUp ? [] : await os.marked(mark, signal);
+      return async () => {
+        const all = without(await os.marked(mark, signal), before);
+        return { all, clients: clientsIn(all), outside: [] };
+      };
+    }
+    return async () => {
+      const { all, outside } = await cgroups.members(resourceMark(mark, resource.name));
+      return { all, clients: clientsIn(all), outside };
+    };
+  }
+
+  /** Continues processes that got SIGSTOP, so that they can react to the stop command. */
+  wake(resource: ResourceConfig): void {
+    const { os, mark } = this.parts;
+    if (mark !== undefined && this.canHaveProcesses(resource)) os.cgroups?.wake(resourceMark(mark, resource.name));
+  }
+
+  /** Waits at most `ms` for a resource's processes to exit by themselves. Returns those that are left. */
+  async waitForExit(resource: ResourceConfig, ms: number, signal: AbortSignal): Promise<string[]> {
+    return await awaitExit(() => this.of(resource, signal), ms, signal);
+  }
+
+  /**
+   * Waits for the processes of a resource after its stop command, then sends SIGTERM, then SIGKILL. Throws if one is
+   * left at `untilMs` (of `performance.now()`).
+   */
+  async terminate(resource: ResourceConfig, untilMs: number, signal: AbortSignal): Promise<void> {
+    const mark = this.#markToTerminate(resource);
+    if (mark === undefined) return;
+    const { os, report } = this.parts;
+    const { cgroups } = os;
+    const facts = (left: string[]) => ({
+      group: resource.group,
+      resource: resource.name,
+      processes: formatProcesses(left),
+    });
+    const leftovers: Leftovers<string> = {
+      list: () => this.of(resource, signal),
+      onWait: (left) => report({ kind: "members-awaited", ...facts(left) }),
+      terminate: cgroups && (async (left) => {
+        report({ kind: "members-ended", ...facts(left), signal: "SIGTERM" });
+        await until(cgroups.terminate(mark), signal);
+      }),
+      async kill(left, withinMs) {
+        report({ kind: "members-ended", ...facts(left), signal: "SIGKILL" });
+        left = await until(withDeadline(signal, withinMs / 2, (within) => os.killMarked(mark, within)), signal);
+        if (left.length === 0) return;
+        const message = `the resource was stopped, but these processes can't be killed: ${formatProcesses(left)}`;
+        throw new Fault(FAULT_CODES.timeout, message, {
+          symptom: "too-slow",
+          remedy: "check what they are blocked on; if they should keep running, set `leftovers: keep` on the resource",
+        });
+      },
+    };
+    await endProcesses(leftovers, signal, Math.max(0, untilMs - performance.now()));
+  }
+
+  /** Removes the cgroups of a group that is down. */
+  async removeCgroups(): Promise<void> {
+    const { os, mark } = this.parts;
+    if (mark !== undefined) await os.cgroups?.removeEmpty(mark);
+  }
+
+  /**
+   * Returns the mark of the processes that must exit with a resource. Of the resources that can have processes, the
+   * last one to stop takes all remaining processes of the group with it: those that a recovery script or an earlier
+   * release has started may name no resource, and a Windows job object does not distinguish resources.
+   */
+  #markToTerminate(resource: ResourceConfig): string | undefined {
+    const { os, mark } = this.parts;
+    if (mark === undefined || resource.keepsLeftovers || !this.canHaveProcesses(resource)) return undefined;
+    const { resources } = this.group();
+    const isLast = resource === resources.find((one) => this.canHaveProcesses(one));
+    if (isLast && !resources.some(({ keepsLeftovers }) => keepsLeftovers)) return mark;
+    return os.cgroups && resourceMark(mark, resource.name);
+  }
+}
+
+function without(all: readonly string[], known: readonly string[]): string[] {
+  return all.filter((one) => !known.includes(one));
+}

@@ -1,0 +1,103 @@
+/**
+ * Determines which servers could take over a group now (the eligible standbys), and why the others could not. An
+ * obstacle is a known reason why a takeover would fail, such as a failed start or preflight check. Each server reports
+ * its own in its heartbeats.
+ */
+import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
+import type { GroupView, View } from "../cluster/view.ts";
+import { offlineServer } from "./offline.ts";
+import type { UnreadyServer } from "./problem.ts";
+import type { ObservedState } from "./observed_state.ts";
+
+/** A server that a group can be moved to. `unfit`: only with `--force`. */
+export interface MoveTarget {
+  server: string;
+  unfit: boolean;
+}
+
+/** Returns the servers besides `activeServer` that could take over the group. */
+export function eligibleStandbysOf(observed: ObservedState, group: GroupView, activeServer: string): string[] {
+  return group.servers.filter(({ name, ready, status }) =>
+    name !== activeServer && ready && !isStopping(status) && !obstacleOf(observed.view, group, name) &&
+    legacyFinding(observed, group, name) === null
+  ).map(({ name }) => name);
+}
+
+/** Returns what would make a failover of the group to `server` fail; undefined if nothing is known. */
+export function obstacleOf(view: View, group: GroupView, server: string): Obstacle | undefined {
+  const all = view.servers.find(({ name }) => name === server)?.obstacles;
+  return blockingObstacle(all, group.name) ??
+    all?.find((one) =>
+      isAboutVotes(one)
+        ? one.kind !== "write-untested" && needsExternalVote(view, group)
+        : (one.group ?? group.name) === group.name
+    );
+}
+
+/** Returns the standbys that an operator can move the group to. */
+export function moveTargets({ view }: Pick<ObservedState, "view">, group: GroupView): MoveTarget[] {
+  return group.servers.filter(({ name, ready }) => ready && name !== group.carrier).map(({ name: server }) => ({
+    server,
+    unfit: blockingObstacle(view.servers.find(({ name }) => name === server)?.obstacles, group.name) !== undefined,
+  }));
+}
+
+/** Returns the cluster as it applies to a planned move: the active server still votes, so the witness is not needed. */
+export function withoutVoteObstacles(observed: ObservedState): ObservedState {
+  const servers = observed.view.servers.map((server) =>
+    server.obstacles ? { ...server, obstacles: server.obstacles.filter((one) => !isAboutVotes(one)) } : server
+  );
+  return { ...observed, view: { ...observed.view, servers } };
+}
+
+/** Returns why each of these servers could not take over the group. */
+export function unreadyServers(observed: ObservedState, group: GroupView, servers: readonly string[]): UnreadyServer[] {
+  return group.servers.filter(({ name }) => servers.includes(name)).map(({ name, ready, why, status, errors }) => {
+    const obstacle = ready ? obstacleOf(observed.view, group, name) : undefined;
+    return {
+      server: name,
+      is: obstacle ? { kind: "unfit", obstacle } : !ready ? why : isStopping(status) ? { kind: "not-ready" } : null,
+      found: ready ? legacyFinding(observed, group, name) : null,
+      failed: errors > 0 || status.endsWith("failure"),
+      failure: obstacle
+        ? null
+        : name === observed.view.me
+        ? failureOf(group)
+        : failedStartOf(observed.view, group, name),
+      away: offlineServer(observed, name),
+    };
+  });
+}
+
+/** A server that is still stopping the group reports itself as ready, because it checks its replica only afterwards. */
+function isStopping(status: GroupView["servers"][number]["status"]): boolean {
+  return status === "offline-pending";
+}
+
+function isAboutVotes({ kind }: Obstacle): boolean {
+  return kind !== "start" && kind !== "preflight";
+}
+
+/** Returns whether the standbys have no quorum by themselves. A fence makes up for a missing vote. */
+function needsExternalVote({ servers, votes, fence }: View, { carrier: activeServer }: GroupView): boolean {
+  const left = servers.filter(({ name, status }) => name !== activeServer && status === "online");
+  return fence === null && left.flatMap((server) => server.votes).length < votes.majority;
+}
+
+function failureOf({ resources }: GroupView): UnreadyServer["failure"] {
+  const failed = resources.find(({ failure }) => failure !== null);
+  return failed?.failure ? { resource: failed.name, ...failed.failure } : null;
+}
+
+function failedStartOf({ servers }: View, group: GroupView, server: string): UnreadyServer["failure"] {
+  const all = servers.find(({ name }) => name === server)?.obstacles;
+  const { name, code, message } = all?.find((one) => one.kind === "start" && one.group === group.name) ?? {};
+  return name && message ? { resource: name, message, ...code !== undefined && { code } } : null;
+}
+
+/** Returns the preflight error of a server whose release is too old to report obstacles; null if it has none. */
+function legacyFinding({ view, preflight }: ObservedState, { name }: GroupView, server: string): string | null {
+  if (view.servers.find((one) => one.name === server)?.obstacles) return null;
+  return preflight?.readiness.find((one) => one.ready === false && one.group === name && one.server === server)
+    ?.message ?? null;
+}
