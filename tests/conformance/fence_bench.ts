@@ -14,7 +14,7 @@ import { createContext, fenceContext } from "../../core/plugin/context.ts";
 import type { FenceContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { type Region, type Sandbox, type SandboxOptions, startSandbox, vipTopology } from "../../sandbox/mod.ts";
-import { accessTo } from "./sandbox_way.ts";
+import { accessTo } from "./sandbox_access.ts";
 
 /** The server that fences, and its target. */
 export const FENCER = "server2";

@@ -15,7 +15,7 @@ import { createContext } from "../../core/plugin/context.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { type Sandbox, type SandboxOptions, startSandbox, type Topology } from "../../sandbox/mod.ts";
-import { accessTo } from "./sandbox_way.ts";
+import { accessTo } from "./sandbox_access.ts";
 
 /** Name of the server the tests run on. */
 const SELF = "server2";

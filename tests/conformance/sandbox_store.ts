@@ -4,7 +4,7 @@
  * @module
  */
 import { startSandbox, vipTopology } from "../../sandbox/mod.ts";
-import { accessWithStaticKeys } from "./sandbox_way.ts";
+import { accessWithStaticKeys } from "./sandbox_access.ts";
 import type { WitnessSubject } from "./witness_suite.ts";
 
 const BUCKET = "baton-votes";

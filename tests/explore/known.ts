@@ -6,7 +6,7 @@ import type { Fault } from "../sim/mutant.ts";
 import { MUTANTS } from "../sim/mutants.ts";
 import { runMutated } from "../sim/mutate.ts";
 import type { ClusterName } from "./clusters.ts";
-import type { Caught, SearchRequest } from "./order.ts";
+import type { Caught, SearchRequest } from "./search_request.ts";
 import type { Bounds } from "./search.ts";
 
 /** A history, the mutation that reverts its fix, and the bounds of the search. */

@@ -4,7 +4,7 @@
  */
 import { formatPath, shorten } from "./history.ts";
 import { explore, newExploration } from "./pool.ts";
-import type { Caught, SearchRequest } from "./order.ts";
+import type { Caught, SearchRequest } from "./search_request.ts";
 import { VisitedStates } from "./seen.ts";
 
 const { bounds, room, forMs }: SearchRequest = JSON.parse(Deno.args[0] ?? "");

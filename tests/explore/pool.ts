@@ -3,7 +3,7 @@ import { THEMES } from "./moves.ts";
 import type { Bounds, Found, Stats, Task } from "./search.ts";
 import { emptyStats } from "./search.ts";
 import type { VisitedStates } from "./seen.ts";
-import { searchWorker, type WorkerRequest, type WorkerResponse } from "./servant.ts";
+import { searchWorker, type WorkerRequest, type WorkerResponse } from "./search_worker.ts";
 
 /** How long a worker searches before it can be asked to share its tasks. */
 const TURN_MS = 500;

@@ -1,5 +1,5 @@
 /** The entry point of a worker thread of the search. */
-import { searchWorker, type WorkerRequest, type WorkerResponse } from "./servant.ts";
+import { searchWorker, type WorkerRequest, type WorkerResponse } from "./search_worker.ts";
 
 const scope = self as unknown as {
   onmessage: (message: MessageEvent<WorkerRequest>) => void;

@@ -12,7 +12,7 @@ import { goAhead, startOrdinary } from "../../sandbox/demo/priority.ts";
 import { succeeds } from "../needs.ts";
 import { allReady, ensureActiveOn, until } from "../e2e/waiting.ts";
 import { clientsOf } from "./api_clients.ts";
-import { connections, forged, garbage } from "./strangers.ts";
+import { connections, forged, garbage } from "./unauthenticated.ts";
 import { Tap } from "./tap.ts";
 import { droppedAt, Watch } from "./watch.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";

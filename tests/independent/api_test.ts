@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import { viewOf } from "../unit/http/agent_view.ts";
-import { sampleOutage } from "../unit/http/told.ts";
+import { sampleOutage } from "../unit/http/sample_outage.ts";
 import { agentOf, operationsOf } from "../unit/http/endpoint.ts";
 import { pythonEnv } from "./python_env.ts";
 

@@ -7,7 +7,7 @@ import { newReplicaId, parseMetadata } from "../../plugins/mirror-disk/metadata.
 import { resourceFile } from "../../plugins/mirror-disk/resource_file.ts";
 import { lacks, succeeds } from "../needs.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
-import { FakeMirrorServer } from "../unit/plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../unit/plugins/drbd/fake_server.ts";
 
 const name = "drbd 9: its tools take the file of two volumes and Baton's commands, and Baton reads what they write";
 

@@ -10,7 +10,7 @@ import type { Expected, LabFault } from "./faults.ts";
 import { pairwiseMs } from "./intervals.ts";
 import { LABELS } from "./kinds.ts";
 import type { Observer } from "./observer.ts";
-import { reportedBy, type ReportedFault } from "./told.ts";
+import { reportedBy, type ReportedFault } from "./reported_outage.ts";
 
 /** A row of the table. Times in milliseconds. */
 export interface Row {

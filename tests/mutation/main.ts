@@ -3,9 +3,9 @@
  * the tests that execute the line. Needs Linux and root.
  */
 import { fileURLToPath } from "node:url";
-import { type Mutant, PACKAGES, selectMutants } from "./draw.ts";
+import { type Mutant, PACKAGES, selectMutants } from "./select.ts";
 import { EQUIVALENT } from "./equivalent.ts";
-import { TestFinder } from "./judges.ts";
+import { TestFinder } from "./test_finder.ts";
 import { NoticedBy } from "./noticed_by.ts";
 import { Saved } from "./saved.ts";
 import { type Known, type Outcome, Trial } from "./trial.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Mutant } from "./draw.ts";
+import type { Mutant } from "./select.ts";
 
 /** A test in one of these files. Without a `name`: all of their tests. */
 export interface TestRef {

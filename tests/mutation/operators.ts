@@ -5,7 +5,7 @@
  * @module
  */
 import { transformSync } from "amaro";
-import { bareCode } from "../unit/house_source.ts";
+import { bareCode } from "../unit/source_scanner.ts";
 
 /** A fault that could be put into a file. */
 export interface Fault {

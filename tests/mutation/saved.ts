@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Mutant } from "./draw.ts";
+import type { Mutant } from "./select.ts";
 import type { Outcome } from "./trial.ts";
 
 /** Results that are kept in a file: one line of JSON for each. */

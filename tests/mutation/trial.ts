@@ -5,8 +5,8 @@
  * @module
  */
 import { dirname, join } from "node:path";
-import type { Mutant } from "./draw.ts";
-import type { TestFinder } from "./judges.ts";
+import type { Mutant } from "./select.ts";
+import type { TestFinder } from "./test_finder.ts";
 import { LinesRun } from "./lines_run.ts";
 import { failedTestIn, type TestRef } from "./noticed_by.ts";
 import { withFault } from "./operators.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { DatabaseOptions } from "../../plugins/lib/database_monitor.ts";
 import { setEnv } from "../environment/variables.ts";
 import { eventually } from "../unit/agent/helpers.ts";
-import { PASSWORD, type ServerFixture } from "./bench.ts";
+import { PASSWORD, type ServerFixture } from "./fixture.ts";
 
 /** A running primary with TLS and the user `checker`. */
 interface Subject {

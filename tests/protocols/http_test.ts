@@ -1,7 +1,7 @@
 /** The monitor `http` against nginx. */
 import assert from "node:assert/strict";
 import http from "../../plugins/http/monitor.ts";
-import { ServerFixture } from "./bench.ts";
+import { ServerFixture } from "./fixture.ts";
 
 Deno.test("http: nginx with a P-256 certificate over TLS 1.2, its statuses, and a hang", async () => {
   await using nginx = await ServerFixture.create(http);

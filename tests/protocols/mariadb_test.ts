@@ -1,7 +1,7 @@
 /** The monitor `mysql` against Debian's MariaDB. */
 import assert from "node:assert/strict";
 import mysql from "../../plugins/mysql/monitor.ts";
-import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./fixture.ts";
 import { databaseSteps } from "./database_steps.ts";
 
 const MAX_CONNECTIONS = 10;

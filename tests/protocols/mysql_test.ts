@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import monitor from "../../plugins/mysql/monitor.ts";
 import { eventually, sleep } from "../unit/agent/helpers.ts";
-import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./fixture.ts";
 import { databaseSteps } from "./database_steps.ts";
 
 Deno.test("mysql: MySQL", async (t) => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import pg from "pg";
 import postgresql from "../../plugins/postgresql/monitor.ts";
 import { sleep } from "../unit/agent/helpers.ts";
-import { AS_NOBODY, PASSWORD, ServerFixture } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, ServerFixture } from "./fixture.ts";
 
 const MAX_CLIENTS = 4;
 

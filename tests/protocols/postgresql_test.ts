@@ -1,7 +1,7 @@
 /** The monitor `postgresql` against Debian's server. */
 import pg from "pg";
 import postgresql from "../../plugins/postgresql/monitor.ts";
-import { AS_NOBODY, PASSWORD, ServerFixture } from "./bench.ts";
+import { AS_NOBODY, PASSWORD, ServerFixture } from "./fixture.ts";
 import { databaseSteps } from "./database_steps.ts";
 
 const MAX_CONNECTIONS = 8;

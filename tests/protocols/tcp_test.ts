@@ -1,6 +1,6 @@
 /** `send` and `expect` against Redis and an SMTP server. */
 import tcp from "../../plugins/tcp/monitor.ts";
-import { PASSWORD, ServerFixture } from "./bench.ts";
+import { PASSWORD, ServerFixture } from "./fixture.ts";
 
 const PING = { send: "PING\r\n", expect: "+PONG" };
 

@@ -18,7 +18,7 @@ const SLOWEST = [
   "unit/cluster/state_test.ts",
   "smoke/simulator_test.ts",
   "unit/cluster/vote_transfer_test.ts",
-  "unit/agent/door_test.ts",
+  "unit/agent/packet_filter_test.ts",
 ].map((file) => normalize(file));
 
 /** Registers the tests of every second file. Throws if it finds none, or if one can't be loaded. */

@@ -1,7 +1,7 @@
 /** A blocked group in a cluster with the engine of 0.2.0, which has no concept of blocks. */
 import assert from "node:assert/strict";
 import type { World } from "../../core/simulation/world.ts";
-import { ScenarioRunner } from "../scenarios/stage.ts";
+import { ScenarioRunner } from "../scenarios/scenario_runner.ts";
 import { loadPreviousEngine } from "../sim/previous_engine.ts";
 
 Deno.test("0.2.0 does not start a blocked group, and ends the block after a rollback and a startup cleanup", async () => {

@@ -1,6 +1,6 @@
 /** Declares the tests of the `*.txt` files in this directory. */
 import { strict as assert } from "node:assert";
-import { ScenarioRunner } from "./stage.ts";
+import { ScenarioRunner } from "./scenario_runner.ts";
 import { format, parse, type Transcript } from "./transcript.ts";
 
 const here = new URL("./", import.meta.url);

@@ -15,7 +15,7 @@ import { Draft } from "./draft.ts";
 import { clusterOf, type Kind, KINDS, serversOf } from "./kinds.ts";
 import { drawMaintenance } from "./maintenance_requests.ts";
 import { hasMistakes, withMistakes } from "./mistakes.ts";
-import { drawUnusablePackets } from "./misunderstandings.ts";
+import { drawUnusablePackets } from "./unusable_packets.ts";
 import { NetworkFaults } from "./network_faults.ts";
 import { drawFreezes } from "./freezes.ts";
 import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";

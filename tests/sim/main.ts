@@ -11,7 +11,7 @@ import { isKind, type Kind, KINDS } from "./kinds.ts";
 import { search } from "./pool.ts";
 import { loadPreviousEngine } from "./previous_engine.ts";
 import { shrink } from "./shrink.ts";
-import { formatTrace } from "./tell.ts";
+import { formatTrace } from "./format_trace.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
 /** No more seeds are tried after this many violations. */

@@ -5,11 +5,11 @@
 
 import type { Mutant } from "./mutant.ts";
 import { SLOW_MUTANTS } from "./slow_mutants.ts";
-import { MUTANTS_OF_UNUSABLE_PACKETS } from "./mutants_understanding.ts";
+import { MUTANTS_OF_UNUSABLE_PACKETS } from "./mutants_of_unusable_packets.ts";
 import { MUTANTS_OF_ADMINISTRATION } from "./mutants_of_administration.ts";
 import { MUTANTS_OF_BLOCKS } from "./mutants_of_blocks.ts";
 import { MUTANTS_OF_CHANGES } from "./mutants_of_changes.ts";
-import { MUTANTS_OF_REPLICAS } from "./mutants_of_copies.ts";
+import { MUTANTS_OF_REPLICAS } from "./mutants_of_replicas.ts";
 import { MUTANTS_OF_FREEZES } from "./mutants_of_freezes.ts";
 import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
@@ -363,11 +363,11 @@ export const HARMLESS: readonly { name: string; why: string }[] = [
   {
     name: "a restarted coordinator does not take back its stamps",
     why:
-      "each history ends with all servers back, which voids them too. The rule is in tests/unit/cluster/editions_test.ts",
+      "each history ends with all servers back, which voids them too. The rule is in tests/unit/cluster/config_revisions_test.ts",
   },
   {
     name: "a holder that restarts writes to the witness from the first moment of its sweep",
-    why: "the wait only saves a write. The law itself is in tests/unit/cluster/witness_sweep_test.ts",
+    why: "the wait only saves a write. The law itself is in tests/unit/cluster/witness_cleanup_test.ts",
   },
   {
     name: "what an operator has given up once is given up for ever",

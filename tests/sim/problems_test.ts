@@ -10,7 +10,7 @@ import { type DescribedProblem, describeProblem } from "../../core/sentences/pro
 import type { World } from "../../core/simulation/world.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";
-import { ScenarioRunner } from "../scenarios/stage.ts";
+import { ScenarioRunner } from "../scenarios/scenario_runner.ts";
 import { parse } from "../scenarios/transcript.ts";
 
 const here = new URL("../scenarios/", import.meta.url);

@@ -6,7 +6,7 @@ Deno.test("a direct request never goes to a proxy, however the environment names
   const proxy = new RecordingProxy();
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => new Response('"yes"'));
   try {
-    const script = fileURLToPath(new URL("direct_asker.ts", import.meta.url));
+    const script = fileURLToPath(new URL("direct_request_program.ts", import.meta.url));
     const url = `http://127.0.0.1:${server.addr.port}`;
     const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--no-check", script, url, url.replace("http:", "https:")],

@@ -9,7 +9,7 @@ import { inFolder } from "../../unit/agent/helpers.ts";
 import { ROOT } from "../../unit/docs_pages.ts";
 import { type MASKS, samplesIn, shows } from "../../unit/docs_samples.ts";
 import { withSimulated } from "./simulated_agent.ts";
-import { baton } from "./willing_agent.ts";
+import { baton } from "./accepting_agent.ts";
 
 const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
 

@@ -5,7 +5,7 @@ import { COMMANDS } from "../../../core/app/commands.ts";
 import type { Result } from "../../../core/cli/result.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { startSandbox, vipTopology } from "../../../sandbox/mod.ts";
-import { baton, type Printed, withAgent } from "./willing_agent.ts";
+import { baton, type Printed, withAgent } from "./accepting_agent.ts";
 import { batonCommand } from "../../baton.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** A command that takes more than a second prints once what it waits for, unless its output is for a program. */
 import assert from "node:assert/strict";
-import { baton, withAgent } from "./willing_agent.ts";
+import { baton, withAgent } from "./accepting_agent.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);

@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib";
 import { parse } from "yaml";
 import { fillRecipe, RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
-import { baton } from "./willing_agent.ts";
+import { baton } from "./accepting_agent.ts";
 
 const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repeat(32)];
 const scriptOf = ({ Server2Launch }) => Server2Launch.Properties.LaunchTemplateData.UserData["Fn::Base64"]["Fn::Sub"];

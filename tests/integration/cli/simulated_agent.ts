@@ -21,7 +21,7 @@ import { World } from "../../../core/simulation/world.ts";
 import { tcpProbe } from "../../../plugins/tcp/probe.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
-import { baton } from "./willing_agent.ts";
+import { baton } from "./accepting_agent.ts";
 
 /** The wall clock when the simulation begins. */
 const BEGIN_MS = Date.UTC(2026, 11, 29, 2, 30);

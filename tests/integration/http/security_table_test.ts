@@ -9,7 +9,7 @@ import { allRoutes } from "../../../core/http/routes.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { hashesPath, hashOf, newToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
-import { sampleOutage } from "../../unit/http/told.ts";
+import { sampleOutage } from "../../unit/http/sample_outage.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { certificates } from "../plugins/certificates.ts";
 

@@ -8,7 +8,7 @@ import { Fault } from "../../../core/base/fault.ts";
 import { createBench } from "../../conformance/bench.ts";
 import { until } from "./until.ts";
 
-const LEAVER = fileURLToPath(new URL("./leaver.ts", import.meta.url));
+const LEAVER = fileURLToPath(new URL("./exec_agent.ts", import.meta.url));
 const signal = new AbortController().signal;
 const alive = (pid: number) => {
   try {

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import os from "node:os";
 import { fileURLToPath } from "node:url";
 
-const AGENT = fileURLToPath(new URL("./agent_ahead.ts", import.meta.url));
+const AGENT = fileURLToPath(new URL("./priority_agent.ts", import.meta.url));
 
 const mayGoAhead = (() => {
   const before = os.getPriority(0);

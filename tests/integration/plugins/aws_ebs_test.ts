@@ -11,7 +11,7 @@ import type { AwsEbsOptions } from "../../../plugins/lib/aws_options.ts";
 import { createBench, VOLUME } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { createSandboxBench, type SandboxBench } from "../../conformance/sandbox_bench.ts";
-import { accessTo } from "../../conformance/sandbox_way.ts";
+import { accessTo } from "../../conformance/sandbox_access.ts";
 import { DATA, instanceOf, oneZone, optionsOf, volumeOf } from "./aws_ebs_bench.ts";
 
 const never = new AbortController().signal;

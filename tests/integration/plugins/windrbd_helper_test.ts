@@ -6,7 +6,7 @@ import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts"
 import { RESUME_WRITES_STATUS } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { type HelperParts, runHelper } from "../../../plugins/mirror-disk/windows/helper.ts";
 import { until } from "../../lab/commands.ts";
-import { FakeMirrorServer } from "../../unit/plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../../unit/plugins/drbd/fake_server.ts";
 import { masked, rejectionOf } from "../messages.ts";
 import { wordingOf } from "../../wording.ts";
 

@@ -14,7 +14,7 @@ import type { FindingStatus } from "../../../core/plugin/finding.ts";
 import type { PeerSurvey } from "../../../core/features/preflight/peers.ts";
 import { runPreflight } from "../../../core/features/preflight/run.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { accessTo } from "../../conformance/sandbox_way.ts";
+import { accessTo } from "../../conformance/sandbox_access.ts";
 import { setEnv } from "../../environment/variables.ts";
 import type { RoleSpec } from "../../../sandbox/roles.ts";
 import { eipTopology, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";

@@ -15,7 +15,7 @@ import { nameOf, type RandomFault } from "./draw.ts";
 import type { Counted, Ledger } from "./ledger.ts";
 import type { Logs } from "./logs.ts";
 import { lengthMs, type Outage, outagesOf } from "./outages.ts";
-import type { FaultInjector, InjectedFault, Roles } from "./strike.ts";
+import type { FaultInjector, InjectedFault, Roles } from "./injector.ts";
 
 /** The observations of one random fault. Times are in milliseconds; instants count from the start of the fault. */
 export interface Episode {

@@ -9,7 +9,7 @@ import { draw } from "./draw.ts";
 import { type Episode, episode, waitUntilHealthy } from "./episode.ts";
 import { Ledger } from "./ledger.ts";
 import { Logs } from "./logs.ts";
-import { FaultInjector } from "./strike.ts";
+import { FaultInjector } from "./injector.ts";
 
 /** The timeout for a cluster that has just settled, which is normally healthy at once. */
 const HEALTHY_TIMEOUT_MS = 30_000;

@@ -5,7 +5,7 @@
  *
  * Two agents of the release run on loopback, on mock machines. The archive `RELEASE.tar.gz` gets the directory of
  * server1 while it is running, and the records of the witness in `witness/`. An archive keeps every byte and mode as it
- * was. `RELEASE-mirror.tar.gz` comes from the source of the release with `mirror_stand_in.ts`, and
+ * was. `RELEASE-mirror.tar.gz` comes from the source of the release with `fake_mirror.ts`, and
  * `RELEASE-transient.tar.gz` from its source with `transient_files.ts`. `RELEASE-power.tar.gz` has the reasons that the
  * agent and a dead man's switch leave before a power action.
  *
@@ -229,7 +229,7 @@ function recordMirror(release: Release): Promise<void> {
     const types = ["plugins/mirror-disk/resource.ts", "plugins/resources/mirror-disk.ts"].map((file) =>
       join(source, file)
     );
-    await Deno.copyFile(join(HERE, "mirror_stand_in.ts"), types.find((file) => existsSync(file))!);
+    await Deno.copyFile(join(HERE, "fake_mirror.ts"), types.find((file) => existsSync(file))!);
     const baton = [Deno.execPath(), "run", "-A", "--config", join(source, "deno.json"), join(source, "main.ts")];
     await record(`${release.name}-mirror`, baton, MIRROR, async (one) => {
       await one.stores("state.json", /"current":\{[^}]*volume-of-server2/);

@@ -1,7 +1,7 @@
 /** Tests the snapshot that is taken of a volume before its writes are discarded. */
 import assert from "node:assert/strict";
 import { snapshotAdvice, takeSnapshot, victimsOf } from "../../../core/features/mirror/command.ts";
-import { FakeMirrorServer } from "../plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../plugins/drbd/fake_server.ts";
 
 const { signal } = new AbortController();
 const BY_ID = "/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_vol0123456789abcdef0";

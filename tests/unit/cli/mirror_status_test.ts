@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
 import { showProgress, sidesOf, sideText } from "../../../core/features/mirror/status.ts";
-import { FakeMirrorServer } from "../plugins/drbd/played.ts";
+import { FakeMirrorServer } from "../plugins/drbd/fake_server.ts";
 
 Deno.test("mirror --follow: it ends with the resynchronization or verification, and does not wait for a paused one", async () => {
   const cases = [

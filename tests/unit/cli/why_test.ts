@@ -10,7 +10,7 @@ import { findOutageReport } from "../../../core/features/history/find_outage.ts"
 import { earlierLines, renderWhyReport } from "../../../core/features/history/why_text.ts";
 import { currentStateOf } from "../../../core/http/current_state.ts";
 import { viewAfter } from "../problems/healthy.ts";
-import { BEGAN_MS, sampleOutage } from "../http/told.ts";
+import { BEGAN_MS, sampleOutage } from "../http/sample_outage.ts";
 import { statusOf } from "./healthy_status.ts";
 import { info, type Reason } from "../../../core/cluster/reasons.ts";
 import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "../history/recorded.ts";

@@ -1,7 +1,7 @@
 /** Tests that the status of a freeze is accurate, because operators rely on it to stop agents. */
 import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
 
 function stage(...commands: string[]) {
   let world: World | undefined;

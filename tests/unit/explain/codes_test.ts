@@ -5,7 +5,7 @@ import { AREAS_OF_TYPES } from "../../../core/explain/areas.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { literalCodes, namedCodes, reach, sourcesBelow, unnumbered } from "./given_codes.ts";
+import { literalCodes, namedCodes, reach, sourcesBelow, unnumbered } from "./scan_codes.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);

@@ -6,7 +6,7 @@ import { meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import type { PluginKind } from "../../../core/plugin/contract.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { sourcesBelow } from "./given_codes.ts";
+import { sourcesBelow } from "./scan_codes.ts";
 
 const text = await Deno.readTextFile(new URL("../../../docs/guide.md", import.meta.url));
 

@@ -4,9 +4,9 @@ import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { OUTSIDE_TEXT, symptomIn } from "../../../core/base/outside_text.ts";
 import { SYMPTOMS, validSymptom } from "../../../core/base/symptom.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
-import { bareCode } from "../house_source.ts";
-import { sourcesBelow } from "./given_codes.ts";
-import { faultSitesIn, messagesIn } from "./given_symptoms.ts";
+import { bareCode } from "../source_scanner.ts";
+import { sourcesBelow } from "./scan_codes.ts";
+import { faultSitesIn, messagesIn } from "./scan_symptoms.ts";
 
 const sources = await sourcesBelow("core", "plugins");
 /** The sources that real agents run, which excludes the simulator and the examples for plugin authors. */

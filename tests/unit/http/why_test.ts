@@ -4,7 +4,7 @@ import type { WhyReport } from "../../../core/features/history/story/report.ts";
 import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
-import { sampleOutage } from "./told.ts";
+import { sampleOutage } from "./sample_outage.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);

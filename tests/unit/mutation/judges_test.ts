@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { TestFinder } from "../../mutation/judges.ts";
+import { TestFinder } from "../../mutation/test_finder.ts";
 
 Deno.test("mutants: a file is tested by the tests that reach it, first by those on the same topic, then by the nearest", async () => {
   const sources: Record<string, string> = {

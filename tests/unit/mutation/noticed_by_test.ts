@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Mutant } from "../../mutation/draw.ts";
+import type { Mutant } from "../../mutation/select.ts";
 import { failedTestIn, NoticedBy } from "../../mutation/noticed_by.ts";
 
 const MUTANT: Mutant = { file: "core/a.ts", line: 1, what: "turned round", from: "a < b", to: "a > b" };

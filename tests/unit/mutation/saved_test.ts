@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
-import type { Mutant } from "../../mutation/draw.ts";
+import type { Mutant } from "../../mutation/select.ts";
 import { Saved } from "../../mutation/saved.ts";
 
 const mutant = (line: number): Mutant => ({

@@ -2,7 +2,7 @@
 import type { ObservedState } from "../../../core/problems/observed_state.ts";
 import { describeView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
-import { ScenarioRunner } from "../../scenarios/stage.ts";
+import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
 
 const FILE = { generation: 3, digest: "a", running: "a" };
 

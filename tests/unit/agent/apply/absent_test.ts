@@ -1,7 +1,7 @@
 /** Tests `baton apply` while a server is down and the operator leaves it out (`--without`) or removes it (`--gone`). */
 import assert from "node:assert/strict";
 import type { Change } from "../../../../core/config/change.ts";
-import { fakeCoordinator } from "./coordinating.ts";
+import { fakeCoordinator } from "./fake_coordinator.ts";
 import { wordingOf } from "../../../wording.ts";
 
 const wording = wordingOf(import.meta);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
-import { fakeCoordinator } from "./coordinating.ts";
+import { fakeCoordinator } from "./fake_coordinator.ts";
 
 /** Returns what server1 asks every server to prepare, when `others` is the highest generation among its peers. */
 async function prepared(others: number, activeServers: readonly (string | null)[]): Promise<Applied> {

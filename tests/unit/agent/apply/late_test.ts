@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fakeCoordinator } from "./coordinating.ts";
+import { fakeCoordinator } from "./fake_coordinator.ts";
 
 Deno.test("late: a server that prepared a configuration but does not confirm the commit is named, with its error", async () => {
   const coordinator = fakeCoordinator({

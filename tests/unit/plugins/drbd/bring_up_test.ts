@@ -7,7 +7,7 @@ import {
   resumeWrites,
   withoutReconnecting,
 } from "../../../../plugins/mirror-disk/bring_up.ts";
-import { DIRECTORY, FakeMirrorServer } from "./played.ts";
+import { DIRECTORY, FakeMirrorServer } from "./fake_server.ts";
 
 Deno.test("drbd: a request to resume writes is for one loss of the peer, so it is tried only once", async () => {
   const server = new FakeMirrorServer();

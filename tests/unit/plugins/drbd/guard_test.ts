@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
-import { DIRECTORY, FakeMirrorServer } from "./played.ts";
+import { DIRECTORY, FakeMirrorServer } from "./fake_server.ts";
 
 const USED = "8f3a11c2d4e5f600";
 const NEW = "0000000000000004";

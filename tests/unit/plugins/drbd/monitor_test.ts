@@ -4,7 +4,7 @@ import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../../plugins/mirror-disk/commands.ts";
 import { stalledMs } from "../../../../plugins/mirror-disk/progress.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
-import { DIRECTORY, type FakeDrbdState, FakeMirrorServer } from "./played.ts";
+import { DIRECTORY, type FakeDrbdState, FakeMirrorServer } from "./fake_server.ts";
 
 const COPYING = { replication: "SyncSource", peerDisk: "Inconsistent", differingKiB: 65_516 };
 

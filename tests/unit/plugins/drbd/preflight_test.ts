@@ -4,7 +4,7 @@ import type { PreflightContext } from "../../../../core/plugin/contract.ts";
 import type { MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.ts";
 import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
 import { volumeIdentityOf } from "../../../../plugins/mirror-disk/bring_up.ts";
-import { FakeMirrorServer } from "./played.ts";
+import { FakeMirrorServer } from "./fake_server.ts";
 import { wordingOf } from "../../../wording.ts";
 
 const wording = wordingOf(import.meta);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseProcState, readState } from "../../../../plugins/mirror-disk/commands.ts";
-import { FakeMirrorServer } from "./played.ts";
+import { FakeMirrorServer } from "./fake_server.ts";
 
 const device = (line: string) => `${line}\n    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:12\n`;
 

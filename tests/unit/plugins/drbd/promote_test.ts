@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { activateContext } from "../../../../core/plugin/context.ts";
 import { bringUp } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { promote } from "../../../../plugins/mirror-disk/promote.ts";
-import { type FakeDrbdState, FakeMirrorServer } from "./played.ts";
+import { type FakeDrbdState, FakeMirrorServer } from "./fake_server.ts";
 
 const CUT = "drbdadm disconnect --force md";
 const FORCED = "drbdadm primary --force md";

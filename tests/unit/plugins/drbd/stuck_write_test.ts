@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stuckMs } from "../../../../plugins/mirror-disk/monitor.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
-import { FakeMirrorServer } from "./played.ts";
+import { FakeMirrorServer } from "./fake_server.ts";
 
 /**
  * The output of a real DRBD that had lost track of a flush. To reproduce it, call `fsync` on the device in a loop, and

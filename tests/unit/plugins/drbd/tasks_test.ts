@@ -4,7 +4,7 @@ import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/br
 import { mount } from "../../../../plugins/mirror-disk/linux/disks.ts";
 import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { timerTest } from "../../fake_clock.ts";
-import { DIRECTORY, FakeMirrorServer } from "./played.ts";
+import { DIRECTORY, FakeMirrorServer } from "./fake_server.ts";
 
 /** A server with an empty partition. */
 function blank(): FakeMirrorServer {

@@ -5,7 +5,7 @@ import { isNew } from "../../../../plugins/mirror-disk/create.ts";
 import { guardOverwrite } from "../../../../plugins/mirror-disk/overwrite_guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
 import { isInSync, isResyncing, parseState } from "../../../../plugins/mirror-disk/state.ts";
-import { FakeMirrorServer } from "./played.ts";
+import { FakeMirrorServer } from "./fake_server.ts";
 
 const TWO = { dataPartition: ["/dev/vdb", "/dev/vdc"], mountPoint: ["/data", "/data/log"] };
 const HEALTHY = ["UpToDate", "Established", "UpToDate", 0];

@@ -11,7 +11,7 @@ import { promote } from "../../../../plugins/mirror-disk/promote.ts";
 import type { MirrorContext } from "../../../../plugins/mirror-disk/system.ts";
 import { handlerIn } from "../../../../plugins/mirror-disk/windows/batch.ts";
 import { WINDOWS } from "../../../../plugins/mirror-disk/windows/mod.ts";
-import { FakeMirrorServer } from "./played.ts";
+import { FakeMirrorServer } from "./fake_server.ts";
 import { wordingOf } from "../../../wording.ts";
 
 const wording = wordingOf(import.meta);

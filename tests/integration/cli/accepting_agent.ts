@@ -7,7 +7,7 @@ import { writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { agentOf, operationsOf } from "../../unit/http/endpoint.ts";
-import { sampleOutage } from "../../unit/http/told.ts";
+import { sampleOutage } from "../../unit/http/sample_outage.ts";
 
 /** The output of a command, and its exit status. */
 export interface Printed {

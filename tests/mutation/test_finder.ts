@@ -6,7 +6,7 @@
  * @module
  */
 import { dirname, join, normalize } from "node:path/posix";
-import { importsOf } from "../unit/house_source.ts";
+import { importsOf } from "../unit/source_scanner.ts";
 
 /** Matches the eligible tests: those of packages, not of whole agents. The project's rule tests check no behaviour. */
 const ELIGIBLE_TEST = /^tests\/(?:unit|integration|environment)\/.+\/.+_test\.ts$/;

@@ -4,7 +4,7 @@
  * @module
  */
 import { posix } from "node:path";
-import { bareCode, blankComments } from "./house_source.ts";
+import { bareCode, blankComments } from "./source_scanner.ts";
 
 const EXPORT =
   /^export\s+(?:declare\s+)?(?:async\s+)?(?:abstract\s+)?(?:const|let|function\*?|class|interface|type|enum)\s+([\w$]+)/gm;

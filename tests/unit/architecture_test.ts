@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
-import { importCycles } from "./house_circles.ts";
-import { deadExports } from "./house_exports.ts";
-import { DIRECTORIES, packageOfFile, violations } from "./house_rules.ts";
-import { bareCode, importsOf } from "./house_source.ts";
+import { importCycles } from "./import_cycles.ts";
+import { deadExports } from "./dead_exports.ts";
+import { DIRECTORIES, packageOfFile, violations } from "./architecture_rules.ts";
+import { bareCode, importsOf } from "./source_scanner.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -42,7 +42,7 @@ function allTexts(): Promise<ReadonlyMap<string, string>> {
 
 Deno.test("architecture: every file follows the rules", async () => {
   const texts = await allTexts();
-  for (const known of ["main.ts", "core/cluster/timing.ts", "bench/drop_ins.ts", "tests/unit/house_test.ts"]) {
+  for (const known of ["main.ts", "core/cluster/timing.ts", "bench/drop_ins.ts", "tests/unit/architecture_test.ts"]) {
     assert.ok(texts.has(known), known);
   }
   const broken: string[] = [];

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { executableOf, RELEASES } from "../releases/releases.ts";
 import { play } from "./release_site.ts";
-import { SCENARIOS } from "./release_stories.ts";
+import { SCENARIOS } from "./release_scenarios.ts";
 
 for (const [index, release] of RELEASES.entries()) {
   for (const scenario of SCENARIOS) {

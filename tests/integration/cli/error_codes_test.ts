@@ -19,7 +19,7 @@ import { REASONS } from "../../../core/explain/reasons.ts";
 import { explained, Fault } from "../../../core/base/fault.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
 import { PluginError } from "../../../core/plugin/loader.ts";
-import { sourcesBelow } from "../../unit/explain/given_codes.ts";
+import { sourcesBelow } from "../../unit/explain/scan_codes.ts";
 
 /** An instance of each error class that ends a command, with its expected code and exit status. */
 const FATAL_ERRORS: Readonly<Record<string, [error: Error, code: number, status: number]>> = {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { lineAt } from "../house_source.ts";
+import { lineAt } from "../source_scanner.ts";
 
 /** A fault or verdict that a source file creates. */
 export interface FaultSite {

@@ -1,11 +1,11 @@
 /**
  * The architecture rules of docs/architecture.md: what each package may import, and which code patterns are forbidden
- * where. `tests/unit/house_test.ts` applies them to every source file.
+ * where. `tests/unit/architecture_test.ts` applies them to every source file.
  *
  * @module
  */
 import { posix } from "node:path";
-import { bareCode, type Import, importsOf, lineAt } from "./house_source.ts";
+import { bareCode, type Import, importsOf, lineAt } from "./source_scanner.ts";
 
 /** The imports that a package may have from another: anything, only types, or only the listed files. */
 type Access = "all" | "types" | readonly string[];

@@ -6,7 +6,7 @@
  */
 import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
-import { blankComments, importsOf, lineAt } from "../house_source.ts";
+import { blankComments, importsOf, lineAt } from "../source_scanner.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 

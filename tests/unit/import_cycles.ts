@@ -1,6 +1,6 @@
 /** Finds files or packages that import each other, even indirectly or only for types. */
 import { posix } from "node:path";
-import { importsOf } from "./house_source.ts";
+import { importsOf } from "./source_scanner.ts";
 
 /**
  * Returns the import cycles among `sources` (path -> text), each as a sorted list of its members. `unitOf` names the
