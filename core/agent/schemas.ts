@@ -7,7 +7,7 @@
  */
 import * as z from "zod/mini";
 import type { DataRecord } from "../cluster/copies/data_record.ts";
-import { type ConfigRevision, FINAL_RETIMING_STAGE, type Stamp } from "../cluster/files/revision.ts";
+import { type ConfigRevision, FINAL_RETIMING_STAGE, type Stamp } from "../cluster/reconfiguration/revision.ts";
 import type { GroupPins } from "../cluster/freeze/pin.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../cluster/numbers.ts";
 import type { Heartbeat, HeartbeatGroup, HeartbeatHeader } from "../cluster/protocol/message.ts";
@@ -149,7 +149,7 @@ const timing = z.object({
   detectionMs: promiseMs,
 })
   .check(z.refine((times) => checkTiming(times).length === 0));
-/** The configuration revision, a summary of all applied changes (`core/cluster/files/revision.ts`). */
+/** The configuration revision, a summary of all applied changes (`core/cluster/reconfiguration/revision.ts`). */
 export const revision = schemaOf<ConfigRevision>()(z.object({
   generation: count,
   digest: text(64),

@@ -17,9 +17,9 @@
  * @module
  */
 import type { Event, OperatorRequest, Output } from "./events.ts";
-import { groupsToRebuild, isReloadable, specInUse } from "./files/reload.ts";
-import { type ConfigRevisionRecord, NO_REVISION } from "./files/revision.ts";
-import type { Proposals } from "./files/proposals.ts";
+import { groupsToRebuild, isReloadable, specInUse } from "./reconfiguration/reload.ts";
+import { type ConfigRevisionRecord, NO_REVISION } from "./reconfiguration/revision.ts";
+import type { Proposals } from "./reconfiguration/proposals.ts";
 import type { Queries } from "./queries.ts";
 import { restartInPlace } from "./groups/restart_request.ts";
 import type { GroupRun } from "./groups/group.ts";

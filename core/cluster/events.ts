@@ -9,7 +9,7 @@
  */
 import type { Replica } from "./copies/replica.ts";
 import type { DataRecord } from "./copies/data_record.ts";
-import type { ConfigRevision, PreparedConfig, Proposal, Stamp } from "./files/revision.ts";
+import type { ConfigRevision, PreparedConfig, Proposal, Stamp } from "./reconfiguration/revision.ts";
 import type { GroupPins } from "./freeze/pin.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Write } from "./votes/durable.ts";
@@ -92,7 +92,7 @@ export interface WitnessRecord extends VoteRecord {
   pins?: GroupPins;
   /** The list of the group's current replicas (`copies/replicas.ts`). Absent if the group is not mirrored. */
   data?: DataRecord;
-  /** The generation of the configuration (`files/revisions.ts`). Absent if none was ever applied. */
+  /** The generation of the configuration (`reconfiguration/revisions.ts`). Absent if none was ever applied. */
   stamp?: Stamp;
 }
 
@@ -233,7 +233,7 @@ export type Event =
   | { type: "power-actions"; count: number }
   | { type: "operator"; request: OperatorRequest }
   /**
-   * A new configuration is reloaded (`files/reload.ts`). `tieBreakers`: the tie-breakers have changed. `rebuilt`:
+   * A new configuration is reloaded (`reconfiguration/reload.ts`). `tieBreakers`: the tie-breakers have changed. `rebuilt`:
    * further groups whose state is reset, because their resources have other types. `redefined`: groups with changed
    * options, whose earlier failures no longer count.
    */

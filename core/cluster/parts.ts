@@ -8,11 +8,11 @@
 import { Replicas } from "./copies/replicas.ts";
 import { ReplicaFitness } from "./copies/replica_fitness.ts";
 import { Discards } from "./copies/discards.ts";
-import { ConfigRevisions } from "./files/revisions.ts";
-import { Regrouping } from "./files/regrouping.ts";
-import { Proposals } from "./files/proposals.ts";
-import { Replacements } from "./files/replacements.ts";
-import { Retiming } from "./files/retiming.ts";
+import { ConfigRevisions } from "./reconfiguration/revisions.ts";
+import { Regrouping } from "./reconfiguration/regrouping.ts";
+import { Proposals } from "./reconfiguration/proposals.ts";
+import { Replacements } from "./reconfiguration/replacements.ts";
+import { Retiming } from "./reconfiguration/retiming.ts";
 import { Fencing } from "./stopping/fencing.ts";
 import { Freeze } from "./freeze/freeze.ts";
 import { FreezeRequests } from "./freeze/freeze_requests.ts";

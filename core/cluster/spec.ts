@@ -89,7 +89,7 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
    * The longest pause after its lease has expired, in milliseconds (`stopping/pauses.ts`). If absent, it never pauses.
    */
   maxPauseMs?: number;
-  /** True if the group is no longer configured. The engine only confirms that it is down (`files/regrouping.ts`). */
+  /** True if the group is no longer configured. The engine only confirms that it is down (`reconfiguration/regrouping.ts`). */
   removed?: true;
 }
 

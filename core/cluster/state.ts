@@ -15,8 +15,8 @@
  */
 import { newReplicas, type ReplicasState } from "./copies/replicas.ts";
 import { copyOf } from "./copy.ts";
-import { type ConfigRevisionsState, newRevisions } from "./files/revisions.ts";
-import { newReplacements, type ReplacementsState } from "./files/replacements.ts";
+import { type ConfigRevisionsState, newRevisions } from "./reconfiguration/revisions.ts";
+import { newReplacements, type ReplacementsState } from "./reconfiguration/replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayStillRunFrozen, newFreeze } from "./freeze/freeze.ts";
 import { type AdoptionState, newAdoption, type Preexisting } from "./groups/adoption.ts";
@@ -81,7 +81,7 @@ export interface EngineStart {
    * The newest cluster version that this agent supports, for simulating earlier releases. Default: that of this code.
    */
   speaks?: number;
-  /** The machine's identifiers (`files/replacements.ts`), if it has any. */
+  /** The machine's identifiers (`reconfiguration/replacements.ts`), if it has any. */
   machine?: readonly string[];
   /** The groups for which a newly installed agent has skipped the startup cleanup (`groups/adoption.ts`), if any. */
   preexisting?: Readonly<Record<string, Preexisting>>;
@@ -210,7 +210,7 @@ export function forkOf(state: EngineState): EngineState {
 }
 
 /**
- * Updates the state to the groups and monitors of a reloaded `spec` (`files/reload.ts`). `resetGroups` get a fresh
+ * Updates the state to the groups and monitors of a reloaded `spec` (`reconfiguration/reload.ts`). `resetGroups` get a fresh
  * state.
  */
 export function reconfigureState(state: EngineState, spec: ClusterSpec, resetGroups: readonly string[]): void {

@@ -50,7 +50,7 @@ export interface GroupTiming extends Timing {
   /** True if the usual shares are too short for a graceful stop: without a `stopTime`, the kill comes first. */
   killsFirst: boolean;
   /**
-   * A longer wait that voters must promise while the lease changes its timing (`files/retiming.ts`). Otherwise absent.
+   * A longer wait that voters must promise while the lease changes its timing (`reconfiguration/retiming.ts`). Otherwise absent.
    */
   owedMs?: number;
 }

@@ -3,14 +3,14 @@
  * nothing; running agents may adopt it; groups may have to move once; or the agents may have to restart one after the
  * other. Some changes require groups to be offline, and some are not possible in a running cluster.
  *
- * While a change is applied, servers with the old and the new configuration work together. `core/cluster/files`
+ * While a change is applied, servers with the old and the new configuration work together. `core/cluster/reconfiguration`
  * explains why that is safe. Voters change one at a time (`core/cluster/votes/voter_set.ts` explains why). A group must
  * be stopped before it is removed, so that an editing mistake can't stop a service.
  *
  * @module
  */
 import { plainText } from "../base/plain_text.ts";
-import { isReloadable } from "../cluster/files/reload.ts";
+import { isReloadable } from "../cluster/reconfiguration/reload.ts";
 import type { DownWhy } from "../cluster/reasons/configuration.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { voterSetOf } from "../cluster/votes/voter_set.ts";

@@ -1,10 +1,10 @@
 /**
  * Reduces a configuration to its outline, the parts that determine which server may run what, and compares two
- * configurations by their outlines (`core/cluster/files/difference.ts`).
+ * configurations by their outlines (`core/cluster/reconfiguration/difference.ts`).
  *
  * @module
  */
-import { type ConfigOutline, type Difference, differenceOf } from "../cluster/files/difference.ts";
+import { type ConfigOutline, type Difference, differenceOf } from "../cluster/reconfiguration/difference.ts";
 import { voterSetOf } from "../cluster/votes/voter_set.ts";
 import { claimedBy } from "./claims.ts";
 import type { ClusterConfig, ResourceConfig } from "./config.ts";

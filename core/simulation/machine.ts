@@ -7,8 +7,8 @@
  */
 import { Engine } from "../cluster/engine.ts";
 import { type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
-import { groupsToRebuild } from "../cluster/files/reload.ts";
-import type { ConfigRevision, PreparedConfig } from "../cluster/files/revision.ts";
+import { groupsToRebuild } from "../cluster/reconfiguration/reload.ts";
+import type { ConfigRevision, PreparedConfig } from "../cluster/reconfiguration/revision.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";

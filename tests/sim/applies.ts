@@ -5,10 +5,10 @@
  *
  * A *revision* summarizes the applied changes (`revisions.ts`); a *stamp* stores it in a witness record.
  */
-import { groupsToRebuild, isReloadable } from "../../core/cluster/files/reload.ts";
-import { type Difference, differenceOf } from "../../core/cluster/files/difference.ts";
-import type { ConfigRevision, Proposal } from "../../core/cluster/files/revision.ts";
-import { waitsForGivers, waitsForServers } from "../../core/cluster/files/reload_waits.ts";
+import { groupsToRebuild, isReloadable } from "../../core/cluster/reconfiguration/reload.ts";
+import { type Difference, differenceOf } from "../../core/cluster/reconfiguration/difference.ts";
+import type { ConfigRevision, Proposal } from "../../core/cluster/reconfiguration/revision.ts";
+import { waitsForGivers, waitsForServers } from "../../core/cluster/reconfiguration/reload_waits.ts";
 import type { View } from "../../core/cluster/view.ts";
 import { REVISIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import type { Machine } from "../../core/simulation/machine.ts";

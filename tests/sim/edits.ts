@@ -1,5 +1,5 @@
 /** The edits that an operator makes to the configuration of a simulated cluster. */
-import type { ConfigOutline } from "../../core/cluster/files/difference.ts";
+import type { ConfigOutline } from "../../core/cluster/reconfiguration/difference.ts";
 import type { ClusterSpec, GroupSpec, MonitorSpec, ResourceSpec } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS, timingFor } from "../../core/cluster/timing.ts";
 import { voterSetOf } from "../../core/cluster/votes/voter_set.ts";

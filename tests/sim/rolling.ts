@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { isReloadable } from "../../core/cluster/files/reload.ts";
+import { isReloadable } from "../../core/cluster/reconfiguration/reload.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { withServers } from "../../core/simulation/with_servers.ts";
 import type { World } from "../../core/simulation/world.ts";

@@ -1,6 +1,6 @@
 /**
  * Simulates how agents watch a configuration change and undo it if a group fails to start, by the rules of
- * `core/cluster/files/undo.ts`. Also tracks the facts against which an undo is checked. A resource that a group gains
+ * `core/cluster/reconfiguration/undo.ts`. Also tracks the facts against which an undo is checked. A resource that a group gains
  * counts as new, and as storage if it is a database.
  */
 import {
@@ -10,7 +10,7 @@ import {
   forHeartbeat,
   undoOf,
   type Watch,
-} from "../../core/cluster/files/undo.ts";
+} from "../../core/cluster/reconfiguration/undo.ts";
 import type { Event, Output } from "../../core/cluster/events.ts";
 import type { Heartbeat, HeartbeatConfigWatch } from "../../core/cluster/protocol/message.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";

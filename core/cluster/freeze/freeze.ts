@@ -20,7 +20,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import type { ConfigRevisions } from "../files/revisions.ts";
+import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import type { Local } from "../local.ts";

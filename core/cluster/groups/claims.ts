@@ -6,15 +6,15 @@
  * server with a higher epoch.
  *
  * A claim that only *clears* a group starts nothing. Winning it proves that the group no longer runs anywhere under an
- * earlier configuration (`files/regrouping.ts`).
+ * earlier configuration (`reconfiguration/regrouping.ts`).
  *
  * @module
  */
 import { assert } from "../assert.ts";
 import type { Discards } from "../copies/discards.ts";
 import type { ReplicaFitness } from "../copies/replica_fitness.ts";
-import type { ConfigRevisions } from "../files/revisions.ts";
-import type { Regrouping } from "../files/regrouping.ts";
+import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
+import type { Regrouping } from "../reconfiguration/regrouping.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";

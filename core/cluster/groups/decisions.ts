@@ -3,12 +3,12 @@
  * deliberately stops it: for an operator's stop, a move, a monitor's failover or a failback.
  *
  * Operators' requests arrive as *intents* (`intents.ts`). To *clear* a group is to claim it without starting it, which
- * proves that it no longer runs anywhere under an earlier configuration (`files/regrouping.ts`).
+ * proves that it no longer runs anywhere under an earlier configuration (`reconfiguration/regrouping.ts`).
  *
  * @module
  */
-import type { ConfigRevisions } from "../files/revisions.ts";
-import type { Regrouping } from "../files/regrouping.ts";
+import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
+import type { Regrouping } from "../reconfiguration/regrouping.ts";
 import type { Candidates } from "./candidates.ts";
 import type { Claims } from "./claims.ts";
 import type { Dependencies } from "./dependencies.ts";

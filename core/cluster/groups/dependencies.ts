@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Regrouping } from "../files/regrouping.ts";
+import type { Regrouping } from "../reconfiguration/regrouping.ts";
 import type { Candidates } from "./candidates.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ReplicaFitness } from "../copies/replica_fitness.ts";
-import type { ConfigRevisions } from "../files/revisions.ts";
+import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
 import type { Candidate } from "./placement.ts";

@@ -117,7 +117,7 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Replaces the lease: with a transitional one for a timing change (`files/retiming.ts`), or with a claim for a thaw.
+   * Replaces the lease: with a transitional one for a timing change (`reconfiguration/retiming.ts`), or with a claim for a thaw.
    */
   changeLease(lease: Lease): void {
     this.state.lease = lease;

@@ -14,7 +14,7 @@
  * @module
  */
 import type { Dependencies } from "./dependencies.ts";
-import type { ConfigRevisions } from "../files/revisions.ts";
+import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Local } from "../local.ts";

@@ -10,8 +10,8 @@
  */
 import type { DataRecord, OwnReplica } from "../copies/data_record.ts";
 import type { FailedChange, UndoBar } from "../reasons/configuration.ts";
-import type { ConfigRevisionRecord } from "../files/revision.ts";
-import type { KnownMachine } from "../files/known_machine.ts";
+import type { ConfigRevisionRecord } from "../reconfiguration/revision.ts";
+import type { KnownMachine } from "../reconfiguration/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { Condition, Requester } from "../reasons/why.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
@@ -74,7 +74,7 @@ export interface Heartbeat {
   version?: HeartbeatVersion;
   /** The configuration revision that the sender has persisted. Absent if it knows none. */
   editions?: HeartbeatRevision;
-  /** The identifiers of the sender's machine, and the machines that it has on record (`files/replacements.ts`). */
+  /** The identifiers of the sender's machine, and the machines that it has on record (`reconfiguration/replacements.ts`). */
   machine?: readonly string[];
   machines?: Readonly<Record<string, KnownMachine>>;
   /** The names of the cluster keys that the sender accepts. Added by the agent; the engine ignores them. */
@@ -101,7 +101,7 @@ export interface Heartbeat {
   obstacles?: readonly Obstacle[];
 }
 
-/** The sender's configuration revision: its summary of all applied configuration changes (`files/revisions.ts`). */
+/** The sender's configuration revision: its summary of all applied configuration changes (`reconfiguration/revisions.ts`). */
 export interface HeartbeatRevision extends ConfigRevisionRecord {
   /** The generation of the configuration that it runs. */
   runs: number;

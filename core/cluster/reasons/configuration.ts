@@ -137,7 +137,7 @@ export interface ApplyObstacles {
   "returns-with-old-file": { absent: readonly string[]; why: DownWhy };
   /** The server that received the request does not have the latest configuration. */
   "file-behind": { generation: number };
-  /** These servers may have a later configuration, of which the witness has a stamp (`files/revisions.ts`). */
+  /** These servers may have a later configuration, of which the witness has a stamp (`reconfiguration/revisions.ts`). */
   "later-file": { generation: number; servers: readonly string[] };
   /** These groups may still be running under the votes of an earlier configuration. */
   "not-seen-down": { groups: readonly string[] };

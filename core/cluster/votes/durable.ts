@@ -5,8 +5,8 @@
  * @module
  */
 import type { DataRecord } from "../copies/data_record.ts";
-import type { ConfigRevisionRecord } from "../files/revision.ts";
-import type { KnownMachine } from "../files/known_machine.ts";
+import type { ConfigRevisionRecord } from "../reconfiguration/revision.ts";
+import type { KnownMachine } from "../reconfiguration/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { Intent } from "../protocol/message.ts";
 import type { Standing } from "../protocol/standing.ts";
@@ -68,7 +68,7 @@ export interface DurableState {
    * heartbeats before it votes (`lost_state.ts`). Absent if there are none.
    */
   vouched?: string[];
-  /** The configuration revision (`files/revisions.ts`). Absent if there has been none. */
+  /** The configuration revision (`reconfiguration/revisions.ts`). Absent if there has been none. */
   editions?: ConfigRevisionRecord;
   /** Server -> its machine. Absent if none is known. */
   machines?: Record<string, KnownMachine>;

@@ -3,7 +3,7 @@
  * heartbeat while it is granted to this server. `lease.ts` computes how long the lease lasts.
  *
  * When the configured timing changes, a lease passes through a *bridge*: a transitional lease that is safe under both
- * the old and the new timing (`files/retiming.ts`).
+ * the old and the new timing (`reconfiguration/retiming.ts`).
  *
  * @module
  */

@@ -23,7 +23,7 @@
  *   third server. It therefore takes votes only from a giver that it has seen holding its own vote since the loss.
  *
  * A server also takes its vote back if a new configuration has removed the taker. So a server must not take a vote from
- * a giver whose configuration may already have removed it. A configuration revision (`files/revisions.ts`) would show
+ * a giver whose configuration may already have removed it. A configuration revision (`reconfiguration/revisions.ts`) would show
  * that. Without one, the taker waits until its own configuration is as new as the giver's.
  *
  * A vote's promises move with it: the vote record with the higher epoch, and a full new wait for every silent server.

@@ -44,7 +44,7 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { generationOf, NO_REVISION } from "../files/revision.ts";
+import { generationOf, NO_REVISION } from "../reconfiguration/revision.ts";
 import { isInForce } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
 import {
@@ -257,7 +257,7 @@ export class Voter {
   }
 
   /**
-   * Returns why another server lacks the current configuration revision (`files/revisions.ts`) or some of the group's
+   * Returns why another server lacks the current configuration revision (`reconfiguration/revisions.ts`) or some of the group's
    * data (`copies/replicas.ts`); undefined if it has both. This server itself does not claim a group without them.
    */
   #whyOutdated(group: string, claimant: string): Condition | undefined {

@@ -40,12 +40,12 @@
  * ## Stamps
  *
  * A record also has a *stamp*: the generation of the configuration in which its group last changed. It keeps a server
- * with an outdated configuration from winning this vote (`files/revisions.ts`).
+ * with an outdated configuration from winning this vote (`reconfiguration/revisions.ts`).
  *
  * @module
  */
-import { type Stamp, stampKey } from "../files/revision.ts";
-import type { ConfigRevisions } from "../files/revisions.ts";
+import { type Stamp, stampKey } from "../reconfiguration/revision.ts";
+import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../copies/data_record.ts";
 import type { Disk } from "./disk.ts";

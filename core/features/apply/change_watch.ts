@@ -1,6 +1,6 @@
 /**
  * Tracks, on one server, whether the groups that the latest configuration change restarts come back online. If one does
- * not, the change is rolled back. `core/cluster/files/undo.ts` defines this `Watch` and its rules.
+ * not, the change is rolled back. `core/cluster/reconfiguration/undo.ts` defines this `Watch` and its rules.
  *
  * The watch is kept in memory, so a crash ends it. An agent that restarts for the change hands it over to its successor
  * in `watch.json`, which is read once.
@@ -11,7 +11,7 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { count } from "../../agent/schemas.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import { afterHeartbeat, afterStep, forHeartbeat, type Watch } from "../../cluster/files/undo.ts";
+import { afterHeartbeat, afterStep, forHeartbeat, type Watch } from "../../cluster/reconfiguration/undo.ts";
 import type { HeartbeatConfig, HeartbeatConfigWatch } from "../../cluster/protocol/message.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import { type Applied, watchSchema } from "./config_store.ts";

@@ -46,7 +46,7 @@ export const MAX_AUTHOR_LENGTH = 256;
 
 const servers = z.array(z.string()).check(z.maxLength(64));
 
-/** The schema of a `Watch` (`core/cluster/files/undo.ts`). */
+/** The schema of a `Watch` (`core/cluster/reconfiguration/undo.ts`). */
 export const watchSchema = z.object({
   groups: z.readonly(z.array(z.object({
     group: z.string(),

@@ -5,15 +5,15 @@
  *
  * If the cluster has a witness, the coordinator *stamps* it between the two phases: it writes the new generation into
  * the witness's record of each group, so that a server with an older configuration can't acquire a changed group
- * (`core/cluster/files/revisions.ts`). An apply is `strict` if a server is left out; then the stamps are required.
+ * (`core/cluster/reconfiguration/revisions.ts`). An apply is `strict` if a server is left out; then the stamps are required.
  *
  * @module
  */
 import type { Rpc } from "../../agent/channel/rpc.ts";
 import { elapsed, isTimeout } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
-import type { Proposal } from "../../cluster/files/revision.ts";
-import type { Proposals, Stamping } from "../../cluster/files/proposals.ts";
+import type { Proposal } from "../../cluster/reconfiguration/revision.ts";
+import type { Proposals, Stamping } from "../../cluster/reconfiguration/proposals.ts";
 import { hasNext } from "../../cluster/numbers.ts";
 import type { ApplyObstacle, ApplyRefusal, ConfigMistake } from "../../cluster/reasons/configuration.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";

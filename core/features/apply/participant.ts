@@ -5,7 +5,7 @@
  *
  * Every server first prepares a version: it validates it with its own plugins and stores it. The version is committed
  * once the coordinator has committed it, or has *stamped* the witness (written the new generation to its records) with
- * all servers prepared (`core/cluster/files/revisions.ts`). A server that missed this sees in the heartbeats that a peer
+ * all servers prepared (`core/cluster/reconfiguration/revisions.ts`). A server that missed this sees in the heartbeats that a peer
  * has a newer version, and fetches it.
  *
  * @module
@@ -16,10 +16,10 @@ import { later } from "../../base/callbacks.ts";
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { Event } from "../../cluster/events.ts";
-import type { Difference } from "../../cluster/files/difference.ts";
-import type { ConfigRevision } from "../../cluster/files/revision.ts";
-import type { Proposals } from "../../cluster/files/proposals.ts";
-import { allowsUndo, rollbackOf, undoOf } from "../../cluster/files/undo.ts";
+import type { Difference } from "../../cluster/reconfiguration/difference.ts";
+import type { ConfigRevision } from "../../cluster/reconfiguration/revision.ts";
+import type { Proposals } from "../../cluster/reconfiguration/proposals.ts";
+import { allowsUndo, rollbackOf, undoOf } from "../../cluster/reconfiguration/undo.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import { error, info, warning } from "../../cluster/reasons.ts";
@@ -286,7 +286,7 @@ export class Participant {
       this.#change = prepared.change;
       this.#notifyEngine();
       // A server that is shutting down may already have transferred its vote to a server that this apply leaves out
-      // (`core/cluster/files/revisions.ts`).
+      // (`core/cluster/reconfiguration/revisions.ts`).
       if (applied.plan?.strict) this.#assertNotStopping();
       const hasChange = generation === applied.generation - 1;
       if (applied.undoes && hasChange && !allowsUndo(this.#watch.of(generation), applied.undoes.group)) {

@@ -23,7 +23,7 @@ export interface Consent {
 
 /**
  * Returns the unmet preconditions of a change. `of` is the server whose agent restarts; if absent, all agents do. `old`
- * is set if the change gets no configuration revision (`core/cluster/files/revisions.ts`), and lists the servers whose
+ * is set if the change gets no configuration revision (`core/cluster/reconfiguration/revisions.ts`), and lists the servers whose
  * cluster version is too old for one.
  */
 export function unmetPreconditions(

@@ -13,7 +13,7 @@ import { checkOnce } from "../../agent/monitors/monitor_runner.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import { openConfig, SILENT_LOG } from "../../cli/config_file.ts";
 import { trustDropIn } from "../../cli/trust.ts";
-import { serves } from "../../cluster/files/undo.ts";
+import { serves } from "../../cluster/reconfiguration/undo.ts";
 import type { ConfigMistake } from "../../cluster/reasons/configuration.ts";
 import { isRefusal } from "../../cluster/recovery/evidence.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";

@@ -6,12 +6,12 @@
  * @module
  */
 import { downGroups } from "../../agent/view.ts";
-import { waitsForGivers, waitsForServers } from "../../cluster/files/reload_waits.ts";
+import { waitsForGivers, waitsForServers } from "../../cluster/reconfiguration/reload_waits.ts";
 import { mayBeActive } from "../../cluster/groups/status.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { Watch } from "../../cluster/files/undo.ts";
+import type { Watch } from "../../cluster/reconfiguration/undo.ts";
 import type { FailedChange, ReloadedChanges, ReloadWait } from "../../cluster/reasons/configuration.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";

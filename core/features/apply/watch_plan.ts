@@ -1,10 +1,10 @@
 /**
  * Determines which groups the servers *watch* after a configuration change: the healthy groups that have to restart for
- * it. If one of them does not come back, the change is rolled back (`core/cluster/files/undo.ts`).
+ * it. If one of them does not come back, the change is rolled back (`core/cluster/reconfiguration/undo.ts`).
  *
  * @module
  */
-import type { Watch, WatchedGroup } from "../../cluster/files/undo.ts";
+import type { Watch, WatchedGroup } from "../../cluster/reconfiguration/undo.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
 import { type Change, isSameCheck, isSameResource, unchangedCount } from "../../config/change.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "../../config/config.ts";

@@ -1,6 +1,6 @@
 /** Tests how a running engine applies a new configuration. */
 import assert from "node:assert/strict";
-import { isReloadable } from "../../../core/cluster/files/reload.ts";
+import { isReloadable } from "../../../core/cluster/reconfiguration/reload.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Event } from "../../../core/cluster/events.ts";

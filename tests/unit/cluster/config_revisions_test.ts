@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ConfigRevisions, newRevisions } from "../../../core/cluster/files/revisions.ts";
+import { ConfigRevisions, newRevisions } from "../../../core/cluster/reconfiguration/revisions.ts";
 
 const ALL = ["server1", "server2", "server3"];
 

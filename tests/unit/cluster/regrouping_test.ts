@@ -1,6 +1,6 @@
 /** Tests that groups wait after a change of the witness, because servers with different witnesses share no quorum. */
 import assert from "node:assert/strict";
-import { Regrouping } from "../../../core/cluster/files/regrouping.ts";
+import { Regrouping } from "../../../core/cluster/reconfiguration/regrouping.ts";
 
 /**
  * Generation 3 has changed the witness. `runs` has the generation of server1, and that of server2 if it is reachable.

@@ -3,7 +3,7 @@
  * watches the affected groups until they serve.
  */
 import assert from "node:assert/strict";
-import { afterHeartbeat, afterStep, undoOf } from "../../../core/cluster/files/undo.ts";
+import { afterHeartbeat, afterStep, undoOf } from "../../../core/cluster/reconfiguration/undo.ts";
 
 const WATCH = {
   groups: [{ group: "g", server: "a", size: 3, affected: ["app", "new"], added: ["new"] }],

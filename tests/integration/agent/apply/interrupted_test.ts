@@ -1,7 +1,7 @@
 /** An apply is interrupted between the preparation and the commit. */
 import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
-import { NO_REVISION } from "../../../../core/cluster/files/revision.ts";
+import { NO_REVISION } from "../../../../core/cluster/reconfiguration/revision.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { type ApplyServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";

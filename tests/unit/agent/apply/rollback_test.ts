@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
-import { rollbackOf } from "../../../../core/cluster/files/undo.ts";
+import { rollbackOf } from "../../../../core/cluster/reconfiguration/undo.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
 const APPLIED: Applied = { generation: 3, digest: "d", order: ["a", "b"], mayMove: true, by: "test" };
