@@ -6,7 +6,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { DataRecord } from "../cluster/copies/data_record.ts";
+import type { DataRecord } from "../cluster/replicas/data_record.ts";
 import { type ConfigRevision, FINAL_RETIMING_STAGE, type Stamp } from "../cluster/reconfiguration/revision.ts";
 import type { GroupPins } from "../cluster/freeze/pin.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../cluster/numbers.ts";
@@ -103,7 +103,7 @@ export const pins = schemaOf<GroupPins>()(byServer(
   z.strictObject({ number: count, boot: z.exactOptional(name) }),
 ));
 const moment = z.strictObject({ epoch: count, generation: count });
-/** The record of which replicas of a group's mirror disk are current (`core/cluster/copies/replicas.ts`). */
+/** The record of which replicas of a group's mirror disk are current (`core/cluster/replicas/replicas.ts`). */
 export const dataRecord = schemaOf<DataRecord>()(z.strictObject({
   epoch: count,
   generation: count,

@@ -7,8 +7,8 @@
  *
  * @module
  */
-import type { Replica } from "./copies/replica.ts";
-import type { DataRecord } from "./copies/data_record.ts";
+import type { Replica } from "./replicas/replica.ts";
+import type { DataRecord } from "./replicas/data_record.ts";
 import type { ConfigRevision, PreparedConfig, Proposal, Stamp } from "./reconfiguration/revision.ts";
 import type { GroupPins } from "./freeze/pin.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
@@ -90,7 +90,7 @@ export interface WitnessRecord extends VoteRecord {
   write: number;
   /** The pins, which record where the group is frozen (`freeze/pins.ts`). Absent if it was never frozen. */
   pins?: GroupPins;
-  /** The list of the group's current replicas (`copies/replicas.ts`). Absent if the group is not mirrored. */
+  /** The list of the group's current replicas (`replicas/replicas.ts`). Absent if the group is not mirrored. */
   data?: DataRecord;
   /** The generation of the configuration (`reconfiguration/revisions.ts`). Absent if none was ever applied. */
   stamp?: Stamp;

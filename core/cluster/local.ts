@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { DataRecords } from "./copies/data_records.ts";
+import { DataRecords } from "./replicas/data_records.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
 import type { DurableState } from "./votes/durable.ts";
 import type { Command } from "./events.ts";

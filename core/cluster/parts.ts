@@ -5,9 +5,9 @@
  *
  * @module
  */
-import { Replicas } from "./copies/replicas.ts";
-import { ReplicaFitness } from "./copies/replica_fitness.ts";
-import { Discards } from "./copies/discards.ts";
+import { Replicas } from "./replicas/replicas.ts";
+import { ReplicaFitness } from "./replicas/replica_fitness.ts";
+import { Discards } from "./replicas/discards.ts";
 import { ConfigRevisions } from "./reconfiguration/revisions.ts";
 import { Regrouping } from "./reconfiguration/regrouping.ts";
 import { Proposals } from "./reconfiguration/proposals.ts";

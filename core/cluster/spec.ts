@@ -73,7 +73,7 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
   stopAfter?: StopAfter;
   /** In the order of activation. */
   resources: readonly ResourceSpec[];
-  /** True if the group has data with a replica on each of its servers (`copies/replicas.ts`). */
+  /** True if the group has data with a replica on each of its servers (`replicas/replicas.ts`). */
   mirrored?: true;
   /** A resource for which Baton can't determine whether it is up, so that the group can't be frozen. */
   unseen?: string;

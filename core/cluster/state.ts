@@ -13,7 +13,7 @@
  *
  * @module
  */
-import { newReplicas, type ReplicasState } from "./copies/replicas.ts";
+import { newReplicas, type ReplicasState } from "./replicas/replicas.ts";
 import { copyOf } from "./copy.ts";
 import { type ConfigRevisionsState, newRevisions } from "./reconfiguration/revisions.ts";
 import { newReplacements, type ReplacementsState } from "./reconfiguration/replacements.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { lacksData } from "../cluster/copies/replica_fitness.ts";
+import { lacksData } from "../cluster/replicas/replica_fitness.ts";
 import { mayBeActive } from "../cluster/groups/status.ts";
 import type { Condition } from "../cluster/reasons/why.ts";
 import type { GroupView } from "../cluster/view.ts";

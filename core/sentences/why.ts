@@ -17,7 +17,7 @@ import type {
   Why,
   Whys,
 } from "../cluster/reasons/why.ts";
-import type { ReplicaState } from "../cluster/copies/replica.ts";
+import type { ReplicaState } from "../cluster/replicas/replica.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { Replica, ReplicaState } from "../cluster/copies/replica.ts";
+import type { Replica, ReplicaState } from "../cluster/replicas/replica.ts";
 import type { Random } from "./random.ts";
 import type { Server, WorldView } from "./world_view.ts";
 import { Violation } from "./trace.ts";

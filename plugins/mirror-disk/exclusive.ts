@@ -5,7 +5,7 @@
  *
  * Server A is primary under epoch e, and B wins a later epoch. A's kernel may still issue writes.
  *
- * 1. B won, so its replica is current (`core/cluster/copies/replicas.ts`): A has no permission to write without it. A
+ * 1. B won, so its replica is current (`core/cluster/replicas/replicas.ts`): A has no permission to write without it. A
  *    replica counts as current only while the kernel runs protocol C (`bring_up.ts`), so A completes a write only when
  *    B has it.
  * 2. DRBD promotes no replica that is connected to a primary (`allow-two-primaries no`). B drops the connection first,

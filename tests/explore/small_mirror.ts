@@ -3,7 +3,7 @@
  * write, or it lacks some. `core/simulation/mirror.ts` is the same with individual writes and random times. Here the
  * service writes all the time, and the mirror notices every change at the next instant.
  */
-import type { Replica, ReplicaState } from "../../core/cluster/copies/replica.ts";
+import type { Replica, ReplicaState } from "../../core/cluster/replicas/replica.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { GROUP } from "./clusters.ts";
 import type { Server } from "./server.ts";

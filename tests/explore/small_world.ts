@@ -9,7 +9,7 @@ import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { emptyDurableState } from "../../core/cluster/votes/durable.ts";
 import { messageOf } from "../../core/sentences/journal.ts";
 import { Violation } from "../../core/simulation/trace.ts";
-import type { Replica } from "../../core/cluster/copies/replica.ts";
+import type { Replica } from "../../core/cluster/replicas/replica.ts";
 import { GROUP, RESOURCE } from "./clusters.ts";
 import { Freezes } from "./freezes.ts";
 import { Server } from "./server.ts";

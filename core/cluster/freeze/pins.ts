@@ -57,7 +57,7 @@
  * missing, the agent stops what is left. The pin stays, so no server starts the group until an operator thaws it.
  *
  * A pin that was ended because A was off records that cause. A server that receives it distrusts its replica of the
- * group's data, because A may have written alone (`copies/replica_fitness.ts`). By step 3, the next active server has
+ * group's data, because A may have written alone (`replicas/replica_fitness.ts`). By step 3, the next active server has
  * received it.
  *
  * A server to which a group is pinned is never fenced, because its silence does not indicate a failure.

@@ -11,8 +11,8 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import type { Discards } from "../copies/discards.ts";
-import type { ReplicaFitness } from "../copies/replica_fitness.ts";
+import type { Discards } from "../replicas/discards.ts";
+import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { Regrouping } from "../reconfiguration/regrouping.ts";
 import type { Lease } from "../votes/lease_record.ts";

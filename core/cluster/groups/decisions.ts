@@ -12,7 +12,7 @@ import type { Regrouping } from "../reconfiguration/regrouping.ts";
 import type { Candidates } from "./candidates.ts";
 import type { Claims } from "./claims.ts";
 import type { Dependencies } from "./dependencies.ts";
-import type { ReplicaFitness } from "../copies/replica_fitness.ts";
+import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { Failover } from "../recovery/escalation.ts";
 import { groupOf } from "../recovery/grace.ts";
 import type { MonitorState } from "../recovery/monitor_run.ts";

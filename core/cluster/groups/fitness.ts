@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ReplicaFitness } from "../copies/replica_fitness.ts";
+import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";

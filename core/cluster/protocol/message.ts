@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { DataRecord, OwnReplica } from "../copies/data_record.ts";
+import type { DataRecord, OwnReplica } from "../replicas/data_record.ts";
 import type { FailedChange, UndoBar } from "../reasons/configuration.ts";
 import type { ConfigRevisionRecord } from "../reconfiguration/revision.ts";
 import type { KnownMachine } from "../reconfiguration/known_machine.ts";

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { ReplicaState } from "../copies/replica.ts";
+import type { ReplicaState } from "../replicas/replica.ts";
 import type { Obstacle } from "../protocol/obstacle.ts";
 import type { FailedStopWhys } from "./failed_stop.ts";
 import type { ReportedFailure, Union } from "./kinds.ts";

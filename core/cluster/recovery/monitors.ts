@@ -11,7 +11,7 @@ import type { FinalActions } from "./final_actions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
-import type { ReplicasState } from "../copies/replicas.ts";
+import type { ReplicasState } from "../replicas/replicas.ts";
 import type { HeartbeatIncident } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { isConclusive } from "./evidence.ts";

@@ -36,7 +36,7 @@
  *
  * @module
  */
-import type { ReplicaFitness } from "../copies/replica_fitness.ts";
+import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import { isUpOrStarting } from "../groups/status.ts";

@@ -36,7 +36,7 @@
  *
  * @module
  */
-import type { DataRecord } from "../copies/data_record.ts";
+import type { DataRecord } from "../replicas/data_record.ts";
 import { copyOf } from "../copy.ts";
 import { type GroupPins, NO_PINS } from "../freeze/pin.ts";
 import type { DurableState, DurableVoteTransfer, Write } from "./durable.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { DataRecord } from "../copies/data_record.ts";
+import type { DataRecord } from "../replicas/data_record.ts";
 import type { ConfigRevisionRecord } from "../reconfiguration/revision.ts";
 import type { KnownMachine } from "../reconfiguration/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
@@ -35,7 +35,7 @@ export interface DurableState {
   voteRecords: Record<string, VoteRecord>;
   /** Group -> its pins, which reserve it for a server (`freeze/pins.ts`). */
   pins: Record<string, GroupPins>;
-  /** Group -> its latest data record, which lists the current replicas (`copies/replicas.ts`). It may have none. */
+  /** Group -> its latest data record, which lists the current replicas (`replicas/replicas.ts`). It may have none. */
   data: Record<string, DataRecord>;
   /**
    * Group whose local replica has failed and may lack writes -> the volumes of the replicas that were connected then.
@@ -46,7 +46,7 @@ export interface DurableState {
   volumes: Record<string, Readonly<Record<string, string>>>;
   /** Group -> how often its local replica has failed. */
   failures: Record<string, number>;
-  /** Groups for which this server may have lost a data record (`copies/replica_fitness.ts`). */
+  /** Groups for which this server may have lost a data record (`replicas/replica_fitness.ts`). */
   forgot: Record<string, true>;
   intents: Record<string, Intent>;
   /** Group -> the latest version of its intent whose move has been executed, so that no move happens twice. */

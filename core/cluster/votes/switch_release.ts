@@ -37,7 +37,7 @@ import type { Voter } from "./voter.ts";
 
 /**
  * Returns whether a switch may release this group. A mirror detects the loss of its peer by silence
- * (`copies/replicas.ts`), so mirrored groups wait for that.
+ * (`replicas/replicas.ts`), so mirrored groups wait for that.
  */
 export function isReleasedBySwitch(
   { servers, tieBreaker, witness, fence }: Pick<ClusterSpec, "servers" | "tieBreaker" | "witness" | "fence">,

@@ -258,7 +258,7 @@ export class Voter {
 
   /**
    * Returns why another server lacks the current configuration revision (`reconfiguration/revisions.ts`) or some of the group's
-   * data (`copies/replicas.ts`); undefined if it has both. This server itself does not claim a group without them.
+   * data (`replicas/replicas.ts`); undefined if it has both. This server itself does not claim a group without them.
    */
   #whyOutdated(group: string, claimant: string): Condition | undefined {
     if (claimant === this.local.me) return undefined;

@@ -34,7 +34,7 @@
  * others, may create it again. An operator's confirmation that a server is off counts as reaching it: its groups are
  * down, and when it returns it needs a majority, which shares a vote with the new holder's. It may have won epochs that
  * only it and the deleted record knew, so the new holder skips far more epochs than that. The new holder's mirrored
- * data is then in doubt (`copies/replica_fitness.ts`). If no record shows a later configuration, only the operator can
+ * data is then in doubt (`replicas/replica_fitness.ts`). If no record shows a later configuration, only the operator can
  * know of one.
  *
  * ## Stamps
@@ -47,7 +47,7 @@
 import { type Stamp, stampKey } from "../reconfiguration/revision.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
-import { latest } from "../copies/data_record.ts";
+import { latest } from "../replicas/data_record.ts";
 import type { Disk } from "./disk.ts";
 import type { Command, Event, WitnessOutcome, WitnessRecord } from "../events.ts";
 import { mergePins } from "../freeze/pin.ts";

@@ -2,11 +2,11 @@
  * Counts the votes that have persisted a given fact about a group together with a vote record that names this server
  * and its epoch. Such a voter can't have voted for another server before, because epochs only grow. The fact is a pin,
  * which reserves the group for a server (`freeze/pins.ts`), or a data record, which lists the current replicas
- * (`copies/replicas.ts`).
+ * (`replicas/replicas.ts`).
  *
  * @module
  */
-import type { DataRecord } from "../copies/data_record.ts";
+import type { DataRecord } from "../replicas/data_record.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import type { ApplyObstacle } from "../../cluster/reasons/configuration.ts";
-import { lacksData } from "../../cluster/copies/replica_fitness.ts";
+import { lacksData } from "../../cluster/replicas/replica_fitness.ts";
 import type { Condition } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
 import { FIRST_VERSION, REVISIONS_VERSION } from "../../cluster/votes/durable.ts";

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Replica } from "../../cluster/copies/replica.ts";
+import type { Replica } from "../../cluster/replicas/replica.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { ResourceConfig } from "../../config/config.ts";

@@ -3,7 +3,7 @@
  * the causes.
  */
 import { measured } from "../../base/durations.ts";
-import { lacksData } from "../../cluster/copies/replica_fitness.ts";
+import { lacksData } from "../../cluster/replicas/replica_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
 import { activeServersText, clause, reasonText, requesterText } from "../why.ts";
 import { list, quoted } from "../format.ts";

@@ -8,7 +8,7 @@
  * ## Why the voters' record of current replicas stays correct
  *
  * `disconnect --force` only closes the sockets. The active server can't tell that from a broken link: it suspends its
- * writes until a majority has recorded that this replica is outdated (rule 1 in `core/cluster/copies/replicas.ts`).
+ * writes until a majority has recorded that this replica is outdated (rule 1 in `core/cluster/replicas/replicas.ts`).
  *
  * A plain `disconnect` or `down` would break that rule. DRBD would agree with its peer to mark this replica as
  * outdated, and the peer would keep acknowledging writes without asking the voters.

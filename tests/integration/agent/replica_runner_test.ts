@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ReplicaRunner } from "../../../core/features/mirror/replica_runner.ts";
 import { ResumeRequests } from "../../../core/features/mirror/resume_requests.ts";
-import type { Replica } from "../../../core/cluster/copies/replica.ts";
+import type { Replica } from "../../../core/cluster/replicas/replica.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import type { CopyLook, MirroredData } from "../../../core/plugin/mirrored.ts";
