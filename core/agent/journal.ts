@@ -12,7 +12,7 @@ import { type Reason, warning } from "../cluster/reasons.ts";
 import type { JournalEvent, Unprepared } from "../cluster/reasons/journal_events.ts";
 import { soon } from "../base/callbacks.ts";
 import { plainValue } from "../base/plain_text.ts";
-import { messageOf } from "../sentences/journal.ts";
+import { messageOf } from "../messages/journal.ts";
 import { rename, retryWhileInUse } from "../base/held_files.ts";
 
 /**

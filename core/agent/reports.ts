@@ -7,8 +7,8 @@
 import type { HeartbeatConfig } from "../cluster/protocol/message.ts";
 import type { FailedChange, ReloadWait } from "../cluster/reasons/configuration.ts";
 import type { Finding } from "../plugin/finding.ts";
-import type { OutageEvidence } from "../sentences/outage.ts";
-import type { WithText } from "../sentences/view.ts";
+import type { OutageEvidence } from "../messages/outage.ts";
+import type { WithText } from "../messages/view.ts";
 
 /**
  * The latest preflight results, and which servers could run each group.

@@ -11,7 +11,7 @@ import type { View } from "../cluster/view.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import type { DropInState } from "../drop_ins/drop_in.ts";
 import type { PluginKind } from "../plugin/contract.ts";
-import type { DescribedView } from "../sentences/view.ts";
+import type { DescribedView } from "../messages/view.ts";
 import type { Took } from "./groups/resource_times.ts";
 import type { StartOutput } from "./groups/start_output.ts";
 import type { PathState } from "./interconnect/interconnect.ts";

@@ -6,7 +6,7 @@
  */
 import { problemsAbout, problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { serves } from "../problems/troubles.ts";
-import { type DescribedProblem, describeProblem } from "../sentences/problems/describe.ts";
+import { type DescribedProblem, describeProblem } from "../messages/problems/describe.ts";
 import type { Status } from "./agent_client.ts";
 import type { Command } from "./command.ts";
 import { asksJson, CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";

@@ -1,7 +1,7 @@
 /**
  * The engine's journal entries (`Reason`) as structured data: a `kind` and its fields, a level, and a code for `baton
  * explain`. The journal, the command line, the status endpoint, the rules of `baton simulate` and the tests all read
- * the same data. `core/sentences` formats it as messages.
+ * the same data. `core/messages` formats it as messages.
  *
  * @module
  */

@@ -13,7 +13,7 @@ import {
   TIMING_PRESETS,
   timingFor,
 } from "../cluster/timing.ts";
-import { timingText } from "../sentences/timing.ts";
+import { timingText } from "../messages/timing.ts";
 import { duration } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { FileContext } from "./context.ts";

@@ -8,7 +8,7 @@ import type { AgentView } from "../agent/agent.ts";
 import type { JournalLine } from "../agent/journal.ts";
 import type { Problem, ProblemKind } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
-import { describeProblem } from "../sentences/problems/describe.ts";
+import { describeProblem } from "../messages/problems/describe.ts";
 import { causesOf, meaningOf } from "./codes.ts";
 import type { Failed } from "./entry.ts";
 import { reasonOf } from "./reasons.ts";

@@ -12,7 +12,7 @@ import { localClock } from "../base/local_time.ts";
 import { WARNING_OFFSET } from "../cluster/numbers.ts";
 import { UNCLEAR_CODE } from "../cluster/protocol/presence.ts";
 import type { ServerView } from "../cluster/view.ts";
-import type { DescribedGroup } from "../sentences/view.ts";
+import type { DescribedGroup } from "../messages/view.ts";
 import type { Failed } from "./entry.ts";
 import { type Explanation, problemTodo, reasonsAbout, todoOf } from "./explanation.ts";
 import { failuresIn, isAbout } from "./facts.ts";

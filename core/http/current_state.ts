@@ -6,7 +6,7 @@
  */
 import type { AgentView } from "../agent/agent.ts";
 import { problemsAbout, problemsOf } from "../problems/problems.ts";
-import { type DescribedProblem, describeProblem } from "../sentences/problems/describe.ts";
+import { type DescribedProblem, describeProblem } from "../messages/problems/describe.ts";
 
 /** The current state of such a group, as an agent knows it. */
 export interface Present {

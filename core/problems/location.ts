@@ -32,7 +32,7 @@ export function groupLocationOf(group: GroupView): GroupLocation {
 }
 
 /**
- * Returns who made the latest request to run or stop a group. In a view with texts added (`core/sentences/view.ts`),
+ * Returns who made the latest request to run or stop a group. In a view with texts added (`core/messages/view.ts`),
  * `by` is a text and the structured author is in `because`.
  */
 export function authorOf({ intent }: GroupView): Requester {

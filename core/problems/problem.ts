@@ -1,6 +1,6 @@
 /**
  * A problem of the cluster, as data: what is wrong, how urgent it is, and the facts from which
- * `core/sentences/problems` builds its description and next steps.
+ * `core/messages/problems` builds its description and next steps.
  *
  * Status, explanations, health checks, metrics and notifications all read the same list (`problems.ts`), so they never
  * disagree.

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Reason } from "../cluster/reasons.ts";
-import { messageOf } from "../sentences/journal.ts";
+import { messageOf } from "../messages/journal.ts";
 
 /** A line of the trace: a reason of an engine, or something that happened to its machine. */
 export interface Line {

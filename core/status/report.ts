@@ -10,8 +10,8 @@ import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { eligibleStandbysOf } from "../problems/standbys.ts";
 import { serves } from "../problems/troubles.ts";
-import { briefTitle, outageTitle, type TitleFacts } from "../sentences/outage.ts";
-import { describeProblem } from "../sentences/problems/describe.ts";
+import { briefTitle, outageTitle, type TitleFacts } from "../messages/outage.ts";
+import { describeProblem } from "../messages/problems/describe.ts";
 import type { LatestChange } from "../agent/reports.ts";
 import type { AgentView } from "../agent/agent.ts";
 

@@ -5,7 +5,7 @@ import { buildWhyReport } from "../../core/features/history/story/report.ts";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";
-import { type DescribedView, describeView } from "../../core/sentences/view.ts";
+import { type DescribedView, describeView } from "../../core/messages/view.ts";
 import { DEFAULT_TIMES } from "../../core/features/whatif/model/scenario.ts";
 import { statusOf } from "../unit/cli/healthy_status.ts";
 import { BEGIN_MS, RecordedCluster } from "../unit/history/recorded.ts";

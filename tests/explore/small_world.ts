@@ -7,7 +7,7 @@ import type { Command, Event, OperatorRequest } from "../../core/cluster/events.
 import type { Heartbeat } from "../../core/cluster/protocol/message.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { emptyDurableState } from "../../core/cluster/votes/durable.ts";
-import { messageOf } from "../../core/sentences/journal.ts";
+import { messageOf } from "../../core/messages/journal.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { Replica } from "../../core/cluster/replicas/replica.ts";
 import { GROUP, RESOURCE } from "./clusters.ts";

@@ -1,6 +1,6 @@
 /** The output of the scenario command `problems`: the problems that a server reports, with their next steps. */
 import { problemsOf } from "../../core/problems/problems.ts";
-import { describeProblem } from "../../core/sentences/problems/describe.ts";
+import { describeProblem } from "../../core/messages/problems/describe.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 
 /** A few lines for each problem. */

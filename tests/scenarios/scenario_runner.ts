@@ -8,7 +8,7 @@ import { partOfState, stateLines, stateNow } from "../../core/cluster/state_text
 import { type HeldHeartbeat, World } from "../../core/simulation/world.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { Random } from "../../core/simulation/random.ts";
-import { clause } from "../../core/sentences/why.ts";
+import { clause } from "../../core/messages/why.ts";
 import type { WorkConditions } from "../../core/simulation/conditions.ts";
 import { terminationOf } from "../../core/simulation/work.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";

@@ -1,6 +1,6 @@
 /** The output of the scenario command `status`: the view of each server, and what is really up. */
-import { clause } from "../../core/sentences/why.ts";
-import { list } from "../../core/sentences/format.ts";
+import { clause } from "../../core/messages/why.ts";
+import { list } from "../../core/messages/format.ts";
 import type { GroupView, View } from "../../core/cluster/view.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import type { World } from "../../core/simulation/world.ts";

@@ -14,7 +14,7 @@ import { MAX_RELAXATIONS } from "../../core/cluster/stopping/last_resort.ts";
 import { failService } from "../../core/simulation/services.ts";
 import type { Requester } from "../../core/cluster/reasons/why.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
-import { describeView } from "../../core/sentences/view.ts";
+import { describeView } from "../../core/messages/view.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";

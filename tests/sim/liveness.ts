@@ -8,7 +8,7 @@ import { groupTiming } from "../../core/cluster/timing.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Discard } from "../../core/problems/problem.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
-import { clause } from "../../core/sentences/why.ts";
+import { clause } from "../../core/messages/why.ts";
 import { HEALTHY_NETWORK } from "../../core/simulation/network.ts";
 import { HEALTHY_CLOUD } from "../../core/simulation/cloud.ts";
 import { HEALTHY_FENCE } from "../../core/simulation/fence.ts";

@@ -6,7 +6,7 @@ import { strict as assert } from "node:assert";
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import type { View } from "../../core/cluster/view.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
-import { type DescribedProblem, describeProblem } from "../../core/sentences/problems/describe.ts";
+import { type DescribedProblem, describeProblem } from "../../core/messages/problems/describe.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { history } from "./history.ts";
 import { KINDS } from "./kinds.ts";

@@ -48,15 +48,15 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
   "core/cluster": {},
   "core/problems": { "core/cluster": "all" },
   "core/operations": { "core/base": PURE_BASE, "core/cluster": "types" },
-  "core/sentences": {
+  "core/messages": {
     "core/base": PURE_BASE,
     "core/cluster": "all",
     "core/problems": "types",
     "core/operations": "all",
   },
-  "core/simulation": all(["core/cluster", "core/sentences", "core/operations"]),
-  [STORY]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/sentences"]) },
-  [MODEL]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/sentences", "core/simulation"]) },
+  "core/simulation": all(["core/cluster", "core/messages", "core/operations"]),
+  [STORY]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/messages"]) },
+  [MODEL]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/messages", "core/simulation"]) },
   "core/win32": {},
   "core/base": { "core/win32": "all" },
   // Only the outer layers use it, so that the names of earlier releases stay out of the engine.
@@ -86,7 +86,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
     "core/plugin": "all",
     "core/cluster": "all",
     "core/problems": ["core/problems/problem.ts"],
-    "core/sentences": ["core/sentences/timing.ts"],
+    "core/messages": ["core/messages/timing.ts"],
   },
   "core/drop_ins": {
     "core/compat": "all",
@@ -103,7 +103,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
     "core/cluster": "all",
     "core/problems": "all",
     "core/operations": "all",
-    "core/sentences": "all",
+    "core/messages": "all",
     "core/os": "all",
     "core/aws": "all",
     "core/plugin": "all",
@@ -111,7 +111,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
     "core/drop_ins": "types",
   },
   "core/status": {
-    ...all(["core/base", "core/problems", "core/sentences", "core/config", "core/compat"]),
+    ...all(["core/base", "core/problems", "core/messages", "core/config", "core/compat"]),
     "core/agent": "types",
     "core/cluster": ["core/cluster/numbers.ts", "core/cluster/view.ts", "core/cluster/votes/vote_record.ts"],
   },
@@ -119,7 +119,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
     "core/base": "all",
     "core/cluster": "all",
     "core/problems": "all",
-    "core/sentences": "all",
+    "core/messages": "all",
     "core/agent": "types",
   },
   "core/http": {
@@ -130,14 +130,14 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
     "core/cluster": "types",
     "core/base": "all",
     "core/problems": "all",
-    "core/sentences": "all",
+    "core/messages": "all",
     "core/plugin": ["core/plugin/options.ts"],
   },
   // It runs in a browser. If it imported other code, its bundle would have to be rebuilt after each change there.
   "core/console": {
     "core/base": PURE_BASE,
     "core/operations": "all",
-    "core/sentences": "types",
+    "core/messages": "types",
     "core/agent": "types",
     "core/status": "types",
     ...Object.fromEntries(
@@ -210,7 +210,7 @@ const PURE_PACKAGES = [
   "core/problems",
   "core/operations",
   STORY,
-  "core/sentences",
+  "core/messages",
   "core/simulation",
   MODEL,
 ];

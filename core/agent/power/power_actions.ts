@@ -10,7 +10,7 @@ import { atMost, elapsed } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { replaceSynced } from "../../base/synced_files.ts";
 import type { Command } from "../../cluster/events.ts";
-import { clause } from "../../sentences/why.ts";
+import { clause } from "../../messages/why.ts";
 import type { AgentParts } from "../extension.ts";
 import type { PowerReasons } from "./power_reasons.ts";
 

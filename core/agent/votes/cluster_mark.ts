@@ -14,7 +14,7 @@ import { writePrivate } from "../../base/private_files.ts";
 import type { ReportedFailure } from "../../cluster/reasons/kinds.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { endpointText } from "../../config/servers.ts";
-import { foreignText } from "../../sentences/witness.ts";
+import { foreignText } from "../../messages/witness.ts";
 
 /** Matches a mark. */
 export const MARK = /^[0-9a-f]{16}$/;

@@ -9,8 +9,8 @@ import { monitorsMatching } from "../../cluster/protocol/standing.ts";
 import type { MonitorView, SuspensionView } from "../../cluster/view.ts";
 import { type CommandSpec, type Fields, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
 import { OPERATIONS } from "../../operations/table.ts";
-import type { DescribedView } from "../../sentences/view.ts";
-import { list } from "../../sentences/format.ts";
+import type { DescribedView } from "../../messages/view.ts";
+import { list } from "../../messages/format.ts";
 import { AgentClient } from "../agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
 import {

@@ -6,7 +6,7 @@
  */
 import { duration, measured } from "../../base/durations.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import type { DescribedView } from "../../sentences/view.ts";
+import type { DescribedView } from "../../messages/view.ts";
 import type { AgentClient } from "../agent_client.ts";
 import { printMessage, UsageError, WorkError } from "../command.ts";
 import type { Options } from "../options.ts";

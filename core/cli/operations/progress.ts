@@ -7,10 +7,10 @@
 import { mayBeActive } from "../../cluster/groups/status.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import { whereIs } from "../../explain/where.ts";
-import { resetStep } from "../../sentences/problems/remedies.ts";
-import { clause } from "../../sentences/why.ts";
-import type { DescribedDrain, DescribedGroup, DescribedView, WithText } from "../../sentences/view.ts";
-import { list } from "../../sentences/format.ts";
+import { resetStep } from "../../messages/problems/remedies.ts";
+import { clause } from "../../messages/why.ts";
+import type { DescribedDrain, DescribedGroup, DescribedView, WithText } from "../../messages/view.ts";
+import { list } from "../../messages/format.ts";
 
 /** The requested operation. */
 export type GroupRequest = { op: "start" } | { op: "stop" } | { op: "move"; to: string } | { op: "freeze" } | {

@@ -12,7 +12,7 @@ import type { FenceState } from "../../agent/power/fence_runner.ts";
 import type { WitnessState } from "../../agent/votes/witness_runner.ts";
 import { formatWithCode } from "../../cluster/numbers.ts";
 import { whereIs } from "../../explain/where.ts";
-import type { DescribedGroup, DescribedView } from "../../sentences/view.ts";
+import type { DescribedGroup, DescribedView } from "../../messages/view.ts";
 import type { Status } from "../agent_client.ts";
 import { renderDropIns } from "../drop_in_text.ts";
 import { folded, type Style } from "../../base/style.ts";

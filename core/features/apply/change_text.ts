@@ -5,7 +5,7 @@
  */
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { mustStopText } from "../../sentences/config.ts";
+import { mustStopText } from "../../messages/config.ts";
 
 const REACH_TEXT: Readonly<Record<Change["reach"], string>> = {
   nothing: "The change has no effect on the cluster, and nothing restarts.",

@@ -21,7 +21,7 @@ import type { View } from "../../cluster/view.ts";
 import { WITNESS_VOTE } from "../../cluster/votes/vote_names.ts";
 import type { Change, ChangeImpact } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
-import { cannotStartText, configRefusalText, mistakeText } from "../../sentences/config.ts";
+import { cannotStartText, configRefusalText, mistakeText } from "../../messages/config.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import type { Applied } from "./config_store.ts";
 import { interruptedGroups, unmetPreconditions } from "./preconditions.ts";

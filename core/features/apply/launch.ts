@@ -20,7 +20,7 @@ import { isScriptFile } from "../../plugin/script_types.ts";
 import { printLog } from "../../cli/output_queue.ts";
 import { withLocalSettings } from "../../config/local_settings.ts";
 import { ConfigError } from "../../config/problem.ts";
-import { startFailureText } from "../../sentences/config.ts";
+import { startFailureText } from "../../messages/config.ts";
 import type { Attempt, Launch } from "../feature.ts";
 import type { Committed, ConfigStore } from "./config_store.ts";
 import { assertScriptsParse, changedDropIns, differingTypes } from "./drop_in_files.ts";

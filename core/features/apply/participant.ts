@@ -28,7 +28,7 @@ import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
 import { differenceBetween } from "../../config/outline.ts";
-import { configWaitText, rollbackAuthor } from "../../sentences/config.ts";
+import { configWaitText, rollbackAuthor } from "../../messages/config.ts";
 import { ChangeWatch } from "./change_watch.ts";
 import { type Applied, type Content, MAX_AUTHOR_LENGTH } from "./config_store.ts";
 import type { DropInFiles } from "./drop_in_files.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import type { ApplyObstacle, ApplyRefusal } from "../../cluster/reasons/configuration.ts";
-import { configRefusalText } from "../../sentences/config.ts";
+import { configRefusalText } from "../../messages/config.ts";
 
 /** A server refuses to prepare a configuration because of a conflict with another one. */
 export class Occupied extends Error {

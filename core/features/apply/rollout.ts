@@ -18,7 +18,7 @@ import type { View } from "../../cluster/view.ts";
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
-import { clause } from "../../sentences/why.ts";
+import { clause } from "../../messages/why.ts";
 import type { Applied } from "./config_store.ts";
 import type { PeerConfigs } from "./peer_configs.ts";
 

@@ -10,7 +10,7 @@ import type { AgentClient, Status } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Result } from "../../cli/result.ts";
 import type { FailedChange, Rollback } from "../../cluster/reasons/configuration.ts";
-import { briefFileWait, failedChangeText } from "../../sentences/config.ts";
+import { briefFileWait, failedChangeText } from "../../messages/config.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 
 const POLL_INTERVAL_MS = 200;

@@ -12,9 +12,9 @@ import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import { eligibleStandbysOf, withoutVoteObstacles } from "../../problems/standbys.ts";
 import type { ObservedState } from "../../problems/observed_state.ts";
-import { describeProblem } from "../../sentences/problems/describe.ts";
-import { clause } from "../../sentences/why.ts";
-import { list } from "../../sentences/format.ts";
+import { describeProblem } from "../../messages/problems/describe.ts";
+import { clause } from "../../messages/why.ts";
+import { list } from "../../messages/format.ts";
 
 /** The reason why a drill is refused. `carrier` is the group's active server. */
 export type DrillRefusal =

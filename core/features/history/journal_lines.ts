@@ -13,7 +13,7 @@ import { print, printMessage, UsageError, WorkError } from "../../cli/command.ts
 import type { Options } from "../../cli/options.ts";
 import { onReaderGone, printStreamLine } from "../../cli/stream_output.ts";
 import { folded, type Style, styleFor } from "../../base/style.ts";
-import { messageOf } from "../../sentences/journal.ts";
+import { messageOf } from "../../messages/journal.ts";
 import { ALL_RECORDS, fetchHistory, historyOf } from "./client.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { groupOf, recordKey } from "./story/record.ts";

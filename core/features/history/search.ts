@@ -7,7 +7,7 @@ import { hasRight } from "../../http/access.ts";
 import { Refused } from "../../http/refusal.ts";
 import type { ConsoleQuery } from "../../http/feature.ts";
 import type { JoinedHistory } from "./joined_history.ts";
-import { messageOf } from "../../sentences/journal.ts";
+import { messageOf } from "../../messages/journal.ts";
 
 /** The largest number of lines in an answer. */
 const MAX_LINES = 200;

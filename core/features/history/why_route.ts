@@ -5,8 +5,8 @@
  */
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
-import { messageOf } from "../../sentences/journal.ts";
-import { briefTitle, outageTitle } from "../../sentences/outage.ts";
+import { messageOf } from "../../messages/journal.ts";
+import { briefTitle, outageTitle } from "../../messages/outage.ts";
 import { type DescribedOutage, describeOutage } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { FoundOutageReport } from "./find_outage.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { briefTitle, outageTitle } from "../../sentences/outage.ts";
+import { briefTitle, outageTitle } from "../../messages/outage.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { findOutageReport, type OutageSelector } from "./find_outage.ts";
 import { defined } from "../../base/defined.ts";
@@ -12,7 +12,7 @@ import { bareClock, localTime } from "../../base/local_time.ts";
 import { buildWhyReport, type OutageReport, type WhyReport } from "./story/report.ts";
 import type { Present } from "../../http/current_state.ts";
 import { type WhyAnswer, whyAnswer } from "./why_route.ts";
-import { messageOf } from "../../sentences/journal.ts";
+import { messageOf } from "../../messages/journal.ts";
 import { beginningText, briefBeginningText, briefPhaseText, phaseText } from "./story/text.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";

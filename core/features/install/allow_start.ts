@@ -11,7 +11,7 @@ import { CONFIG_HELP, JSON_HELP, readOptions } from "../../cli/options.ts";
 import { printDone } from "../../cli/result.ts";
 import { createOs } from "../../os/mod.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
-import { list } from "../../sentences/format.ts";
+import { list } from "../../messages/format.ts";
 
 const SYSTEMD_TIMEOUT_MS = 30_000;
 

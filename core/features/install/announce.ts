@@ -8,7 +8,7 @@ import type { RunningServices } from "../../agent/groups/preexisting.ts";
 import type { View } from "../../cluster/view.ts";
 import type { GroupConfig } from "../../config/config.ts";
 import { type ForeignService, SERVICE_NAME } from "../../os/service_manager.ts";
-import { list } from "../../sentences/format.ts";
+import { list } from "../../messages/format.ts";
 
 /** For a first installation, returns a message for each group that has, or may have, something running here. */
 export function adoptionNotes(found: readonly RunningServices[]): string[] {

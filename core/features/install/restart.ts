@@ -9,7 +9,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { createOs } from "../../os/mod.ts";
 import { SERVICE_NAME, SERVICE_STOP_MS } from "../../os/service_manager.ts";
-import { list } from "../../sentences/format.ts";
+import { list } from "../../messages/format.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { type Command, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";

@@ -8,7 +8,7 @@ import { withoutLogQuotes } from "../../base/log_quote.ts";
 import type { ReceiverConfig } from "../../config/receiver.ts";
 import type { Problem, Severity, Subject } from "../../problems/problem.ts";
 import { keyOf } from "../../problems/problems.ts";
-import { describeProblem } from "../../sentences/problems/describe.ts";
+import { describeProblem } from "../../messages/problems/describe.ts";
 
 /** A problem that has begun or ended, or an event. */
 export interface Alert {

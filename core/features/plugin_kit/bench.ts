@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { messageOf } from "../../sentences/journal.ts";
+import { messageOf } from "../../messages/journal.ts";
 import { info } from "../../cluster/reasons.ts";
 import { join } from "node:path";
 import { Contexts } from "../../agent/contexts.ts";

@@ -11,7 +11,7 @@ import type { PreflightReport, ReportedFinding } from "../../agent/reports.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { GroupConfig } from "../../config/config.ts";
-import { obstacleRemedy } from "../../sentences/obstacle.ts";
+import { obstacleRemedy } from "../../messages/obstacle.ts";
 import { errorFinding } from "../../plugin/finding.ts";
 
 /** The error codes that mean that a server can't call AWS. */

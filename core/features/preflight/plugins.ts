@@ -18,7 +18,7 @@ import {
   warningFinding,
 } from "../../plugin/finding.ts";
 import { onAllResources } from "../../plugin/permission.ts";
-import { FOREIGN_REMEDY, foreignHolder, UNKNOWN_MARK_REMEDY } from "../../sentences/witness.ts";
+import { FOREIGN_REMEDY, foreignHolder, UNKNOWN_MARK_REMEDY } from "../../messages/witness.ts";
 import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
 

@@ -10,8 +10,8 @@ import { plainValue } from "../../base/plain_text.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Finding, FindingStatus } from "../../plugin/finding.ts";
-import { obstacleText } from "../../sentences/obstacle.ts";
-import { conditionText } from "../../sentences/why.ts";
+import { obstacleText } from "../../messages/obstacle.ts";
+import { conditionText } from "../../messages/why.ts";
 
 /** From the worst to the best. */
 const RANK: readonly FindingStatus[] = ["error", "unknown", "warning", "ok"];

@@ -7,7 +7,7 @@
 import os from "node:os";
 import { deserialize } from "node:v8";
 import type { Engine } from "../../cluster/engine.ts";
-import { withFullStop } from "../../sentences/format.ts";
+import { withFullStop } from "../../messages/format.ts";
 import type { Machine } from "../../simulation/machine.ts";
 import type { World } from "../../simulation/world.ts";
 import { Recorder } from "../history/recorder.ts";

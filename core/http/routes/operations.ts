@@ -9,7 +9,7 @@ import { plainText } from "../../base/plain_text.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import { type Field, MAX_FOR_MS, type Values } from "../../operations/operation.ts";
 import { OPERATIONS } from "../../operations/table.ts";
-import { clause } from "../../sentences/why.ts";
+import { clause } from "../../messages/why.ts";
 import { MAX_REASON } from "../audit.ts";
 import { Refused } from "../refusal.ts";
 import { type Fields, json, reply, type Route, route } from "../route.ts";

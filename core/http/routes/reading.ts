@@ -7,7 +7,7 @@ import * as z from "zod/mini";
 import type { AgentView } from "../../agent/agent.ts";
 import { plainValue } from "../../base/plain_text.ts";
 import { problemsOf, type Verdict, verdictOf } from "../../problems/problems.ts";
-import { type DescribedProblem, describeProblem } from "../../sentences/problems/describe.ts";
+import { type DescribedProblem, describeProblem } from "../../messages/problems/describe.ts";
 import type { Brief } from "../../status/brief.ts";
 import type { StatusReport } from "../../status/report.ts";
 import { metrics, METRICS_TYPE } from "../metrics.ts";

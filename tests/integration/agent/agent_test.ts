@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { clause } from "../../../core/sentences/why.ts";
+import { clause } from "../../../core/messages/why.ts";
 import { createSocket } from "node:dgram";
 import { join } from "node:path";
 import { POWER_WINDOW_MS } from "../../../core/agent/power/power_actions.ts";

@@ -1,7 +1,7 @@
 /** The largest supported cluster: 32 servers, 8 groups, long names, real engines and real packets. */
 import assert from "node:assert/strict";
 import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
-import { describeView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/messages/view.ts";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import { encodeState, StateReader } from "../../../core/agent/interconnect/heartbeat_state.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { POWER_WINDOW_MS, PowerActions, PowerLog } from "../../../core/agent/power/power_actions.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
-import { clause } from "../../../core/sentences/why.ts";
+import { clause } from "../../../core/messages/why.ts";
 
 const asked = (by: string) => ({ kind: "asked-to-leave", by }) as const;
 

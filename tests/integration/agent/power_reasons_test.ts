@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { PowerActions, PowerLog } from "../../../core/agent/power/power_actions.ts";
 import { PowerReasons } from "../../../core/agent/power/power_reasons.ts";
-import { messageOf } from "../../../core/sentences/journal.ts";
+import { messageOf } from "../../../core/messages/journal.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { wordingOf } from "../../wording.ts";
 

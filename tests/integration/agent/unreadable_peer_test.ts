@@ -2,7 +2,7 @@
  * Two servers with a tie-breaker that can't read each other's packets run no group. A key rotation does not cause that.
  */
 import { problemsOf } from "../../../core/problems/problems.ts";
-import { describeProblem } from "../../../core/sentences/problems/describe.ts";
+import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import assert from "node:assert/strict";
 import { newKey } from "../../../core/agent/keys/key.ts";
 import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";

@@ -15,7 +15,7 @@ import { FEATURES } from "../../../core/features/registry.ts";
 import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
-import { describeView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/messages/view.ts";
 import { HEALTHY_WORK } from "../../../core/simulation/conditions.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { tcpProbe } from "../../../plugins/tcp/probe.ts";

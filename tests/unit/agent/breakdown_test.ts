@@ -1,6 +1,6 @@
 /** Tests how the agent reacts to an uncaught error in its own code. */
 import assert from "node:assert/strict";
-import { messageOf } from "../../../core/sentences/journal.ts";
+import { messageOf } from "../../../core/messages/journal.ts";
 import { FatalErrorHandler, type FatalErrorPorts } from "../../../core/agent/fatal_errors.ts";
 import { eventually } from "./helpers.ts";
 import { wordingOf } from "../../wording.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { messageOf } from "../../../core/sentences/journal.ts";
+import { messageOf } from "../../../core/messages/journal.ts";
 import { join } from "node:path";
 import { Journal, type JournalLine } from "../../../core/agent/journal.ts";
 import { info } from "../../../core/cluster/reasons.ts";

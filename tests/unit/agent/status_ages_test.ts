@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/view.ts";
 import { StatusAges } from "../../../core/agent/status_ages.ts";
-import { describeView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/messages/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
 import { timerTest } from "../fake_clock.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { drainProgress } from "../../../core/cli/operations/progress.ts";
-import { describeView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/messages/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { wordingOf } from "../../wording.ts";

@@ -7,7 +7,7 @@ import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { buildWhyReport } from "../../../core/features/history/story/report.ts";
 import { currentStateOf } from "../../../core/http/current_state.ts";
-import { describeView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/messages/view.ts";
 import { parse } from "../../scenarios/transcript.ts";
 import { RecordedCluster } from "../history/recorded.ts";
 import { statusOf } from "./healthy_status.ts";

@@ -4,7 +4,7 @@ import { WorkError } from "../../../core/cli/command.ts";
 import { buildWhyReport } from "../../../core/features/history/story/report.ts";
 import type { Phase } from "../../../core/features/history/story/phases.ts";
 import { describeOutage } from "../../../core/features/history/story/text.ts";
-import { briefTitle, type OutageEvidence } from "../../../core/sentences/outage.ts";
+import { briefTitle, type OutageEvidence } from "../../../core/messages/outage.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { findOutageReport } from "../../../core/features/history/find_outage.ts";
 import { earlierLines, renderWhyReport } from "../../../core/features/history/why_text.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { WitnessState } from "../../../core/agent/votes/witness_runner.ts";
-import type { DescribedView } from "../../../core/sentences/view.ts";
+import type { DescribedView } from "../../../core/messages/view.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/base/style.ts";

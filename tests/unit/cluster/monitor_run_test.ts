@@ -1,7 +1,7 @@
 /** Tests one monitor in the engine: how check results change its state, and how its recovery escalates. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import { messageOf } from "../../../core/sentences/journal.ts";
+import { messageOf } from "../../../core/messages/journal.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Local, newLocal } from "../../../core/cluster/local.ts";
 import type { RecoveryActions } from "../../../core/cluster/recovery/escalation.ts";

@@ -4,7 +4,7 @@ import { MAX_OBSTACLES, type Obstacle, sharedObstacles } from "../../../core/clu
 import { planDrill } from "../../../core/features/drill/refusals.ts";
 import { problemsOf } from "../../../core/problems/problems.ts";
 import { moveTargets } from "../../../core/problems/standbys.ts";
-import { describeProblem } from "../../../core/sentences/problems/describe.ts";
+import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
 import { heartbeatOf } from "../agent/helpers.ts";

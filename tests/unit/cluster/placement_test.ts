@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { clause } from "../../../core/sentences/why.ts";
+import { clause } from "../../../core/messages/why.ts";
 import { type Candidate, place } from "../../../core/cluster/groups/placement.ts";
 import { wordingOf } from "../../wording.ts";
 

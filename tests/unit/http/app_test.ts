@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { ForwardableRequest } from "../../../core/operations/operation.ts";
-import type { DescribedProblem } from "../../../core/sentences/problems/describe.ts";
+import type { DescribedProblem } from "../../../core/messages/problems/describe.ts";
 import { authorized, tokenPath, writeToken } from "../../../core/http/tokens.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, operationsOf, readFrom, TOKEN } from "./endpoint.ts";

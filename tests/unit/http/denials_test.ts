@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { messageOf } from "../../../core/sentences/journal.ts";
+import { messageOf } from "../../../core/messages/journal.ts";
 import { Denials, MAX_DENIALS } from "../../../core/http/app.ts";
 import { wordingOf } from "../../wording.ts";
 

@@ -4,7 +4,7 @@ import type { Reason } from "../../../core/cluster/reasons.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import type { StatusSource } from "../../../core/http/source.ts";
 import type { ForwardableRequest } from "../../../core/operations/operation.ts";
-import { messageOf } from "../../../core/sentences/journal.ts";
+import { messageOf } from "../../../core/messages/journal.ts";
 import { endpointOf, journalOf, operationsOf, TOKEN } from "./endpoint.ts";
 import { wordingOf } from "../../wording.ts";
 

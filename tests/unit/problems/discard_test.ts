@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { Condition } from "../../../core/cluster/reasons/why.ts";
 import { discardsOf } from "../../../core/problems/outage.ts";
 import type { OfflineServer, UnreadyServer } from "../../../core/problems/problem.ts";
-import { describeOutage } from "../../../core/sentences/problems/outage.ts";
+import { describeOutage } from "../../../core/messages/problems/outage.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);

@@ -1,6 +1,6 @@
 /** A healthy cluster as the agent of server1 sees it: the view of a simulated engine, and all that an agent adds. */
 import type { ObservedState } from "../../../core/problems/observed_state.ts";
-import { describeView } from "../../../core/sentences/view.ts";
+import { describeView } from "../../../core/messages/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { keyOf, problemsAbout, problemsOf, verdictOf } from "../../../core/problems/problems.ts";
 import { PROBLEM_KINDS, type ProblemKind, type Severity } from "../../../core/problems/problem.ts";
 import type { ObservedState } from "../../../core/problems/observed_state.ts";
-import { describeProblem } from "../../../core/sentences/problems/describe.ts";
+import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import { healthy, viewAfter } from "./healthy.ts";
 import { wordingOf } from "../../wording.ts";
 

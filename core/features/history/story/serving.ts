@@ -6,7 +6,7 @@
  */
 import type { Reason } from "../../../cluster/reasons.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
-import type { OutageEvidence } from "../../../sentences/outage.ts";
+import type { OutageEvidence } from "../../../messages/outage.ts";
 import { interruptionsOf } from "./interruptions.ts";
 import { type HistoryRecord, recordKey } from "./record.ts";
 import type { PlacedRecord, Timeline } from "./timeline.ts";

@@ -4,17 +4,17 @@
  *
  * @module
  */
-import { briefTitle, outageTitle } from "../../../sentences/outage.ts";
+import { briefTitle, outageTitle } from "../../../messages/outage.ts";
 import { asStep, briefBeginning, briefPhase } from "./brief.ts";
 import type { Drill } from "./drill.ts";
 import type { Phase } from "./phases.ts";
 import type { OutageReport } from "./report.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 import { formatWithCode } from "../../../cluster/numbers.ts";
-import { messageOf } from "../../../sentences/journal.ts";
+import { messageOf } from "../../../messages/journal.ts";
 import { measured } from "../../../base/durations.ts";
-import { list, quoted } from "../../../sentences/format.ts";
-import { explainedVoters } from "../../../sentences/why.ts";
+import { list, quoted } from "../../../messages/format.ts";
+import { explainedVoters } from "../../../messages/why.ts";
 
 /**
  * A start, move or outage of a group. Its phases add up to the outage.

@@ -4,7 +4,7 @@
  * @module
  */
 import { measured } from "../../../base/durations.ts";
-import { list } from "../../../sentences/format.ts";
+import { list } from "../../../messages/format.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { Advice } from "./advice.ts";
 import type { GroupOutcome, Outcome, SplitBrainOutcome } from "./outcome.ts";

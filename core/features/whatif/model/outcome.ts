@@ -5,8 +5,8 @@
  */
 import { TIE_BREAKER_VOTE } from "../../../cluster/votes/vote_names.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
-import { list } from "../../../sentences/format.ts";
-import { clause, voters } from "../../../sentences/why.ts";
+import { list } from "../../../messages/format.ts";
+import { clause, voters } from "../../../messages/why.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { World } from "../../../simulation/world.ts";
 import type { ServingSpan, Span, SplitBrainSpan } from "./ledger.ts";

@@ -9,7 +9,7 @@ import { duration, measured } from "../../../base/durations.ts";
 import { findReason } from "../../../cluster/reasons/find_reason.ts";
 import { timingFor } from "../../../cluster/timing.ts";
 import { SELF_FENCING_SHARE } from "../../../cluster/stopping/self_fencing.ts";
-import { list } from "../../../sentences/format.ts";
+import { list } from "../../../messages/format.ts";
 import type { GroupOutcome, Outcome } from "./outcome.ts";
 import type { Scenario } from "./scenario.ts";
 import * as remedies from "./remedies.ts";

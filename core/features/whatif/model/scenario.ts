@@ -4,7 +4,7 @@
  * @module
  */
 import { duration } from "../../../base/durations.ts";
-import { list } from "../../../sentences/format.ts";
+import { list } from "../../../messages/format.ts";
 import type { ClusterSpec } from "../../../cluster/spec.ts";
 import type { StartingState } from "./starting_state.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
 import type { JournalEvent } from "../../../core/cluster/reasons/journal_events.ts";
-import { messageOf } from "../../../core/sentences/journal.ts";
+import { messageOf } from "../../../core/messages/journal.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
