@@ -70,7 +70,7 @@ labs_for() {
     core/@(aws|features/notify)/*) echo mutants integration environment agents independent demo ;;
     core/@(http|status)/*) echo mutants integration agents independent console flood shapes ;;
     core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf protocols windows services shapes campaign ;;
-    core/features/history/story/*) echo mutants integration environment agents build independent console demo services ;;
+    core/features/history/outage/*) echo mutants integration environment agents build independent console demo services ;;
     core/@(cli|operations|problems)/* | core/features/preflight/*)
       echo mutants integration environment agents build independent console demo shapes campaign
       ;;

@@ -1,7 +1,7 @@
 /** Serves the real HTTP endpoint for a simulated cluster, so that every run shows the same state. */
 import { findOutageReport } from "../../core/features/history/find_outage.ts";
 import { simulateWhatIf } from "../../core/features/whatif/hidden_command.ts";
-import { buildWhyReport } from "../../core/features/history/story/report.ts";
+import { buildWhyReport } from "../../core/features/history/outage/report.ts";
 import { FEATURES } from "../../core/features/registry.ts";
 import { serveStatus } from "../../core/http/serve.ts";
 import type { StatusSource } from "../../core/http/source.ts";

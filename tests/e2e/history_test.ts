@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { recordsIn } from "../../core/features/history/record_schema.ts";
 import { MAX_RECORDS_PER_RESPONSE } from "../../core/features/history/rpcs.ts";
 import { HISTORY_FILE, Store } from "../../core/features/history/store.ts";
-import type { HistoryEvent } from "../../core/features/history/story/record.ts";
+import type { HistoryEvent } from "../../core/features/history/outage/record.ts";
 import { toldOutage } from "../../sandbox/demo/asked_why.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";

@@ -10,7 +10,7 @@ import { bareCode, type Import, importsOf, lineAt } from "./source_scanner.ts";
 /** The imports that a package may have from another: anything, only types, or only the listed files. */
 type Access = "all" | "types" | readonly string[];
 
-const STORY = "core/features/history/story";
+const STORY = "core/features/history/outage";
 const MODEL = "core/features/whatif/model";
 
 /** The packages that features may import. */

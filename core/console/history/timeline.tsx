@@ -1,7 +1,7 @@
 import { useState } from "hono/jsx/dom";
 import { formatPrecise } from "../../base/durations.ts";
-import type { Phase, PhaseCause } from "../../features/history/story/phases.ts";
-import type { DescribedOutage } from "../../features/history/story/text.ts";
+import type { Phase, PhaseCause } from "../../features/history/outage/phases.ts";
+import type { DescribedOutage } from "../../features/history/outage/text.ts";
 import { timeText } from "../display.tsx";
 
 /** The label of each kind of phase in the diagram. */

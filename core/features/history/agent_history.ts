@@ -24,8 +24,8 @@ import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import { recordsIn } from "./record_schema.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
 import type { HistoryQuery } from "./store.ts";
-import type { HistoryRecord } from "./story/record.ts";
-import type { Change } from "./story/report.ts";
+import type { HistoryRecord } from "./outage/record.ts";
+import type { Change } from "./outage/report.ts";
 
 /** What the history needs from the agent. */
 interface AgentHistoryParts extends Omit<RecorderParts, "add"> {

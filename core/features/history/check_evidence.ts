@@ -1,6 +1,6 @@
 /**
  * Records in the history when a check that matters to clients begins to fail, and when it passes again. The journal
- * does not say when a check last passed, or that it recovered within its retries. `story/interruptions.ts` needs both
+ * does not say when a check last passed, or that it recovered within its retries. `outage/interruptions.ts` needs both
  * to date an outage.
  *
  * @module
@@ -10,7 +10,7 @@ import type { GroupState } from "../../cluster/groups/group_state.ts";
 import { isPass } from "../../cluster/recovery/evidence.ts";
 import { serviceOf } from "../../config/checked_service.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import type { CheckEvent } from "./story/record.ts";
+import type { CheckEvent } from "./outage/record.ts";
 
 /** The thing that a monitor checks: the service of a group that is online here, or the clients' path to it. */
 export interface CheckSubject {

@@ -12,7 +12,7 @@ import { MAX_RECORDS_PER_RESPONSE } from "./rpcs.ts";
 import { faultOf, type HistoryQuery, Store } from "./store.ts";
 import { localTime } from "../../base/local_time.ts";
 import { plainValue } from "../../base/plain_text.ts";
-import { recordKey } from "./story/record.ts";
+import { recordKey } from "./outage/record.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
 import type { WhyAnswer } from "./why_route.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import type { Reason } from "../../cluster/reasons.ts";
-import type { HistoryRecord } from "./story/record.ts";
-import type { ReportQuery, WhyReport } from "./story/report.ts";
+import type { HistoryRecord } from "./outage/record.ts";
+import type { ReportQuery, WhyReport } from "./outage/report.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import type { HistoryQuery } from "./store.ts";
 
@@ -22,7 +22,7 @@ export interface FoundOutageReport {
 }
 
 /**
- * Builds an outage report from records: `core/features/history/story/report.ts`, called directly or on another thread.
+ * Builds an outage report from records: `core/features/history/outage/report.ts`, called directly or on another thread.
  */
 export type ReportBuilder = (
   records: HistoryRecord[],

@@ -9,8 +9,8 @@ import { later, onAbort, soon } from "../../base/callbacks.ts";
 import { atMost } from "../../base/deadline.ts";
 import { ownScript } from "../../base/own_command.ts";
 import type { HistoryTrouble } from "../../cluster/reasons/journal_events.ts";
-import { type HistoryRecord, recordKey } from "./story/record.ts";
-import type { Change, WhyReport } from "./story/report.ts";
+import { type HistoryRecord, recordKey } from "./outage/record.ts";
+import type { Change, WhyReport } from "./outage/report.ts";
 import type { HistoryQuery, StoreLimits } from "./store.ts";
 import type { ChangesQuery, FromStore, OutageReportQuery, StoreStart, ToStore } from "./thread_messages.ts";
 

@@ -8,7 +8,7 @@ import { defined } from "../../base/defined.ts";
 import { json, reply, route } from "../../http/route.ts";
 import { ms, text } from "../../http/fields.ts";
 import { shape } from "../../http/shapes.ts";
-import type { HistoryRecord } from "./story/record.ts";
+import type { HistoryRecord } from "./outage/record.ts";
 
 /** The default number of records per server. */
 const LIMIT = 1_000;

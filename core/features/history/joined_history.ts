@@ -1,4 +1,4 @@
-import type { HistoryRecord } from "./story/record.ts";
+import type { HistoryRecord } from "./outage/record.ts";
 import type { HistoryQuery } from "./store.ts";
 
 /** The records of several servers. */

@@ -16,8 +16,8 @@ import { folded, type Style, styleFor } from "../../base/style.ts";
 import { messageOf } from "../../messages/journal.ts";
 import { ALL_RECORDS, fetchHistory, historyOf } from "./client.ts";
 import type { JoinedHistory } from "./joined_history.ts";
-import { groupOf, recordKey } from "./story/record.ts";
-import { type PlacedRecord, timelineOf } from "./story/timeline.ts";
+import { groupOf, recordKey } from "./outage/record.ts";
+import { type PlacedRecord, timelineOf } from "./outage/timeline.ts";
 
 /** The number of records to fetch if no time is given. */
 const DEFAULT_RECORD_LIMIT = 2_000;

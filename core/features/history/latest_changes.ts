@@ -12,8 +12,8 @@ import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import type { GroupChanges, LatestChange } from "../../agent/reports.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { View } from "../../cluster/view.ts";
-import { groupOf, type HistoryRecord } from "./story/record.ts";
-import type { Change } from "./story/report.ts";
+import { groupOf, type HistoryRecord } from "./outage/record.ts";
+import type { Change } from "./outage/report.ts";
 import type { HistoryQuery } from "./store.ts";
 
 /** What {@linkcode LatestChanges} needs from the agent. */

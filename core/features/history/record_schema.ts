@@ -7,7 +7,7 @@
 import * as z from "zod/mini";
 import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { Reason } from "../../cluster/reasons.ts";
-import type { HistoryRecord } from "./story/record.ts";
+import type { HistoryRecord } from "./outage/record.ts";
 import { clockMs, count, name, reasonSchema } from "../../agent/schemas.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 

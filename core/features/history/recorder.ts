@@ -11,8 +11,8 @@ import type { Command, Event, Failure, WitnessOutcome } from "../../cluster/even
 import { effectiveVoteRecord, type Heartbeat } from "../../cluster/protocol/message.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import { CheckEvidence, type CheckSubject } from "./check_evidence.ts";
-import { Causes } from "./story/causes.ts";
-import type { HistoryEvent, HistoryRecord } from "./story/record.ts";
+import { Causes } from "./outage/causes.ts";
+import type { HistoryEvent, HistoryRecord } from "./outage/record.ts";
 
 /** What a recorder needs from the agent. */
 export interface RecorderParts {

@@ -12,7 +12,7 @@
  */
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type HistoryRecord, isLasting } from "./story/record.ts";
+import { type HistoryRecord, isLasting } from "./outage/record.ts";
 
 /** The name of the file in the state directory. */
 export const HISTORY_FILE = "history.db";
@@ -62,7 +62,7 @@ export interface StoreFault {
   message: string;
 }
 
-/** The maximum number of older context records (`isLasting` in `core/features/history/story/record.ts`) in a result. */
+/** The maximum number of older context records (`isLasting` in `core/features/history/outage/record.ts`) in a result. */
 const MAX_LASTING_RECORDS = 200;
 /** The number of appended records after which the limits are checked. */
 const CHECK_EVERY = 500;

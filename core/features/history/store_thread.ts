@@ -6,8 +6,8 @@
  * @module
  */
 import { later, runNamed } from "../../base/callbacks.ts";
-import type { HistoryRecord } from "./story/record.ts";
-import { buildWhyReport, changesOf } from "./story/report.ts";
+import type { HistoryRecord } from "./outage/record.ts";
+import { buildWhyReport, changesOf } from "./outage/report.ts";
 import { faultOf, Store } from "./store.ts";
 import type { FromStore, StoreStart, ToStore } from "./thread_messages.ts";
 

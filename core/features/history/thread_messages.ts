@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { HistoryRecord } from "./story/record.ts";
-import type { Change, ReportQuery, WhyReport } from "./story/report.ts";
+import type { HistoryRecord } from "./outage/record.ts";
+import type { Change, ReportQuery, WhyReport } from "./outage/report.ts";
 import type { HistoryQuery, StoreFault, StoreLimits } from "./store.ts";
 
 /** Requests the changes of a group that this server's selected records and `others` show. */

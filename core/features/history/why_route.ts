@@ -7,7 +7,7 @@ import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
 import { messageOf } from "../../messages/journal.ts";
 import { briefTitle, outageTitle } from "../../messages/outage.ts";
-import { type DescribedOutage, describeOutage } from "./story/text.ts";
+import { type DescribedOutage, describeOutage } from "./outage/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { FoundOutageReport } from "./find_outage.ts";
 import { hasRight } from "../../http/access.ts";

@@ -18,7 +18,7 @@ import { folded } from "../../base/style.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { fetchHistory } from "../history/client.ts";
 import { MAX_RECORDS_PER_RESPONSE } from "../history/rpcs.ts";
-import { reasonIn } from "../history/story/serving.ts";
+import { reasonIn } from "../history/outage/serving.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 

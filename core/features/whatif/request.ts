@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { DescribedOutage } from "../history/story/text.ts";
+import type { DescribedOutage } from "../history/outage/text.ts";
 import type { Fault } from "./model/scenario.ts";
 import { Refused } from "../../http/refusal.ts";
 

@@ -1,7 +1,7 @@
 /** A fixture: a history whose worker thread writes to a test's directory. */
 import { HistoryFile, type HistoryFileParts } from "../../../core/features/history/history_file.ts";
 import type { HistoryTrouble } from "../../../core/cluster/reasons/journal_events.ts";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 
 /** Returns a sample history record. */
 export function line(number: number): HistoryRecord {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
 import { info } from "../../../core/cluster/reasons.ts";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { line, withFile } from "./history_file.ts";
 import { masked, rejectionOf } from "../messages.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Store } from "../../../core/features/history/store.ts";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { batonCommand } from "../../baton.ts";
 

@@ -5,7 +5,7 @@ import { history as route } from "../../../core/features/history/history_route.t
 import { Store } from "../../../core/features/history/store.ts";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
 import { ALL_RECORDS, fetchHistory } from "../../../core/features/history/client.ts";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { healthy } from "../../unit/problems/healthy.ts";
 
 /** Runs `work` with a client of an agent that has written `records` before. */

@@ -10,7 +10,7 @@ import type { ClusterConfig } from "../../../core/config/config.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { findOutageReport } from "../../../core/features/history/find_outage.ts";
 import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
-import { buildWhyReport, changesOf } from "../../../core/features/history/story/report.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/outage/report.ts";
 import { FEATURES } from "../../../core/features/registry.ts";
 import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
 import { serveStatus } from "../../../core/http/serve.ts";

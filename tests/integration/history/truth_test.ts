@@ -1,6 +1,6 @@
 /** Compares the outage reports for the simulator's scenarios with what really happened in them. */
 import assert from "node:assert/strict";
-import { buildWhyReport } from "../../../core/features/history/story/report.ts";
+import { buildWhyReport } from "../../../core/features/history/outage/report.ts";
 import { parse } from "../../scenarios/transcript.ts";
 import { BEGIN_MS, RecordedCluster } from "../../unit/history/recorded.ts";
 

@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import type { GroupView } from "../../../core/cluster/view.ts";
-import type { WhyReport } from "../../../core/features/history/story/report.ts";
+import type { WhyReport } from "../../../core/features/history/outage/report.ts";
 import { Etcd } from "../../independent/etcd.ts";
 import { sleep } from "../../lab/commands.ts";
 import { install } from "../../guests/baton.ts";

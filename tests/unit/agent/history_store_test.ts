@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { faultOf, HISTORY_FILE, Store, STORE_LIMITS } from "../../../core/features/history/store.ts";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { inFolder } from "./helpers.ts";
 
 const HOUR_MS = 3_600_000;

@@ -11,7 +11,7 @@ import { durableSchema } from "../../../core/agent/schemas.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { readRecord, recordText } from "../../../core/agent/votes/witness_record.ts";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import type { WitnessRecord } from "../../../core/cluster/events.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../../../core/cluster/numbers.ts";

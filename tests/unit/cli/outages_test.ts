@@ -5,7 +5,7 @@ import { renderWhyReport } from "../../../core/features/history/why_text.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { buildWhyReport } from "../../../core/features/history/story/report.ts";
+import { buildWhyReport } from "../../../core/features/history/outage/report.ts";
 import { currentStateOf } from "../../../core/http/current_state.ts";
 import { describeView } from "../../../core/messages/view.ts";
 import { parse } from "../../scenarios/transcript.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { localTime } from "../../../core/base/local_time.ts";
 import { WorkError } from "../../../core/cli/command.ts";
-import { buildWhyReport } from "../../../core/features/history/story/report.ts";
-import type { Phase } from "../../../core/features/history/story/phases.ts";
-import { describeOutage } from "../../../core/features/history/story/text.ts";
+import { buildWhyReport } from "../../../core/features/history/outage/report.ts";
+import type { Phase } from "../../../core/features/history/outage/phases.ts";
+import { describeOutage } from "../../../core/features/history/outage/text.ts";
 import { briefTitle, type OutageEvidence } from "../../../core/messages/outage.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { findOutageReport } from "../../../core/features/history/find_outage.ts";

@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { subjectOf } from "../../../core/features/history/check_evidence.ts";
 import { recordsIn } from "../../../core/features/history/record_schema.ts";
 import { Recorder } from "../../../core/features/history/recorder.ts";
-import { buildWhyReport, changesOf } from "../../../core/features/history/story/report.ts";
-import { type DescribedOutage, describeOutage } from "../../../core/features/history/story/text.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/outage/report.ts";
+import { type DescribedOutage, describeOutage } from "../../../core/features/history/outage/text.ts";
 
 const OF_GROUP = { group: "g", epoch: 1 };
 const failure = { code: 5, message: "refused" };

@@ -4,10 +4,10 @@
  */
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
-import { buildWhyReport, type OutageReport } from "../../../core/features/history/story/report.ts";
+import { buildWhyReport, type OutageReport } from "../../../core/features/history/outage/report.ts";
 import { outageTitle } from "../../../core/messages/outage.ts";
 import { messageOf } from "../../../core/messages/journal.ts";
-import { beginningText, phaseText } from "../../../core/features/history/story/text.ts";
+import { beginningText, phaseText } from "../../../core/features/history/outage/text.ts";
 import { BEGIN_MS, CLOCK_OFFSET_MS, RecordedCluster } from "./recorded.ts";
 import { wordingOf } from "../../wording.ts";
 

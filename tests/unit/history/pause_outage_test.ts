@@ -1,7 +1,7 @@
 /** Tests the outage reports of pauses, using the histories of simulated clusters. */
 import assert from "node:assert/strict";
-import { buildWhyReport } from "../../../core/features/history/story/report.ts";
-import { describeOutage } from "../../../core/features/history/story/text.ts";
+import { buildWhyReport } from "../../../core/features/history/outage/report.ts";
+import { describeOutage } from "../../../core/features/history/outage/text.ts";
 import { BEGIN_MS, RecordedCluster } from "./recorded.ts";
 import { wordingOf } from "../../wording.ts";
 

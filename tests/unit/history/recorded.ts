@@ -2,7 +2,7 @@
  * A simulated cluster whose servers write their histories, as agents do. Their wall clocks differ by hours.
  */
 import { SimulatedHistory } from "../../../core/features/whatif/hidden_command.ts";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
 

@@ -2,7 +2,7 @@
  * Tests the outage reports for an agent's restart under a running group, with and without the records of its server.
  */
 import assert from "node:assert/strict";
-import { changesOf } from "../../../core/features/history/story/report.ts";
+import { changesOf } from "../../../core/features/history/outage/report.ts";
 import { RecordedCluster } from "./recorded.ts";
 
 /** Asserts that there are `count` outages, each as long as it was for clients. */

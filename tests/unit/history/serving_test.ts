@@ -1,7 +1,7 @@
 /** An outage lasts from the last check that has passed to the next one that does. */
 import assert from "node:assert/strict";
-import { buildWhyReport, changesOf } from "../../../core/features/history/story/report.ts";
-import { describeOutage } from "../../../core/features/history/story/text.ts";
+import { buildWhyReport, changesOf } from "../../../core/features/history/outage/report.ts";
+import { describeOutage } from "../../../core/features/history/outage/text.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { PeerClocks } from "../../../core/features/history/recorder.ts";
 import { toLocalClock } from "../../../core/features/history/rpcs.ts";
-import type { HistoryEvent, HistoryRecord } from "../../../core/features/history/story/record.ts";
-import { timelineOf } from "../../../core/features/history/story/timeline.ts";
+import type { HistoryEvent, HistoryRecord } from "../../../core/features/history/outage/record.ts";
+import { timelineOf } from "../../../core/features/history/outage/timeline.ts";
 
 const eventWith = (message: string): HistoryEvent => ({
   type: "reason",

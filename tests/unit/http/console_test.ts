@@ -1,6 +1,6 @@
 /** The sessions of browsers, the files of the console, and its search. */
 import assert from "node:assert/strict";
-import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
+import type { HistoryRecord } from "../../../core/features/history/outage/record.ts";
 import { Access } from "../../../core/http/access.ts";
 import { search } from "../../../core/features/history/search.ts";
 import { Sessions } from "../../../core/http/console/sessions.ts";

@@ -1,4 +1,4 @@
-import type { WhyReport } from "../../../core/features/history/story/report.ts";
+import type { WhyReport } from "../../../core/features/history/outage/report.ts";
 
 /** When the outage of {@linkcode sampleOutage} began, in milliseconds since 1970. */
 export const BEGAN_MS: number = Date.parse("2026-01-01T14:02:03.400Z");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { OutageSelector } from "../../../core/features/history/find_outage.ts";
-import type { WhyReport } from "../../../core/features/history/story/report.ts";
+import type { WhyReport } from "../../../core/features/history/outage/report.ts";
 import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";

@@ -1,7 +1,7 @@
 /** Tests the kinds of notification events, using the journals of simulated clusters. */
 import assert from "node:assert/strict";
 import type { JournalLine } from "../../../core/agent/journal.ts";
-import { reasonIn } from "../../../core/features/history/story/serving.ts";
+import { reasonIn } from "../../../core/features/history/outage/serving.ts";
 import { EventDetector } from "../../../core/features/notify/events.ts";
 import { RecordedCluster } from "../history/recorded.ts";
 

@@ -1,7 +1,7 @@
 /**
  * Builds the outage report of `baton why` from history records: how a group moved or why it was down, and what each
  * part of the time was spent on. The report is data, for the command line and for the console's chart.
- * `core/features/history/story/text.ts` adds the text.
+ * `core/features/history/outage/text.ts` adds the text.
  *
  * The phases follow each other without a gap, so their lengths add up to the outage.
  *
