@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { sleep } from "../../tests/lab/commands.ts";
-import type { Episode } from "../../tests/lab/drawn/episode.ts";
+import type { Episode } from "../../tests/lab/random_faults/episode.ts";
 import type { LocalAgent } from "../measure/local_agent.ts";
 import { onThisDeno } from "../measure/on_this_deno.ts";
 import { usageOf } from "../measure/usage.ts";

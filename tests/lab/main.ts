@@ -5,8 +5,8 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { signalTo, sleep } from "./commands.ts";
-import type { Episode } from "./drawn/episode.ts";
-import { describeFailedEpisode, describeLoad, distributions, distributionTable } from "./drawn/report.ts";
+import type { Episode } from "./random_faults/episode.ts";
+import { describeFailedEpisode, describeLoad, distributions, distributionTable } from "./random_faults/report.ts";
 import { FAULTS } from "./faults.ts";
 import { KEEPALIVED_HOSTS } from "./keepalived.ts";
 import type { Kill } from "./kills.ts";

@@ -13,7 +13,7 @@ import { apartMs, meantBy, spanText } from "../../sandbox/demo/told_outage.ts";
 import type { LabCluster } from "./cluster.ts";
 import { OUTAGE_MS } from "./bounds.ts";
 import { nowMs } from "./commands.ts";
-import { outagesOf } from "./drawn/outages.ts";
+import { outagesOf } from "./random_faults/outages.ts";
 import type { LabServer } from "./server.ts";
 
 /** The tolerance of the reported outage. */

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Answer } from "../../lab/client.ts";
-import { Ledger } from "../../lab/drawn/ledger.ts";
-import { lengthMs, outagesOf, spreadOf, united } from "../../lab/drawn/outages.ts";
+import { Ledger } from "../../lab/random_faults/ledger.ts";
+import { lengthMs, outagesOf, spreadOf, united } from "../../lab/random_faults/outages.ts";
 
 const answer = (number: number, who: string, epoch: number, givenMs = number): Answer => ({
   atMs: givenMs + 1,

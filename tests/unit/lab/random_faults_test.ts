@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { RECOVERY_MS, TOLERATED_STALL_MS } from "../../lab/bounds.ts";
-import { longestAbleMs } from "../../lab/drawn/ability.ts";
-import { draw, nameOf } from "../../lab/drawn/draw.ts";
+import { longestAbleMs } from "../../lab/random_faults/ability.ts";
+import { draw, nameOf } from "../../lab/random_faults/draw.ts";
 
 const VOTERS = ["a", "b", "w"];
 const SERVERS = ["a", "b"];
