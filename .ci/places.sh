@@ -12,16 +12,16 @@ place_of() {
     releases/*) echo gate-releases ;;
 
     # These assert a real duration, or depend on one.
-    integration/agent/@(check_leftovers|emergency_stop|inherited_switch|interconnect|power_log|switch_pid_files|understanding) | \
-      integration/aws/@(assume_role|deadline|last_look|route53_client|store_client|writing) | integration/http/events | \
+    integration/agent/@(check_leftovers|inherited_switch|interconnect|power_log|self_fencing|switch_pid_files|unreadable_peer) | \
+      integration/aws/@(assume_role|deadline|final_lease_check|route53_client|store_client|writing) | integration/http/events | \
       integration/os/@(dead_mans_switch|marked_processes|power|program_fence|slow_start|supervisor|switch_plan) | \
       integration/plugins/@(aws_secondary_ip|aws_stop|aws_times|http|persist|script) | \
       integration/preflight/*) echo integration ;;
     # These take long for what they show, or need a large tool.
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|powershell_syntax|windows_volumes) | \
-      integration/plugins/@(drop_in_powershell|mirror_way_out|nagios) | integration/task_help) echo integration ;;
-    integration/agent/members | integration/os/switch_@(fencing|last_resort)) echo integration ;;
+      integration/plugins/@(drop_in_powershell|mirror_demotion|nagios) | integration/task_help) echo integration ;;
+    integration/agent/process_tracking | integration/os/switch_@(fencing|last_resort)) echo integration ;;
     # These simulate for many seconds.
     integration/agent/many_servers | integration/cli/simulate | integration/cluster/fork | integration/history/size | \
       integration/whatif/@(advice|present)) echo integration ;;
@@ -29,7 +29,7 @@ place_of() {
     integration/plugins/@(aws_ebs_conformance|sandbox)) echo integration ;;
     integration/*) echo gate-integration ;;
 
-    e2e/@(cli|emergency_stop|exit_status|failover|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;
+    e2e/@(cli|exit_status|failover|freeze|maintenance|restart|self_fencing|witness_partition)) echo gate-agents ;;
     e2e/*) echo agents ;;
     build/@(bundle|failover)) echo gate-executable ;;
     build/*) echo build ;;
@@ -74,7 +74,7 @@ labs_for() {
     core/@(cli|operations|problems)/* | core/features/preflight/*)
       echo mutants integration environment agents build independent console demo shapes campaign
       ;;
-    core/@(app|compat|config|explain|sentences)/* | \
+    core/@(app|compat|config|explain|messages)/* | \
       core/features/@(cloudformation|plugin_kit|report|setup|whatif)/*)
       echo mutants integration environment agents build independent console demo
       ;;

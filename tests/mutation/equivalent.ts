@@ -16,8 +16,8 @@ export interface Equivalent {
 export const EQUIVALENT: readonly Equivalent[] = [
   {
     file: "core/aws/retry.ts",
-    from: "const divided = !plan.mutating && leftMs >= UNDIVIDED_MS && attempts < MAX_ATTEMPTS;",
-    to: "const divided = !plan.mutating && leftMs > UNDIVIDED_MS && attempts < MAX_ATTEMPTS;",
+    from: "const splitsBudget = !plan.mutating && leftMs >= MIN_SPLIT_BUDGET_MS && attempts < MAX_ATTEMPTS;",
+    to: "const splitsBudget = !plan.mutating && leftMs > MIN_SPLIT_BUDGET_MS && attempts < MAX_ATTEMPTS;",
     why:
       "what is left is a difference of two readings of a clock with fractions: it meets the bound by chance only, and " +
       "what is divided there or not differs by nothing that anybody was promised",
@@ -37,9 +37,9 @@ export const EQUIVALENT: readonly Equivalent[] = [
   {
     file: "core/features/history/find_outage.ts",
     from:
-      "if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing, ...actions };",
+      "if (!endMs || until.length >= history.records.length / 2) return { whyReport, missing: history.missing, ...actions };",
     to:
-      "if (!endMs || until.length > history.records.length / 2) return { told, missing: history.missing, ...actions };",
+      "if (!endMs || until.length > history.records.length / 2) return { whyReport, missing: history.missing, ...actions };",
     why: "with exactly half of the records it asks once more, and tells the same story",
   },
   {
@@ -50,8 +50,8 @@ export const EQUIVALENT: readonly Equivalent[] = [
   },
   {
     file: "plugins/mirror-disk/commands.ts",
-    from: "return latest && performance.now() - latest.atMs <= ageMs ? latest.state : await readState(running);",
-    to: "return latest && performance.now() - latest.atMs < ageMs ? latest.state : await readState(running);",
+    from: "return latest && performance.now() - latest.atMs <= ageMs ? latest.state : await readState(context);",
+    to: "return latest && performance.now() - latest.atMs < ageMs ? latest.state : await readState(context);",
     why: "two readings of a clock meet the bound by chance only, and then the state is read once more",
   },
   {
@@ -62,8 +62,8 @@ export const EQUIVALENT: readonly Equivalent[] = [
   },
   {
     file: "core/features/history/agent_history.ts",
-    from: "for (let at = 0; at < values.length && await elapsed(0, signal); at += SLICE) {",
-    to: "for (let at = 0; at <= values.length && await elapsed(0, signal); at += SLICE) {",
+    from: "for (let at = 0; at < values.length && await elapsed(0, signal); at += SLICE_SIZE) {",
+    to: "for (let at = 0; at <= values.length && await elapsed(0, signal); at += SLICE_SIZE) {",
     why: "the additional slice is empty",
   },
 ];

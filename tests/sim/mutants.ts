@@ -76,11 +76,12 @@ export const MUTANTS: readonly Mutant[] = [
     name: "the end of a lease is looked at after the event instead of before",
     within: 3_000,
     file: "engine.ts",
-    from:
-      "this.#enforceLeases(event, earlier);\n    // 2. Take in what has happened.\n    this.#handleAll(event, earlier);",
-    to: "const sleptMs = this.#parts.resumeCheck.step(event);\n    this.#parts.starts.stepped();\n" +
-      "    this.#handleAll(event, earlier);\n    this.#watchLeases(event, earlier);\n" +
-      "    if (sleptMs !== undefined) this.#parts.resumeCheck.overslept(sleptMs);",
+    from: "this.#enforceLeases(event, earlier);\n    // 2. Handle the events.\n" +
+      "    this.#handleAll(event, earlier);",
+    to: "const sleptMs = this.#parts.resumeCheck.detectStall(event);\n" +
+      "    this.#parts.starts.recordStep();\n    this.#handleAll(event, earlier);\n" +
+      "    this.#checkLeases(event, earlier);\n" +
+      "    if (sleptMs !== undefined) this.#parts.resumeCheck.handleLongStall(sleptMs);",
   },
   {
     name: "half of the votes are a majority",
@@ -107,30 +108,30 @@ export const MUTANTS: readonly Mutant[] = [
     name: "an answer that names somebody else is taken for a yes",
     within: 200,
     file: "votes/lease.ts",
-    from: "    if (!isPromisedTo(decided(news), me, lease.epoch)) return;\n" +
-      "    put(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));\n" +
-      "    if (!isPromisedTo(news.voteRecord, me, lease.epoch)) return;",
-    to: "    put(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));",
+    from: "    if (!isPromisedTo(effectiveVoteRecord(report), me, lease.epoch)) return;\n" +
+      "    recordLatest(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));\n" +
+      "    if (!isPromisedTo(report.voteRecord, me, lease.epoch)) return;",
+    to: "    recordLatest(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));",
   },
   {
     name: "a restarted voter forgets that it may have heard the holder just before",
     within: 500,
     file: "protocol/peer.ts",
-    from: "heardMs: bornMs + moreMs,",
+    from: "heardMs: bornMs + extraWaitMs,",
     to: "heardMs: -Infinity,",
   },
   {
     name: "a group is released before its resources are down",
     within: 200,
     file: "groups/group.ts",
-    from: "if (this.raised > this.state.floor && top) return this.#orderDown(top);",
-    to: "if (this.raised > this.state.floor && top) this.#orderDown(top);",
+    from: "if (this.raised > this.state.floor && top) return this.#commandStop(top);",
+    to: "if (this.raised > this.state.floor && top) this.#commandStop(top);",
   },
   {
     name: "a server that has slept asks to be woken at once until everything is down",
     within: 1_000,
     file: "engine.ts",
-    from: "const first = resumeCheck.pending ? resumeCheck.untilMs : heartbeatMs;",
+    from: "const first = resumeCheck.withholdsHeartbeats ? resumeCheck.untilMs : heartbeatMs;",
     to: "const first = heartbeatMs;",
   },
   {
@@ -138,23 +139,24 @@ export const MUTANTS: readonly Mutant[] = [
     within: 30_000,
     kind: "two-and-tie-breaker",
     file: "engine.ts",
-    from: "if (resumeCheck.pending) peers.overheard(event.heartbeat);",
-    to: "if (resumeCheck.pending) return;",
+    from: "if (resumeCheck.withholdsHeartbeats) peers.recordArrivalOnly(event.heartbeat);",
+    to: "if (resumeCheck.withholdsHeartbeats) return;",
   },
   {
     name: "the tie-breaker stands in for one that has started again and is deaf",
     within: 5_000,
     kind: "two-and-tie-breaker",
     file: "votes/tie_breaker.ts",
-    from: "const knocking = this.local.others.find((server) => this.peers.knocking(server, detectionMs));",
-    to: "const knocking = this.local.others.find((server) => this.peers.knocking(server, 0));",
+    from:
+      "const unverified = this.local.others.find((server) => this.peers.unverifiedHeartbeats(server, detectionMs));",
+    to: "const unverified = this.local.others.find((server) => this.peers.unverifiedHeartbeats(server, 0));",
   },
   {
     name: "a holder that is heard counts as idle",
     within: 200,
     file: "votes/voter.ts",
-    from: "if (learnt.holder === heartbeat.from && news.idle && knowing && !learnt.released) {",
-    to: "if (learnt.holder === heartbeat.from && knowing && !learnt.released) {",
+    from: "if (learnt.holder === heartbeat.from && report.idle && coversClaim && !learnt.released) {",
+    to: "if (learnt.holder === heartbeat.from && coversClaim && !learnt.released) {",
   },
   {
     name: "a vote that is taken over does not bring what it promised",
@@ -200,7 +202,7 @@ export const MUTANTS: readonly Mutant[] = [
     within: 1,
     history: "vote_left_by_the_carriers_last_friend.txt",
     file: "votes/vote_transfer.ts",
-    from: "    this.peers.startAnew();\n    this.local.remember();\n",
+    from: "    this.peers.resetSilence();\n    this.local.remember();\n",
     to: "    this.local.remember();\n",
   },
   {
@@ -228,7 +230,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "after a lost disk the serial numbers of a vote begin anew",
     within: 500,
     file: "votes/vote_transfer.ts",
-    from: "return this.#memory.closed[this.local.me] !== undefined;",
+    from: "return this.#durable.closed[this.local.me] !== undefined;",
     to: "return true;",
   },
   {
@@ -236,8 +238,8 @@ export const MUTANTS: readonly Mutant[] = [
     within: 15_000,
     kind: "three",
     file: "votes/voter_set.ts",
-    from: "const patient = heartbeat.detectionMs >= this.#neededMs;",
-    to: "const patient = heartbeat.detectionMs > 0;",
+    from: "const waitsLongEnough = heartbeat.detectionMs >= this.#neededMs;",
+    to: "const waitsLongEnough = heartbeat.detectionMs > 0;",
   },
   {
     name: "the witness is asked with the times of the claimant alone",
@@ -267,8 +269,8 @@ export const MUTANTS: readonly Mutant[] = [
     within: 20_000,
     kind: "two-and-tie-breaker",
     file: "votes/tie_breaker.ts",
-    from: "return Math.min(untilMs, this.#knockedAtMs(leaseMs));",
-    to: "return Math.min(untilMs, this.#knockedAtMs(leaseMs) + Infinity);",
+    from: "return Math.min(untilMs, this.#unverifiedLimitMs(leaseMs));",
+    to: "return Math.min(untilMs, this.#unverifiedLimitMs(leaseMs) + Infinity);",
   },
   {
     name: "the end of an emergency stop is not waited for",
@@ -321,7 +323,7 @@ export const MUTANTS: readonly Mutant[] = [
     within: 200,
     kind: "two-and-witness",
     file: "../simulation/witness_store.ts",
-    from: 'if ((kept?.version ?? null) !== question.expected) return { kind: "conflict" };',
+    from: 'if ((stored?.version ?? null) !== command.expected) return { kind: "conflict" };',
     to: "",
   },
   {
@@ -329,8 +331,8 @@ export const MUTANTS: readonly Mutant[] = [
     within: 6_000,
     kind: "two-and-witness",
     file: "votes/witness.ts",
-    from: "if (version !== page.version) page.sinceMs = this.local.nowMs;",
-    to: "if (version !== page.version) page.sinceMs = page.answeredMs - 500;",
+    from: "if (version !== cached.version) cached.sinceMs = this.local.nowMs;",
+    to: "if (version !== cached.version) cached.sinceMs = cached.answeredMs - 500;",
   },
   {
     name: "anybody begins the lost record of a witness anew",

@@ -55,7 +55,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     within: 50,
     admin: true,
     file: "recovery/repairs.ts",
-    from: "      return verdict;\n    }\n    this.#note(",
-    to: '      return this.local.order({ do: "repair", monitor }) as undefined;\n    }\n    this.#note(',
+    from: "      return verdict;\n    }\n    this.#recordResult(",
+    to: '      return this.local.order({ do: "repair", monitor }) as undefined;\n    }\n' + "    this.#recordResult(",
   },
 ];

@@ -6,8 +6,8 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     name: "no server respects a pin",
     within: 300,
     file: "freeze/pins.ts",
-    from: "server !== but && isOn(",
-    to: "server === this.local.me && server !== but && isOn(",
+    from: "server !== except && isInForce(",
+    to: "server === this.local.me && server !== except && isInForce(",
   },
   {
     name: "a freeze that only its own server remembers counts",
@@ -30,9 +30,9 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     within: 500,
     kind: "two-and-tie-breaker",
     file: "votes/voter.ts",
-    from: "return this.#knows ? []",
+    from: "return this.#hasCompleteState ? []",
     to: "const { spec, nowMs, startedMs } = this.local;\n" +
-      "    return this.#knows || (spec.tieBreaker && nowMs - startedMs >= spec.timing.detectionMs) ? []",
+      "    return this.#hasCompleteState || (spec.tieBreaker && nowMs - startedMs >= spec.timing.detectionMs) ? []",
   },
   {
     name: "a frozen group loses its lease",
@@ -52,7 +52,7 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     name: "an agent removes a frozen group that runs",
     within: 300,
     file: "freeze/freeze.ts",
-    from: "if (!isOn(pin) || pin.boot !== boot) return false;",
+    from: "if (!isInForce(pin) || pin.boot !== boot) return false;",
     to: "return false;",
   },
   {
@@ -81,7 +81,7 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     within: 3_000,
     kind: "two-and-witness",
     file: "votes/witness.ts",
-    from: "this.local.pins.learn(group, record.pins);",
+    from: "this.local.pins.merge(group, record.pins);",
     to: "",
   },
   {

@@ -107,7 +107,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "new_server_removes_the_only_common_one.txt",
     file: "reconfiguration/proposals.ts",
-    from: "removes && left.length > 0 &&",
+    from: "removes && absentButKept.length > 0 &&",
     to: "false &&",
   },
   {
@@ -195,8 +195,8 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "two_requests_for_votes_that_were_lost.txt",
     file: "votes/vote_transfer.ts",
-    from: "(news?.ask?.votes[owner] ?? 0) < serial",
-    to: "news?.ask?.votes[owner] === undefined",
+    from: "(transfers?.ask?.votes[owner] ?? 0) < serial",
+    to: "transfers?.ask?.votes[owner] === undefined",
   },
   {
     name: "a restart makes a server forget that it may have run a group before it lost its state",
@@ -219,7 +219,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "epoch_won_just_before_a_loss_of_power.txt",
     file: "votes/vote_record.ts",
-    from: "return weak ? mine : raised(mine, theirs.epoch);",
+    from: "return weak ? mine : advancedTo(mine, theirs.epoch);",
     to: "return mine;",
   },
   {
@@ -261,7 +261,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     history: "link_that_dies_one_direction_after_the_other.txt",
     file: "votes/tie_breaker.ts",
     from: "this.peers.overdue(server, this.state.reachedMs)",
-    to: "!this.peers.deaf(server, confirmedMs)",
+    to: "!this.peers.missesOurHeartbeats(server, confirmedMs)",
   },
   {
     name: "what waited while a process stood still counts as understood just now",
@@ -269,7 +269,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     history: "heartbeats_that_waited_for_a_process_that_stood_still.txt",
     file: "protocol/peers.ts",
     from: "return this.local.nowMs - ack.sentMs;",
-    to: "return this.quietMs(name);",
+    to: "return this.sinceLastHeartbeatMs(name);",
   },
   {
     name: "a group is claimed beside a copy from before the installation",
@@ -284,7 +284,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "installation_beside_running_copies.txt",
     file: "protocol/heartbeat.ts",
-    from: "if (preexisting !== undefined) news.preexisting = preexisting;",
+    from: "if (preexisting !== undefined) report.preexisting = preexisting;",
     to: "",
   },
   {
@@ -292,7 +292,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "claim_that_its_server_has_forgotten.txt",
     file: "votes/voter.ts",
-    from: " || this.#answers(heartbeat, group.name);",
+    from: " ||\n        this.#isNewerThanRecord(heartbeat, group.name);",
     to: ";",
   },
   {

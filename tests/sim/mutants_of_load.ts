@@ -29,8 +29,8 @@ export const MUTANTS_OF_LOAD: readonly Mutant[] = [
     name: "all groups begin at once",
     within: 300,
     file: "groups/start_throttle.ts",
-    from: "const STARTS_AT_ONCE = 4;",
-    to: "const STARTS_AT_ONCE = 100;",
+    from: "const INITIAL_START_LIMIT = 4;",
+    to: "const INITIAL_START_LIMIT = 100;",
   },
   {
     name: "groups that are up keep others from beginning",

@@ -120,7 +120,7 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     pauses: true,
     kind: "two",
     file: "recovery/monitor_run.ts",
-    from: "if (this.hands.targetPaused(this.spec.recovery.target)) return false;",
+    from: "if (this.actions.targetPaused(this.spec.recovery.target)) return false;",
     to: "",
   },
   {
@@ -163,7 +163,7 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     pauses: true,
     kind: "two",
     file: "groups/group.ts",
-    from: "epoch === this.epoch) this.#emergency.fenced();",
+    from: "epoch === this.epoch) this.#emergency.markFenced();",
     to: "epoch === this.epoch) this.release(this.why);",
   },
   {

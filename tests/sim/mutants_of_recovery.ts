@@ -7,7 +7,7 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     within: 200,
     recovery: true,
     file: "recovery/monitor_run.ts",
-    from: "isSpent(grace, restartBudgetMs(startTookMs))",
+    from: "isBudgetSpent(grace, restartBudgetMs(startTookMs))",
     to: "false",
   },
   {
@@ -79,7 +79,7 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     within: 200,
     recovery: true,
     file: "recovery/monitor_run.ts",
-    from: "if (this.#isOnlyRefused(verdict)) return this.#refused(verdict);",
+    from: "if (this.#isOnlyRefused(verdict)) return this.#handleRefusal(verdict);",
     to: "",
   },
   {
@@ -87,7 +87,7 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     within: 200,
     recovery: true,
     file: "protocol/heartbeat.ts",
-    from: "if (incidents.length > 0) news.incidents = incidents;",
+    from: "if (incidents.length > 0) report.incidents = incidents;",
     to: "",
   },
   {

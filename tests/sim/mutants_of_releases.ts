@@ -40,7 +40,7 @@ export const MUTANTS_OF_RELEASES: readonly Mutant[] = [
     within: 500,
     kind: "two-and-fence",
     file: "stopping/termination.ts",
-    from: "if (last?.incarnation !== incarnation || this.peers.fresh(server)) return;",
+    from: "if (last?.incarnation !== incarnation || this.peers.isReachable(server)) return;",
     to: "if (!last) return;",
   },
 ];

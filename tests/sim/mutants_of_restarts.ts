@@ -16,7 +16,7 @@ export const MUTANTS_OF_RESTARTS: readonly Mutant[] = [
     history: "restart_without_return.txt",
     file: "freeze/restarts.ts",
     from: "nowMs + lifetimeMs(pin);",
-    to: "nowMs + lifetimeMs(pin) - RESTART_MS;",
+    to: "nowMs + lifetimeMs(pin) - MAX_RESTART_DELAY_MS;",
   },
   {
     name: "restart: the next agent ends the pin at once",

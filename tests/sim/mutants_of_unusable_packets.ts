@@ -16,7 +16,7 @@ export const MUTANTS_OF_UNUSABLE_PACKETS: readonly Mutant[] = [
     within: 300,
     kind: "two-and-tie-breaker",
     file: "votes/tie_breaker.ts",
-    from: "if (obscure !== undefined) return obscure;",
+    from: "if (unusable !== undefined) return unusable;",
     to: "",
   },
   {
@@ -24,7 +24,7 @@ export const MUTANTS_OF_UNUSABLE_PACKETS: readonly Mutant[] = [
     within: 1_000,
     kind: "two-and-tie-breaker",
     file: "protocol/presence.ts",
-    from: "const sinceMs = lately ? sign.provenMs : sign.latestMs;",
+    from: "const sinceMs = wasUnderstoodRecently ? sign.provenMs : sign.latestMs;",
     to: "const sinceMs = sign.provenMs;",
   },
   {
@@ -32,8 +32,8 @@ export const MUTANTS_OF_UNUSABLE_PACKETS: readonly Mutant[] = [
     within: 1_000,
     kind: "two-and-tie-breaker",
     file: "protocol/presence.ts",
-    from: "const sinceMs = lately ? sign.provenMs : sign.latestMs;",
-    to: "const sinceMs = lately ? -Infinity : sign.latestMs;",
+    from: "const sinceMs = wasUnderstoodRecently ? sign.provenMs : sign.latestMs;",
+    to: "const sinceMs = wasUnderstoodRecently ? -Infinity : sign.latestMs;",
   },
   {
     name: "a server that was not understood is taken for silent sooner than one that was",
@@ -48,8 +48,8 @@ export const MUTANTS_OF_UNUSABLE_PACKETS: readonly Mutant[] = [
     within: 1,
     history: "key_changed_on_one_that_took_over_behind_a_cut.txt",
     file: "protocol/presence.ts",
-    from:
-      "const lately = this.peers.understoodMs(server) < (2 * timing.detectionMs - leaseMs) * (1 - 2 * CLOCK_DRIFT);",
-    to: "const lately = this.peers.everHeard(server);",
+    from: "const wasUnderstoodRecently =\n" +
+      "      this.peers.maxHeartbeatAgeMs(server) < (2 * timing.detectionMs - leaseMs) * (1 - 2 * CLOCK_DRIFT);",
+    to: "const wasUnderstoodRecently = this.peers.everHeard(server);",
   },
 ];

@@ -15,7 +15,7 @@ const MODEL = "core/features/whatif/model";
 
 /** The packages that features may import. */
 const CORE = [
-  ...["base", "compat", "cluster", "operations", "problems", "sentences", "simulation", "os", "aws", "plugin"],
+  ...["base", "compat", "cluster", "operations", "problems", "messages", "simulation", "os", "aws", "plugin"],
   ...["config", "drop_ins", "agent", "status", "http", "explain", "cli", "features", "win32"],
 ].map((name) => `core/${name}`);
 const all = (packages: readonly string[]) => Object.fromEntries(packages.map((pkg) => [pkg, "all" as const]));

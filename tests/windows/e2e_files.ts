@@ -7,7 +7,6 @@
 /** The files that can't, with the reasons. */
 const LINUX_ONLY: Readonly<Record<string, string>> = {
   docs_commands: "the commands of the documents are lines of sh",
-  emergency_stop: "its stop script ignores signals; attacks_test.ts has the emergency stops of Windows",
   examples: "its drop-ins are for Linux",
   explain: "it hides the program ip, which Windows does not need",
   freeze: "its service is started by sh; service_test.ts has a restart under a freeze",
@@ -16,11 +15,12 @@ const LINUX_ONLY: Readonly<Record<string, string>> = {
   ownership: "it sets modes of files; inside/files_test.ts has access lists",
   pause: "Windows has no SIGSTOP; attacks_test.ts suspends the agent",
   restart: "it ends agents by SIGTERM; service_test.ts types the command",
+  self_fencing: "its stop script ignores signals; attacks_test.ts tests self-fencing on Windows",
   unread_output: "it needs sh to fill and close the output",
 };
 
 /** The files that run without `--all`. */
-const QUICK = ["cli", "drop_in_walls", "exit_status", "status", "witness_command"];
+const QUICK = ["cli", "drop_in_permissions", "exit_status", "status", "witness_command"];
 
 /** Returns their paths in the repository. A new file is among all of them until it has a reason above. */
 export function e2eFiles(all: boolean): string[] {

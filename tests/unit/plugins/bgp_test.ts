@@ -9,7 +9,7 @@ const OPTIONS: BgpOptions = {
     ip: "10.1.0.20",
     peers: ["10.0.0.253", "10.0.0.254"],
     socket: "/run/bird/bird.ctl",
-    directory: "/etc/bird-baton",
+    folder: "/etc/bird-baton",
   },
   ...{ asn: 65001, peerAsn: 65000, bfd: true, bfdInterval: 300 },
 };
