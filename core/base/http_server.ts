@@ -149,7 +149,7 @@ export class HttpServer {
     for (const socket of this.#listeners.splice(0)) socket.close();
     await Promise.all(this.#accepting);
     for (const client of this.#clients) {
-      if (client.busy) this.#setTimeout(client, CLOSE_GRACE_MS);
+      if (client.busy) this.#setDeadline(client, CLOSE_GRACE_MS);
       else disconnect(client);
     }
     await Promise.all([...this.#clients].map(({ ended }) => ended));
@@ -194,25 +194,25 @@ export class HttpServer {
     const from = client.socket.remoteAddr.hostname;
     try {
       for (let isReusable = true; isReusable && !this.#closed.signal.aborted; client.busy = false) {
-        this.#setTimeout(client, headMs);
+        this.#setDeadline(client, headMs);
         const request = await connection.next();
         if (!request) return;
-        this.#setTimeout(client, bodyMs);
+        this.#setDeadline(client, bodyMs);
         const response = await this.parts.answer(request, from, () => {
           if (client.isClosed) throw new Error("the connection is closed");
           client.busy = true;
-          this.#setTimeout(client, workMs);
+          this.#setDeadline(client, workMs);
         });
         if (response.headers.get("Content-Type") === EVENTS_TYPE && request.method !== "HEAD") {
           // A stream may be idle for a long time, so a new connection may evict it.
           client.busy = false;
           return await connection.respondStreaming(
             response,
-            () => this.#setTimeout(client, sendMs),
+            () => this.#setDeadline(client, sendMs),
             () => clearTimeout(client.timer),
           );
         }
-        const onProgress = () => this.#setTimeout(client, this.#closed.signal.aborted ? CLOSE_GRACE_MS : sendMs);
+        const onProgress = () => this.#setDeadline(client, this.#closed.signal.aborted ? CLOSE_GRACE_MS : sendMs);
         onProgress();
         isReusable = await connection.respond(response, onProgress, this.parts.keepAlive);
         if (request.hasBody) await elapsed(LINGER_MS, this.#closed.signal);
@@ -225,7 +225,7 @@ export class HttpServer {
   }
 
   /** Closes the connection after `ms`. Replaces the previous timeout. */
-  #setTimeout(client: Client, ms: number): void {
+  #setDeadline(client: Client, ms: number): void {
     clearTimeout(client.timer);
     client.timer = later("a connection timeout", ms, () => disconnect(client));
   }

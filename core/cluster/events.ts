@@ -39,7 +39,7 @@ export interface EngineVerdict {
   /** How long the check took, and how long it was allowed to take, in milliseconds. */
   took?: { ms: number; ofMs: number };
   /**
-   * What the service's processes were doing after a failed check. `busy`: real I/O. `starved`: only competing for
+   * The activity of the service's processes after a failed check. `busy`: real I/O. `starved`: only competing for
    * saturated CPUs. `blocked`: one waits for a disk, in a mirrored group. `absent`: there are none. Omitted if they are
    * idle or can't be tracked.
    */

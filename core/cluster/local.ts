@@ -35,7 +35,7 @@ export interface LocalState {
   dirty: boolean;
   /** True if this step should send a heartbeat at once, instead of waiting for the interval. */
   urgent: boolean;
-  /** What would keep this server from taking over a group, as the agent has found. Absent before its first report. */
+  /** The agent's findings that would keep this server from taking over a group. Absent before its first report. */
   obstacles?: readonly Obstacle[];
   /** Why the request of this step was refused. */
   refused: Why | undefined;

@@ -19,7 +19,7 @@ import type { Trouble } from "./protocol/trouble.ts";
 import type { Maintenance, ServiceQuery } from "./recovery/maintenance.ts";
 import type { Serving } from "./recovery/serving.ts";
 
-/** What the latest heartbeat of a peer shows. */
+/** The facts from the latest heartbeat of a peer. */
 export interface LastHeard {
   incarnation: string;
   /** The EC2 instance that the peer has reported, if any. */

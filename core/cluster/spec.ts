@@ -233,7 +233,7 @@ export interface RecoverySpec
   maxFailovers: number;
 }
 
-/** What a recovery acts on. */
+/** The object that a recovery acts on. */
 export type RecoveryTarget =
   | { kind: "local-server" }
   | { kind: "all-groups" }

@@ -18,7 +18,7 @@ export interface Place {
 export interface Problem extends Place {
   /** The file, as the caller named it. */
   file: string;
-  /** What is wrong and what would be valid, on one line. */
+  /** Says what is wrong and what would be valid, on one line. */
   message: string;
   /** The code for `baton explain`. */
   code: FaultCode;

@@ -29,7 +29,7 @@ export interface Cause {
 
 /** A failure with its numeric code. */
 export interface Failed {
-  /** What failed, if it is not the subject of the explanation itself. */
+  /** The thing that failed, if it is not the subject of the explanation itself. */
   of?: string;
   /** The plugin type that reported the code, if it is known. */
   type?: string;
@@ -44,9 +44,9 @@ export interface CodeEntry {
   code: number;
   /** A summary in a few words. */
   title: string;
-  /** What the code means, and what it leaves open. */
+  /** Says what the code means, and what it leaves open. */
   meaning: string;
-  /** What can report it, such as `resource aws-vip`, `agent` or `command line`; `every` stands for all plugin types. */
+  /** The components that can report it, such as `resource aws-vip`, `agent` or `command line`; `every` stands for all plugin types. */
   from: readonly string[];
   /** Most likely first. */
   causes: readonly Cause[];
@@ -63,7 +63,7 @@ export interface CodeEntry {
 interface GuideRow {
   /** The identifier by which a {@linkcode CodeEntry} refers to this row. */
   id: string;
-  /** What fails. */
+  /** The operation that fails. */
   symptom: string;
   /** EXPRESSCLUSTER's code; null if the guide gives none. */
   guideCode: number | null;

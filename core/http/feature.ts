@@ -1,6 +1,6 @@
 import type { Call, Route } from "./route.ts";
 
-/** What a feature (a directory in `core/features`) adds to the HTTP API. */
+/** The routes that a feature (a directory in `core/features`) adds to the HTTP API. */
 export interface HttpFeature {
   routes?(): Promise<readonly Route[]>;
   /** The handlers of `GET /console/NAME`, for the feature's console panels. */

@@ -56,7 +56,7 @@ function shortList(names: readonly string[]): string {
   return names.length <= 4 ? names.join(", ") : `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`;
 }
 
-/** What each kind of drill does to the active server, as the end of a sentence. */
+/** The effect of each kind of drill on the active server, as the end of a sentence. */
 const DRILL_EFFECTS: Readonly<Record<DrillMethod, (activeServer: string, forMs: number | null) => string>> = {
   move: (activeServer) => `the group is moved away from ${activeServer}`,
   agent: (activeServer) => `the agent on ${activeServer} is killed`,

@@ -80,6 +80,6 @@ function line(text: string): string {
 
 /**
  * The timeout of the command that sends the release. It starts a runtime, which may take longer than a short stop time.
- * A later release would do no harm, but would hardly beat the detection time.
+ * A later release would do no harm, but would hardly come before the detection time is over.
  */
 export const RELEASE_TIMEOUT_MS = 8_000;

@@ -26,7 +26,7 @@ export interface ObservedState {
     type: string;
     targets: readonly { target: string; ready: string | null; code: number | null; message: string }[];
   } | null;
-  /** What EC2 reports about the instances of the other servers. */
+  /** EC2's reports about the instances of the other servers. */
   instances?: { failure: ReportedFailure | null; servers: readonly (Instance & { server: string })[] } | null;
   /** The results of the latest preflights. */
   preflight?: {

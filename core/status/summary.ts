@@ -28,7 +28,7 @@ export type GroupSummary = StatusReport["groups"][number] & {
   frozen: boolean;
   /** True if enough votes have recorded the freeze, so that the agent may be stopped. */
   freezeConfirmed: boolean;
-  /** What the group is waiting for on this server; null if it is not waiting. */
+  /** The condition that the group is waiting for on this server; null if it is not waiting. */
   waiting: string | null;
 };
 

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 
 /** A handle or an address. 0 is none. */
 export type Handle = bigint;
-/** What some functions return on failure, instead of 0. */
+/** The value that some functions return on failure, instead of 0. */
 export const INVALID_HANDLE: Handle = 0xffff_ffff_ffff_ffffn;
 
 /**

@@ -23,7 +23,7 @@ export interface EniOwnership {
   here: boolean | undefined;
   /** Describes where it is attached, for messages. Empty if `here` is true. */
   description: string;
-  /** What the operator should do if it is attached elsewhere. */
+  /** The remedy if it is attached elsewhere. */
   remedy: string;
   /** The error, if `here` is undefined. */
   thrown?: unknown;

@@ -9,7 +9,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type Disks, eachVolume, type MirrorContext, type Partition, type VolumeContext } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
-/** What the operator has allowed `baton mirror create` to do. */
+/** The operator's permissions for `baton mirror create`. */
 export interface Consent {
   /** The file system on the data partition becomes the data of the mirror. */
   keepData?: boolean;

@@ -19,7 +19,7 @@ import type { LabServer } from "./server.ts";
 /** The tolerance of the reported outage. */
 const TOLERANCE_MS = 100;
 /**
- * What an unreachable server did after its last heartbeat is unknown. So an outage of "at most" may be shorter by this.
+ * It is unknown what an unreachable server did after its last heartbeat. So an outage of "at most" may be shorter by this.
  */
 const AFTER_LAST_HEARTBEAT_MS = TIMING_PRESETS.fast.intervalMs;
 /** The same for the dead man's switch, which may act a little later than computed. */

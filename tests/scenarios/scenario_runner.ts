@@ -216,7 +216,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   cut: (world, { plain }) => {
     for (const [from, to] of links(world, plain)) world.cut(from, to);
   },
-  restore: (world, { plain }) => {
+  mend: (world, { plain }) => {
     for (const [from, to] of links(world, plain)) world.restore(from, to);
   },
   heal: (world) => world.heal(),
@@ -244,7 +244,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     return stateLines(part);
   },
   /** Servers that start for the first time have a stored state, as if they had been in contact before. */
-  markAllMet: (world) => world.markAllMet(),
+  acquaint: (world) => world.markAllMet(),
   /**
    * `rekey server2`: puts a different key in its key file, for its next start; `rekey server2 back`: the shared key.
    */

@@ -138,10 +138,10 @@ const ACTS: Readonly<Record<string, Act>> = {
   down: ({ world, params }) => {
     world.downMs = params.has("for") ? params.range("for") : null;
   },
-  tornWriteChance: ({ world, params }) => {
+  tearing: ({ world, params }) => {
     world.tornWriteChance = params.number("share");
   },
-  markAllMet: ({ world }) => world.markAllMet(),
+  acquaint: ({ world }) => world.markAllMet(),
   start: ({ servers }) => {
     for (const machine of servers()) machine.start();
   },
@@ -263,7 +263,7 @@ const ACTS: Readonly<Record<string, Act>> = {
     if (world.spec.tieBreaker) return;
     for (const from of servers("from")) for (const to of servers("to")) world.cut(from.name, to.name);
   },
-  restore: ({ world, servers }) => {
+  mend: ({ world, servers }) => {
     if (world.spec.tieBreaker) return;
     for (const from of servers("from")) for (const to of servers("to")) world.restore(from.name, to.name);
   },
@@ -294,7 +294,7 @@ const ACTS: Readonly<Record<string, Act>> = {
       delayMs: params.range("delay", HEALTHY_NETWORK.delayMs),
     };
   },
-  conditions: ({ params, servers }) => {
+  manners: ({ params, servers }) => {
     for (const machine of servers()) {
       machine.conditions = {
         ...machine.conditions,

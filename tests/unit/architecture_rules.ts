@@ -10,7 +10,7 @@ import { bareCode, type Import, importsOf, lineAt } from "./source_scanner.ts";
 /** The imports that a package may have from another: anything, only types, or only the listed files. */
 type Access = "all" | "types" | readonly string[];
 
-const STORY = "core/features/history/outage";
+const OUTAGE = "core/features/history/outage";
 const MODEL = "core/features/whatif/model";
 
 /** The packages that features may import. */
@@ -55,7 +55,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
     "core/operations": "all",
   },
   "core/simulation": all(["core/cluster", "core/messages", "core/operations"]),
-  [STORY]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/messages"]) },
+  [OUTAGE]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/messages"]) },
   [MODEL]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/messages", "core/simulation"]) },
   "core/win32": {},
   "core/base": { "core/win32": "all" },
@@ -141,7 +141,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, Readonly<Record<string, Access>>>
     "core/agent": "types",
     "core/status": "types",
     ...Object.fromEntries(
-      ["history", "history/story", "setup", "whatif"].map((one) => [`core/features/${one}`, "types"]),
+      ["history", "history/outage", "setup", "whatif"].map((one) => [`core/features/${one}`, "types"]),
     ),
   },
   "core/cli": { ...all(CORE.filter((pkg) => pkg !== "core/features")), plugins: "all" },
@@ -209,7 +209,7 @@ const PURE_PACKAGES = [
   "core/cluster",
   "core/problems",
   "core/operations",
-  STORY,
+  OUTAGE,
   "core/messages",
   "core/simulation",
   MODEL,
@@ -328,7 +328,7 @@ const FEATURE = /^core\/features\/(\w+)(?=\/)/;
 
 /** Returns the package of a file, such as `core/agent` or `plugins`. */
 export function packageOfFile(path: string): string {
-  const inner = [STORY, MODEL].find((pkg) => path.startsWith(`${pkg}/`)) ?? FEATURE.exec(path)?.[0];
+  const inner = [OUTAGE, MODEL].find((pkg) => path.startsWith(`${pkg}/`)) ?? FEATURE.exec(path)?.[0];
   if (inner !== undefined) return inner;
   const [first = "", second = ""] = path.split("/");
   return first === "core" ? `core/${second}` : first;

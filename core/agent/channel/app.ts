@@ -45,7 +45,7 @@ export interface AppParts {
   refused(trouble: TrafficError, from: string): void;
 }
 
-/** What the HTTP server provides with each request. */
+/** The values that the HTTP server provides with each request. */
 export interface Bindings {
   /** The address of the sender. */
   from: string;

@@ -448,7 +448,7 @@ export class Interconnect {
 }
 
 /**
- * What to log for each reason why the filter rejects a packet; null for nothing, because duplicates are not a fault.
+ * The text to log for each reason why the filter rejects a packet; null for nothing, because duplicates are not a fault.
  */
 const REFUSALS: Readonly<Record<RejectReason, "other-version" | "no-key" | null>> = {
   shape: "other-version",

@@ -22,7 +22,7 @@ export type ScriptOrder = Extract<Command, { do: "script" }>;
 const SCRIPT_FAILED = 1;
 
 /**
- * What scripts written for NEC EXPRESSCLUSTER expect: the value of `CLP_ACTION` for each step, and the variable that
+ * The conventions of scripts for NEC EXPRESSCLUSTER: the value of `CLP_ACTION` for each step, and the variable that
  * holds its count.
  */
 const ACTIONS: Readonly<Record<ScriptOrder["step"], readonly [action: string, count?: string]>> = {

@@ -47,7 +47,7 @@ export interface StandbyProbeParts {
 
 /** How to probe one resource. */
 interface ProbeMethod {
-  /** What the resource is on this system. Absent if the probe runs a user's program. */
+  /** The identity of the resource on this system. Absent if the probe runs a user's program. */
   is?: Stray;
   rounds: number;
   /** Resolves with whether the resource is running, or with undefined if that is unknown. */

@@ -23,7 +23,7 @@ import { place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";
 
-/** What earlier steps have decided. Each map is keyed by group. */
+/** The decisions of earlier steps. Each map is keyed by group. */
 export interface DecisionsState {
   /** The reason for which each group waits. A group that waits for nothing has no entry. */
   waitsFor: Map<string, Why>;

@@ -18,7 +18,7 @@ import type { Requester, Why } from "../reasons/why.ts";
 const DEFAULT_AUTO_START: Intent = Object.freeze({ version: 0, run: true, by: "cluster.yaml" });
 const DEFAULT_MANUAL_START: Intent = Object.freeze({ version: 0, run: false, by: "cluster.yaml" });
 
-/** What has been logged about intents. The intents themselves are in the durable state. */
+/** The intents that have been logged. The intents themselves are in the durable state. */
 export interface IntentsState {
   /** Groups for which it has been logged that the version counter is exhausted. */
   ended: Set<string>;

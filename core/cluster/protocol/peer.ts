@@ -8,7 +8,7 @@ import type { Local } from "../local.ts";
 import type { DetectionPromise } from "./detection_promise.ts";
 import type { Ack, AdmittedHeartbeat } from "./message.ts";
 
-/** What this server knows about one other server. */
+/** This server's knowledge of one other server. */
 export interface Peer {
   name: string;
   /** The latest accepted heartbeat; null until the first since this agent started. */

@@ -103,7 +103,7 @@ export interface ReloadWaits {
   "group-fails": { failure: FailedChange; rollback?: Rollback };
 }
 
-/** What an agent waits for before it runs the configuration on its disk. */
+/** The conditions that an agent waits for before it runs the configuration on its disk. */
 export type ReloadWait = Union<ReloadWaits>;
 
 /** The changes that a running agent has reloaded. The lists contain names. */

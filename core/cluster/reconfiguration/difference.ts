@@ -10,7 +10,7 @@ import type { ClusterTimes } from "../timing.ts";
 export interface ResourceOutline {
   type: string;
   address: boolean;
-  /** What it occupies, such as a unit or an address. Empty if its type does not declare that. */
+  /** The things that it occupies, such as a unit or an address. Empty if its type does not declare that. */
   claims: readonly string[];
   /** Its start command. For a type without `claims`, this is all that identifies the resource. */
   start: string;

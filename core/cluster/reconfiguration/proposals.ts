@@ -104,7 +104,7 @@ export class Proposals {
   }
 
   /**
-   * What the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
+   * Returns what the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
    */
   get preparedOutcome(): ConfigRevisions["preparedOutcome"] {
     return this.revisions.preparedOutcome;

@@ -172,7 +172,7 @@ export class ConfigRevisions {
   }
 
   /**
-   * What the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
+   * Returns what the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
    */
   get preparedOutcome(): "counts" | "superseded" | undefined {
     const { prepared } = this.state;

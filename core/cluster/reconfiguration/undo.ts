@@ -39,7 +39,7 @@ export interface WatchedGroup {
   added: readonly string[];
 }
 
-/** What a server still watches after a change. */
+/** The groups that a server still watches after a change. */
 export interface Watch {
   /** The groups that have not served since the change. */
   groups: readonly WatchedGroup[];

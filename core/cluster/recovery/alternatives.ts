@@ -12,7 +12,7 @@ import type { Why } from "../reasons/why.ts";
 import type { Backing } from "../stopping/last_resort.ts";
 import type { Leases } from "../votes/lease.ts";
 
-/** What this server knows about standbys that could take over, and about the votes that still back it. */
+/** This server's knowledge of standbys that could take over, and of the votes that still back it. */
 export class Alternatives {
   constructor(
     private readonly local: Local,

@@ -20,7 +20,7 @@ import {
   type ValuesOf,
 } from "./shape.ts";
 
-/** What every reader needs. */
+/** The context of every reader. */
 export interface ReadContext {
   problems: Problems;
   /** The absolute path of the directory that contains the file. */

@@ -20,7 +20,7 @@ import { type ApplyOutcome, ApplyRefused, Coordinator } from "./coordinator.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { type Admission, joinRpc, withAddresses } from "./joining.ts";
 
-/** What {@linkcode ConfigChanges} needs from the agent. */
+/** The parts of the agent that {@linkcode ConfigChanges} uses. */
 export interface ConfigChangesParts extends
   Pick<
     ParticipantHost,

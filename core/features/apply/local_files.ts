@@ -19,7 +19,7 @@ import type { Startup } from "./startup.ts";
 
 const SCAN_INTERVAL_MS = 10_000;
 
-/** What {@linkcode LocalFiles} needs from the agent. */
+/** The parts of the agent that {@linkcode LocalFiles} uses. */
 export interface LocalFilesHost {
   running(): ClusterConfig;
   load: LoadConfig;

@@ -51,7 +51,7 @@ import { Rollout, type RolloutHost } from "./rollout.ts";
 import type { Rejected } from "./trial.ts";
 import { Versions, type VersionsHost } from "./versions.ts";
 
-/** What the participant needs from the agent. */
+/** The parts of the agent that the participant uses. */
 export interface ParticipantHost extends RolloutHost, VersionsHost, PresenterHost {
   /** Returns the latest configuration revision that the engine knows. */
   revision(): ConfigRevision | undefined;
@@ -96,7 +96,7 @@ export class Participant {
   readonly #files: LocalFiles;
   readonly #presenter: Presenter;
   readonly #lock = new PrepareLock();
-  /** What the prepared configuration changes for this server. */
+  /** The changes that the prepared configuration makes for this server. */
   #change: Change | null = null;
   #waits: ReloadWait | null = null;
   /** The problem with `cluster.yaml` or a drop-in. */
@@ -111,7 +111,7 @@ export class Participant {
   #isBound: boolean;
   readonly #rollout: Rollout;
   readonly #watch: ChangeWatch;
-  /** What the rollback of a failed change is waiting for, and the earliest time of the next attempt. */
+  /** The condition that the rollback of a failed change is waiting for, and the earliest time of the next attempt. */
   #undoing: { waits: ReloadWait; notBeforeMs: number } | undefined;
   #renewing: Promise<void> = Promise.resolve();
   #committing: Promise<unknown> = Promise.resolve();

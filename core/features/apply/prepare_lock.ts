@@ -89,7 +89,7 @@ export class PrepareLock {
     return same;
   }
 
-  /** Releases the lock, whoever holds it. */
+  /** Releases the lock, whichever server holds it. */
   clear(): void {
     this.#held = null;
   }

@@ -24,7 +24,7 @@ const HOLD_AFTER_COMMIT_MS = 15_000;
 /** The first and the maximum retry delay after a refusal. */
 const RETRY_DELAY_MS = { first: 250, longest: 10_000 };
 
-/** What the presenter needs from the agent. */
+/** The parts of the agent that the presenter uses. */
 export interface PresenterHost {
   server: string;
   running(): ClusterConfig;

@@ -34,7 +34,7 @@ import { sameNamedResource } from "./watch_plan.ts";
 /** A check must fail this many times in a row, with this delay between the attempts. */
 const [TRIES, RETRY_DELAY_MS] = [2, 250];
 
-/** What the test needs from the agent. */
+/** The parts of the agent that the test uses. */
 export interface PretestHost {
   server: string;
   os: Os;

@@ -13,7 +13,7 @@ import type { Groups } from "../../agent/groups/groups.ts";
 import type { TieBreakers } from "../../agent/votes/tie_breakers.ts";
 import type { Monitors } from "../../agent/monitors/monitors.ts";
 
-/** What {@linkcode reconfigure} needs from the agent. */
+/** The parts of the agent that {@linkcode reconfigure} uses. */
 export interface ReconfigureParts {
   /** Reads a configuration, with plugins that can be called for as long as the agent runs. */
   load(text: string): Promise<ClusterConfig>;

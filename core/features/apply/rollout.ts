@@ -22,7 +22,7 @@ import { clause } from "../../messages/why.ts";
 import type { Applied } from "./config_store.ts";
 import type { PeerConfigs } from "./peer_configs.ts";
 
-/** What the rollout needs from the agent. */
+/** The parts of the agent that the rollout uses. */
 export interface RolloutHost {
   server: string;
   /** Returns the configuration with which the agent runs now. */

@@ -13,7 +13,7 @@ import type { FileVersion } from "./rpcs.ts";
 import type { Startup } from "./startup.ts";
 import { type Rejected, Trial } from "./trial.ts";
 
-/** What {@linkcode Versions} needs from the agent. */
+/** The parts of the agent that {@linkcode Versions} uses. */
 export interface VersionsHost {
   /** Returns the configuration with which the agent runs now. */
   running(): ClusterConfig;

@@ -67,7 +67,7 @@ const ACTOR_TIMEOUT_MS = 3_000;
 /** The actor waits this long, so that its response is sent before it becomes unreachable. */
 const ACT_DELAY_MS = 250;
 
-/** What the drills need from the agent. */
+/** The parts of the agent that the drills use. */
 export interface DrillPorts {
   server: string;
   config(): Pick<

@@ -27,7 +27,7 @@ import type { HistoryQuery } from "./store.ts";
 import type { HistoryRecord } from "./outage/record.ts";
 import type { Change } from "./outage/report.ts";
 
-/** What the history needs from the agent. */
+/** The parts of the agent that the history uses. */
 interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
   stateDir: string;
   /** The other servers. */

@@ -16,7 +16,7 @@ import { groupOf, type HistoryRecord } from "./outage/record.ts";
 import type { Change } from "./outage/report.ts";
 import type { HistoryQuery } from "./store.ts";
 
-/** What {@linkcode LatestChanges} needs from the agent. */
+/** The parts of the agent that {@linkcode LatestChanges} uses. */
 export interface LatestChangesParts {
   server: string;
   /** Returns the time on a monotonic clock, in milliseconds. */

@@ -14,7 +14,7 @@ import { CheckEvidence, type CheckSubject } from "./check_evidence.ts";
 import { Causes } from "./outage/causes.ts";
 import type { HistoryEvent, HistoryRecord } from "./outage/record.ts";
 
-/** What a recorder needs from the agent. */
+/** The parts of the agent that a recorder uses. */
 export interface RecorderParts {
   server: string;
   incarnation: string;

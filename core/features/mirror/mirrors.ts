@@ -21,7 +21,7 @@ import { mirroredIn, mirrorHome } from "./context.ts";
 import { ReplicaRunner } from "./replica_runner.ts";
 import { ResumeRequests } from "./resume_requests.ts";
 
-/** What the mirrors need from the agent. */
+/** The parts of the agent that the mirrors use. */
 export interface MirrorsParts {
   config: Pick<ClusterConfig, "cluster" | "servers" | "stateDir" | "timing">;
   server: string;
@@ -117,7 +117,7 @@ const RETRY_DELAY_MS = 15_000;
 /** The timeout for one removal. */
 const REMOVE_TIMEOUT_MS = 60_000;
 
-/** What {@linkcode clearRemoved} needs. */
+/** The dependencies of {@linkcode clearRemoved}. */
 export interface RemovedMirrors {
   /** The directory that has a subdirectory for each mirror. */
   directory: string;

@@ -33,7 +33,7 @@ const HANDLER_EXIT_TIMEOUT_MS = 5_000;
 
 type Mirror = MirroredData<PluginContext>;
 
-/** What a runner needs from the agent. */
+/** The parts of the agent that a runner uses. */
 export interface ReplicaRunnerParts {
   resource: ResourceConfig;
   resumeRequests: ResumeRequests;

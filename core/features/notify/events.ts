@@ -21,7 +21,7 @@ export interface Arrival {
 
 type Groups = Pick<ObservedState["view"], "groups">;
 
-/** What the classification of events needs from the agent. */
+/** The parts of the agent that the classification of events uses. */
 export interface EventsParts {
   view(): Groups;
   /** Returns whether another server is shutting down, or has shut down, because an operator stopped its agent. */

@@ -32,7 +32,7 @@ const HEAD_START_MS = 3_000;
 const REDISCOVERY_MS = 30_000;
 const MONITOR_REDISCOVERY_MS = 900_000;
 
-/** What the notifier needs from the agent. */
+/** The parts of the agent that the notifier uses. */
 export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
   server: string;
   /** Returns the running configuration. */

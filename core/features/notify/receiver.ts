@@ -35,7 +35,7 @@ const MAX_EVENTS = 200;
 /** The number of delivery attempts of an agent that is about to stop, one polling interval apart. */
 const FLUSH_ATTEMPTS = 3;
 
-/** What a receiver needs from the notifier. */
+/** The parts of the notifier that a receiver uses. */
 export interface ReceiverParts {
   cluster: string;
   server: string;

@@ -15,7 +15,7 @@ import type { Os } from "../../os/os.ts";
 import { commandLine } from "../../win32/command_line.ts";
 import { measureLatency, sustainableDetectionMs } from "../preflight/latency.ts";
 
-/** What all tests share. `name` is unique to this run. */
+/** The context that all tests share. `name` is unique to this run. */
 export interface TestEnvironment {
   os: Os;
   directory: string;

@@ -33,7 +33,7 @@ export interface Review {
   changes: string[];
 }
 
-/** What the command supplies to the routes. */
+/** The values that the command supplies to the routes. */
 export interface SetupParts {
   draft: {
     review(values: unknown): Promise<Review>;

@@ -48,7 +48,7 @@ export class Machine extends SimulatedOs {
   }
 }
 
-/** What a test can inspect and change. */
+/** The objects that a test can inspect and change. */
 export interface GuideBench {
   sandbox: Sandbox;
   machine: Machine;

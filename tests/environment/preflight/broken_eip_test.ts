@@ -1,4 +1,4 @@
-/** What preflight finds in a cluster with an Elastic IP, on the machine, and in the credentials. */
+/** The findings of the preflight in a cluster with an Elastic IP, on the machine, and in the credentials. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { assertFound, type Breakage, onBench, problemsOf, type Wanted } from "../../integration/preflight/bench.ts";

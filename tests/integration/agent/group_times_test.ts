@@ -192,8 +192,8 @@ timerTest(
       const [startedMs, deadlines, cleanups] = [performance.now(), [], []];
       const sinceMs = () => performance.now() - startedMs;
       const switches = {
-        working: () => Promise.resolve(sinceMs() < 9_000 ? 7 : undefined),
-        outlived: (_group, ms) => sleep(ms).then(() => isDown),
+        runningPid: () => Promise.resolve(sinceMs() < 9_000 ? 7 : undefined),
+        waitUntilStopped: (_group, ms) => sleep(ms).then(() => isDown),
         postpone: (_group, pid, ms) => Promise.resolve(deadlines.push([pid, sinceMs() + ms])),
         forget: () => Promise.resolve(),
       };
@@ -220,8 +220,8 @@ timerTest("a new agent without votes leaves an inherited switch the previous age
   const endMs = performance.now() + POOLED.leaseMs + POOLED.pauseMs + POOLED.stopMs;
   let cleanedUpMs = 0;
   const switches = {
-    working: () => Promise.resolve(performance.now() < endMs ? 7 : undefined),
-    outlived: (_group, ms) => sleep(ms).then(() => true),
+    runningPid: () => Promise.resolve(performance.now() < endMs ? 7 : undefined),
+    waitUntilStopped: (_group, ms) => sleep(ms).then(() => true),
   };
   const orders = { sweep: () => Promise.resolve(void (cleanedUpMs = performance.now())), prepare() {} };
   await startUpGroup("g", orders as never, {

@@ -1,5 +1,5 @@
 /**
- * What the agent reports to the engine about a mirror's local replica, in which order, and how it resumes held writes.
+ * The agent's reports to the engine about a mirror's local replica, their order, and how it resumes held writes.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

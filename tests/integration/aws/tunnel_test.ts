@@ -31,7 +31,7 @@ async function tunnelThrough(answer: string): Promise<{ outcome: string; request
       clearTimeout(timer);
       return { request, closed };
     } catch {
-      return { asked: request, closed: true };
+      return { request, closed: true };
     }
   })();
   const { proxy, ...way } = proxySettings({ proxy: `http://127.0.0.1:${listener.addr.port}` }, () => undefined);

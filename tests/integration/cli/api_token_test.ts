@@ -106,7 +106,7 @@ Deno.test("status: if reading needs a token, the command uses the local agent's"
 
 Deno.test("a token is never sent to another machine without encryption", () =>
   onFile(async (file) => {
-    // A name that merely begins like a local address belongs to whoever owns the domain.
+    // A name that merely begins like a local address belongs to the owner of the domain.
     for (const host of ["192.0.2.1", "127.0.0.1.example.com", "localhost.example.com"]) {
       const { status, err } = await baton("stop", "g", "-c", file, "--url", `http://${host}:7711`);
       assert.equal(status, 2, err);

@@ -42,20 +42,20 @@ const FATAL_ERRORS: Readonly<Record<string, [error: Error, code: number, status:
 
 /** The error classes that are caught before they can end a command, and where. */
 const CAUGHT: Readonly<Record<string, string>> = {
-  Announced: "baton mirror, which prints what its dry run would do",
-  Answered: "who has asked another agent, and tells it with the name of that server",
+  DryRunExit: "baton mirror, which prints what its dry run would do",
+  PermanentError: "who has asked another agent, and tells it with the name of that server",
   BindError: "the interconnect, which makes an InterconnectError of it",
   Occupied: "the coordinator, which answers with its sentence",
   CallbackError: "the agent, which tells it with its place and leaves in order",
   ApplyRefused: "the status endpoint, which answers with its sentence",
   Declined: "who has asked another agent, and tells its sentence",
   DeadlineExceeded: "the EC2 client, which makes a Fault of it",
-  ImdsStatus: "the metadata client, which makes a Fault of it",
+  ImdsStatusError: "the metadata client, which makes a Fault of it",
   EtcdFault: "nobody; it is a Fault",
   LoginDelayed: "the database monitors, which make a verdict of it",
   PasswordNeeded: "the postgresql monitor, which makes a verdict of it",
   Refused: "the status endpoint, which answers with it",
-  TooLarge: "the client of the channel, which makes an Answered of it",
+  ResponseTooLarge: "the client of the channel, which makes an PermanentError of it",
 };
 
 Deno.test("errors: each class either ends a command with a code, or is known to be caught earlier", async () => {

@@ -67,14 +67,14 @@ const withAgents = (body) =>
 Deno.test("an agent that stops leaves another agent of the same executable able to start its helpers", () =>
   withAgents(async (start) => {
     const [stopping, running] = [await start("one"), await start("two")];
-    await stopping.letGoOfOwnProgram();
+    await stopping.releaseOwnProgram();
     assert.equal(await run(running.ownProgram()), "first");
   }));
 
 Deno.test("servers that share the executable's directory keep their own links", () =>
   withAgents(async (start) => {
     const [stopping, running] = [await start("state", "a"), await start("state", "b")];
-    await stopping.letGoOfOwnProgram();
+    await stopping.releaseOwnProgram();
     assert.equal(await run(running.ownProgram()), "first");
   }));
 

@@ -24,7 +24,7 @@ import { masked } from "../messages.ts";
 export const SELF = "server2";
 const NAT = "10.0.10.100";
 
-/** What to break before the preflight. */
+/** The faults to inject before the preflight. */
 export interface Breakage {
   /** Text replacements in cluster.yaml. */
   file?: [string, string][];

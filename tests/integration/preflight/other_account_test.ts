@@ -1,4 +1,4 @@
-/** What preflight finds about route tables in another account, which are accessed by assuming a role. */
+/** The findings of the preflight about route tables in another account, which are accessed by assuming a role. */
 import { assertFound, type Breakage, onBench, type PreflightBench, problemsOf } from "./bench.ts";
 import assert from "node:assert/strict";
 import { wordingOf } from "../../wording.ts";

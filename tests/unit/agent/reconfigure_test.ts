@@ -81,7 +81,7 @@ Deno.test("reload: new tie-breakers count once the engine knows them, and are re
   const note = (text: string) => void did.push(text);
   const parts = {
     load: () => Promise.resolve(next),
-    tieBreakers: { others: () => Promise.reject(new Error("they are not reached")) },
+    tieBreakers: { stage: () => Promise.reject(new Error("they are not reached")) },
     down: () => [],
     server: "server1",
     groups: { keep: () => {} },
@@ -91,7 +91,7 @@ Deno.test("reload: new tie-breakers count once the engine knows them, and are re
   } as unknown as ReconfigureParts;
   await assert.rejects(reconfigure(before, next, parts), /they are not reached/);
   assert.deepEqual(did, []);
-  const taken = { ...parts, tieBreakers: { others: () => Promise.resolve({ take: () => note("taken") }) } };
+  const taken = { ...parts, tieBreakers: { stage: () => Promise.resolve({ commit: () => note("taken") }) } };
   await reconfigure(before, next, taken as unknown as ReconfigureParts);
   assert.deepEqual(did, ["changed", "handled", "taken"]);
 });
@@ -112,7 +112,7 @@ Deno.test("reload: tie-breakers that were tested for a refused configuration are
   const did: string[] = [];
   const parts = {
     load: () => Promise.resolve(next),
-    tieBreakers: { others: () => Promise.resolve({ drop: () => Promise.resolve(did.push("dropped")) }) },
+    tieBreakers: { stage: () => Promise.resolve({ drop: () => Promise.resolve(did.push("dropped")) }) },
     down: () => [],
     server: "server1",
     signal: new AbortController().signal,

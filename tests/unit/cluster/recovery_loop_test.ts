@@ -10,7 +10,7 @@ const failed = { kind: "monitor-error", monitor: "httpw1", failure: { message: "
 
 function bench() {
   const reasons: Reason[] = [];
-  const local = { nowMs: 0, me: "server1", say: (reason: Reason) => reasons.push(reason), order: () => {} };
+  const local = { nowMs: 0, me: "server1", log: (reason: Reason) => reasons.push(reason), order: () => {} };
   const actions: RecoveryActions = {
     frozen: () => undefined,
     targetActive: () => true,

@@ -83,7 +83,7 @@ export function stepsOf(
   const untilMs = next === undefined ? Infinity : Math.max(next.onlineMs, next.ms);
   const steps: Step[] = [];
   let detected = false;
-  /** What the group is waiting for between actions, and when the latest action ended. */
+  /** The condition that the group is waiting for between actions, and when the latest action ended. */
   let wait: Omit<Step, "toMs"> | undefined;
   let idleMs = -Infinity;
   const add = (step: Step, endMs = step.toMs): void => {

@@ -65,7 +65,7 @@ export function fakeCoordinator(facts: CoordinatorSetup): Coordinator {
       applied: { generation, digest: "old", order: [], mayMove: false, by: "" },
       prepare: () => Promise.resolve(),
     },
-    board: { generation: others, all: () => [{ server: "server2", generation: others }] },
+    peerConfigs: { generation: others, all: () => [{ server: "server2", generation: others }] },
     host: { server: "server1", view: () => view, ask, handle: () => {} },
     pretest: () => Promise.resolve({ found: [], serving: [] }),
     prepare: () => Promise.resolve({ change, config: { servers: [], groups: [] } }),

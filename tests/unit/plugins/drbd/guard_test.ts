@@ -23,7 +23,7 @@ function stopped(disk, options = {}) {
 async function refuses(server, consent, why) {
   await assert.rejects(async () => await MIRROR_TASKS.create.will(server.context(), consent), why);
   await assert.rejects(MIRROR_TASKS.create.run(server.context(), consent), why);
-  assert.deepEqual(server.did, [], "nothing was done to the disk");
+  assert.deepEqual(server.commands, [], "nothing was done to the disk");
 }
 
 Deno.test("guard: a used replica of either format is kept, without any marker file, unless the voters and the operator agree", async () => {
