@@ -51,6 +51,11 @@ export class DeclaredTypes {
     ).map(({ name }) => name);
   }
 
+  /** Returns whether the file declares or imports a type. */
+  has(file: URL, name: string): boolean {
+    return this.#find(file.href, name) !== undefined;
+  }
+
   /** Adds a type. Where it refers to one of `named`, which has lines of its own, only that name is added. */
   add(surface: Surface, path: string, file: URL, name: string, named: readonly string[] = []): void {
     if (!this.#find(file.href, name)) throw new Error(`${file.href} has no type ${name}`);

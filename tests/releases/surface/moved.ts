@@ -29,3 +29,10 @@ export const MOVED: Readonly<Record<string, string>> = {
   "plugins/monitors/script.ts": "plugins/script/monitor.ts",
   "plugins/resources/script_events.ts": "plugins/script/environment.ts",
 };
+
+/** The types of 0.1.0 that declare a part of its surface, and their names today. */
+export const RENAMED: Readonly<Record<string, string>> = {
+  Judgement: "MirrorHealth",
+  Rehearsed: "DrillRun",
+  Tried: "CallResult",
+};

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { DeclaredTypes } from "./declared_types.ts";
 import { ANY, DEFAULT, Surface } from "./lines.ts";
-import { MOVED } from "./moved.ts";
+import { MOVED, RENAMED } from "./moved.ts";
 import { addSample, addSchema } from "./shapes.ts";
 
 const root = pathToFileURL(`${Deno.args[0]}/`);
@@ -269,7 +269,9 @@ function addTypes(types: DeclaredTypes): void {
     const [, field] = /^plugin (?!Plugin)\w+Context(\.\w+)/.exec(path) ?? [];
     if (field !== undefined && surface.has(`plugin PluginContext${field}`)) surface.delete(path);
   }
-  for (const [path, file, name] of TYPED) if (has(file)) types.add(surface, path, at(file), name);
+  for (const [path, file, name] of TYPED) {
+    if (has(file)) types.add(surface, path, at(file), types.has(at(file), name) ? name : RENAMED[name] ?? name);
+  }
 }
 
 const declared = DeclaredTypes.read(root, [
@@ -302,7 +304,9 @@ try {
   }
   addTypes(await declared);
   // The commands don't print these two fields.
-  for (const path of surface.keys()) if (/^json (?:health\.exit|drill\.told)\b/.test(path)) surface.delete(path);
+  for (const path of surface.keys()) {
+    if (/^json (?:health\.exit|drill\.(?:told|whyReport))\b/.test(path)) surface.delete(path);
+  }
   await addPrintedFields();
 } finally {
   Deno.chdir(root);
