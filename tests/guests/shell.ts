@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { connectTcp } from "../../core/base/connect.ts";
 
 const PORT = 2222;
 /** The guest kills the command at its deadline; the response may take this much longer. */
@@ -27,7 +28,7 @@ export class ShellTimeout extends Error {
  */
 export async function runIn(address: string, command: string, withinMs: number): Promise<Answer> {
   const signal = AbortSignal.timeout(withinMs + GRACE_MS);
-  const connecting = Deno.connect({ hostname: address, port: PORT, signal });
+  const connecting = connectTcp(address, PORT, signal);
   using connection = await connecting.catch((error) => {
     throw signal.aborted ? new ShellTimeout(`no shell at ${address} within ${withinMs + GRACE_MS} ms`) : error;
   });

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { connectTcp } from "../../../core/base/connect.ts";
 import { createInterface } from "node:readline";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -118,7 +119,7 @@ export class Client implements AsyncDisposable {
 async function listens({ number }: Guest): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(1_000);
-    (await Deno.connect({ hostname: addressOf(number, "shell"), port: PORT, signal })).close();
+    (await connectTcp(addressOf(number, "shell"), PORT, signal)).close();
     return true;
   } catch {
     return false;
