@@ -95,7 +95,6 @@ const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])
   ["README.md", "port443 ", "tests/systemd/reload_test.ts runs it"],
   ["README.md", "clients\n", "a diagram"],
   ["docs/architecture.md", "app ", "a diagram"],
-  ["docs/architecture.md", "(lease + pause + stop)", "a formula"],
   ["docs/safety.md", "(lease + pause + stop)", "a formula"],
   ["docs/checks.md", "check: {", "configuration"],
   ["docs/migrating.md", "vrrp_script", "configuration of keepalived"],
