@@ -7,13 +7,13 @@ deno() { npx -y deno@2.9.6 "$@"; }
 # Prepares a run.
 begin() {
   export NO_COLOR=1 DENO_NO_UPDATE_CHECK=1
-  # What needs root, ping and the like is not left out here: a test that can't run has failed (tests/needs.ts).
+  # A test that lacks root or a program fails here instead of being skipped (tests/needs.ts).
   export BATON_TEST_ALL=1
   unset RUST_BACKTRACE BATON_EXECUTABLE
   scratch=$(mktemp -d) || exit 1
   declare -gA background=()
   # Downloads keep the disk busy for minutes, and agents rightly act on a slow disk. Tests that are about something
-  # else get their folders in memory. /dev/shm won't do: Deno gives drop-ins nothing below /dev.
+  # else get their directories in memory. /dev/shm won't do: Deno denies drop-ins access below /dev.
   memory=$(mktemp -d) || exit 1
   mount -t tmpfs -o mode=1777,size=4g tmpfs "$memory" || chmod 1777 "$memory"
   trap 'kill "${background[@]}" 2>/dev/null; umount -l "$memory" 2>/dev/null; rm -rf "$scratch" "$memory"' EXIT
@@ -46,13 +46,13 @@ apt_install() {
   DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends "$@"
 }
 
-# Adds to the count. Lanes also run in other shells than this one.
+# Adds to the count of passed and failed tests. Lanes also run in subshells.
 count() { echo "$1 $2 $name" >>"$scratch/counts"; }
 
-# How long a lane took, and when it ended.
+# Prints how long a lane took, and when it ended.
 took() { echo "$((SECONDS - start)) s, until minute $((SECONDS / 60))"; }
 
-# A lane that counts as one test.
+# Runs a lane (one step of the gate or of a lab) that counts as one test.
 lane() {
   local name=$1 log=$scratch/$BASHPID.log start=$SECONDS
   shift
@@ -69,7 +69,7 @@ lane() {
   fi
 }
 
-# Tests that count themselves.
+# Runs a suite that prints its own count.
 suite() {
   local name=$1 log=$scratch/$BASHPID.log start=$SECONDS
   shift
@@ -78,7 +78,7 @@ suite() {
   local status=$? passed failed
   read -r passed failed < <(sed -nE -e 's/^(ok|FAILED) \| ([0-9]+) passed.*\| ([0-9]+) failed.*/\2 \3/p' \
     -e 's/^([0-9]+) passed, ([0-9]+) failed.*/\1 \2/p' "$log" | tail -n 1) || passed=0 failed=1
-  # A run that ends badly without a failed test has still failed.
+  # A run that exits with an error has failed, even if no test has.
   if [ $status -ne 0 ] && [ "$failed" -eq 0 ]; then failed=1; fi
   count "$passed" "$failed"
   if [ "$failed" -ne 0 ]; then
@@ -91,7 +91,7 @@ suite() {
   echo "$passed passed, $failed failed: $name ($(took))"
 }
 
-# A suite of `deno test`, and which files of it took longest.
+# Runs a suite of `deno test`, and prints its slowest files.
 tests() {
   local report
   report=$(mktemp -p "$scratch")
@@ -99,7 +99,7 @@ tests() {
   if [ -s "$report" ]; then deno run -A .ci/slowest.ts "$report"; fi
 }
 
-# files PLACE JOBS: runs the test files of a place (.ci/places.sh), so many at once.
+# files PLACE JOBS: runs the test files of a place (.ci/places.sh), JOBS at a time.
 files() {
   local found
   mapfile -t found < <(files_of "$1")
@@ -111,16 +111,16 @@ files() {
   DENO_JOBS=$2 deno test -A --no-check --parallel --reporter=dot "${found[@]}" "${@:3}"
 }
 
-# Runs a command with its temporary folders in memory.
+# Runs a command with its temporary directories in memory.
 in_memory() { TMPDIR=$memory "$@"; }
 
-# beside NAME COMMAND…: starts lanes, which run while the next ones do.
+# beside NAME COMMAND…: starts lanes in the background.
 beside() {
   { "${@:2}"; : >"$scratch/$1.done"; } >"$scratch/$1.out" 2>&1 &
   background[$1]=$!
 }
 
-# Waits for each of them, and prints its output.
+# Waits for each named background lane, and prints its output.
 arrive() {
   local one
   for one in "$@"; do
@@ -137,7 +137,7 @@ build() {
   export BATON_EXECUTABLE=$scratch/dist/baton-linux-x64
 }
 
-# Repeats what failed, prints the count, and fails if a test has.
+# Lists the failures again, prints the count, and fails if a test has.
 finish() {
   if [ -s "$scratch/errors" ]; then echo "== the errors again" && cut -c 1-200 "$scratch/errors" | head -n 80; fi
   sed -nE 's/^[0-9]+ ([1-9][0-9]*) /\1 failed in: /p' "$scratch/counts"

@@ -17,7 +17,7 @@ place_of() {
       integration/os/@(dead_mans_switch|marked_processes|power|program_fence|slow_start|supervisor|switch_plan) | \
       integration/plugins/@(aws_secondary_ip|aws_stop|aws_times|http|persist|script) | \
       integration/preflight/*) echo integration ;;
-    # These take long for what they show, or need a large tool.
+    # These are too slow for the gate, or need a large tool.
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|powershell_syntax|windows_volumes) | \
       integration/plugins/@(drop_in_powershell|mirror_demotion|nagios) | integration/task_help) echo integration ;;

@@ -1,6 +1,6 @@
 /**
- * `prepare.ts NAME`: builds an image that labs find in their caches, so that a new machine does it beside the first
- * lanes.
+ * `prepare.ts NAME`: builds and caches an image for the labs, so that a new machine can do that while the first lanes
+ * run.
  */
 import { containerImage } from "../tests/guests/container_image.ts";
 import { KERNEL_TOOLS } from "../tests/guests/kernel.ts";
