@@ -3,8 +3,9 @@
  * and the components that connect it to the network, the disk and the operating system, and it starts and stops them in
  * the right order.
  *
- * A running group is guarded by a dead man's switch: a separate process that stops the group if the agent dies or
- * hangs (`groups/dead_mans_switch.ts`).
+ * A running group is guarded by a dead man's switch: a separate process that stops the group if the agent dies or hangs
+ * (`groups/dead_mans_switch.ts`). A *frozen* group is in maintenance mode (`baton freeze`), and keeps running without
+ * an agent or a switch.
  *
  * @module
  */
@@ -148,7 +149,7 @@ export class Agent {
   /** The wait for the last notifications; undefined until the engine orders an exit or a power action. */
   #lastNotifications: Promise<unknown> | undefined;
   #finish: (ended: AgentExit) => void = () => {};
-  /** Resolves once the agent has stopped and released its resources. */
+  /** Resolves once the agent has stopped and closed its files and sockets. */
   readonly ended: Promise<AgentExit>;
 
   private constructor(private readonly parts: AgentParts, private readonly core: AgentCore) {
@@ -379,7 +380,7 @@ export class Agent {
   /** Leaves for a restart by the service manager. Groups keep running if the next agent can inherit them. */
   async restart(by: string): Promise<void> {
     const { path, digest } = this.parts.config;
-    // The next agent runs the committed configuration, if this build keeps one.
+    // The next agent runs the committed configuration, if an extension stores one, and otherwise `cluster.yaml`.
     let next = this.#extensions.find(({ configVersion }) => configVersion)?.configVersion?.().digest;
     if (next === undefined) {
       await atMost(
@@ -387,6 +388,7 @@ export class Agent {
         Deno.readFile(path).then(digestOf).then((found) => next = found),
       );
     }
+    // The groups can't be handed over if a watchdog is in use, or if the next agent runs another configuration.
     const cause = this.core.watchdog ? "watchdog" : next === digest ? undefined : "configuration";
     const guarded = [...this.#groups.orders].filter(([, { isGuarded }]) => isGuarded).map(([name]) => name);
     if (cause && guarded.length > 0) this.journal.record([warning({ kind: "restart-stops", cause })]);
@@ -502,7 +504,7 @@ export class Agent {
     const nics = await os.nics(AbortSignal.timeout(LIST_NICS_TIMEOUT_MS));
     const present = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
     const both = interconnectOf({ ...config, servers: withAddressesOf(config.servers, proposedServers) }, server);
-    // The machine may have lost its old address, or not have the new one yet.
+    // Bind only the addresses that exist. The machine may have lost its old address, or not have the new one yet.
     const own = both.own.filter(({ host }) => isLoopback(host) || present.includes(host));
     return { ...both, own: own.length > 0 ? own : committed.own };
   }
@@ -575,6 +577,7 @@ export class Agent {
     return troubles.length > 0 ? { ...completed, troubles: troublesForHeartbeat(troubles) } : completed;
   }
 
+  /** Returns the faults and waits of groups that only this server can observe. Heartbeats share them. */
   #troubles(): Trouble[] {
     return [
       ...this.engine.queries.troubles(),
@@ -600,8 +603,8 @@ export class Agent {
     const unguarded = unguardedGroups(this.engine);
     const isSettled = (group: string) => unguarded.includes(group) || this.engine.queries.kept(group);
     if ([...this.#groups.orders.keys()].every(isSettled)) return () => this.#finish(ended);
-    // Some group may still be up, and its dead man's switch stops it only once this process has exited. There is no
-    // time to wait for the disk.
+    // Some group may still be up, and its dead man's switch stops it only once this process has exited. So exit at
+    // once, without waiting for the disk.
     this.#finish(
       final ? { status: EXIT_STATUS.finalAction, reason, left: true } : { status: EXIT_STATUS.forced, reason },
     );

@@ -9,7 +9,10 @@ import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { MonitorState } from "../cluster/recovery/monitor_run.ts";
 
-/** Returns each awaited check, with its latest result since the start began. */
+/**
+ * Returns each check that must still pass before its group counts as online (`awaited`), with its latest result since
+ * the start began.
+ */
 export function awaitedChecks({ groups, monitors }: {
   groups: readonly Pick<GroupState, "name" | "awaited">[];
   monitors: readonly Pick<MonitorState, "name" | "grace" | "code">[];

@@ -26,7 +26,7 @@ export interface Uptime {
   noiseMs: number;
 }
 
-/** Two readings that are further apart than this were not made together. */
+/** If more than this passes between reading the monotonic clock and the uptime, the pair is discarded. */
 const MAX_APART_MS = 20;
 const MAX_READINGS = 3;
 

@@ -159,7 +159,7 @@ export class Contexts {
     };
   }
 
-  /** Returns the stored state of a built-in type. Drop-ins keep theirs in their own directory. */
+  /** Returns the stored state of a built-in type. Drop-ins (users' plugins) keep theirs in their own directory. */
   #stateOf(name: string): PluginState {
     let state = this.#states.get(name);
     if (state === undefined) this.#states.set(name, state = memoryState());
@@ -168,9 +168,9 @@ export class Contexts {
 }
 
 /**
- * Tracks the EC2 changes that were sent for a group and have not succeeded yet. Each may still take effect, so
- * meanwhile the dead man's switch must not send its early release, which lets another server take the group over before
- * the detection time has passed.
+ * Tracks the EC2 changes that were sent for a group and have not succeeded yet. Each may still take effect. While there
+ * is one, the group's dead man's switch (the process that stops it if the agent dies) must not release the group early,
+ * because another server would then take over before the detection time has passed.
  */
 export class CloudCalls {
   #pending: { group: string; sentMs: number }[] = [];

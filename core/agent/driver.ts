@@ -67,8 +67,8 @@ export class Driver {
   /** When the next step is due at the latest. */
   #dueMs = Infinity;
   /**
-   * How late the timed steps run, because another program had the CPU or the agent itself was busy. A delay beyond the
-   * tolerated stall (`timing.pause`) costs the agent its leases.
+   * Measures how late the timed steps run, because another program had the CPU or the agent itself was busy. A delay
+   * beyond the tolerated stall (`timing.pause`) costs the agent its leases.
    */
   readonly lateness: Lateness = new Lateness();
   /** How long the writes of the state took. */

@@ -40,9 +40,9 @@ export const POWER_ACTION_WAIT_MS: number = MAX_NOTIFICATION_WAIT_MS + MAX_POWER
 /**
  * Returns how long a final action (stopping the agent or the machine) may wait for its notifications, in milliseconds.
  *
- * If every group here is down or frozen, no other server depends on the action. While a group is up under a lease, the
- * wait is limited to a quarter of the remaining lease, so the action still begins before self-fencing would. In every
- * other case another server may depend on the action, so there is no wait.
+ * If every group here is down or frozen (in maintenance mode), no other server depends on the action. While a group is
+ * up under a lease, the wait is limited to a quarter of the remaining lease, so the action still begins before
+ * self-fencing would. In every other case another server may depend on the action, so there is no wait.
  */
 export function notificationWaitMs(
   groups: Iterable<Pick<GroupState, "name" | "phase" | "lost" | "frozen">>,
@@ -80,7 +80,7 @@ export function agentExitOf(
 /** How and why an agent has stopped. */
 export interface AgentExit {
   status: AgentExitStatus;
-  /** A group may still be up. The dead man's switches stop it once the process has exited. */
+  /** True if a group may have been left up. The dead man's switches stop it once the process has exited. */
   left?: true;
   reason: string;
   /** The agent left gracefully, to restart with the configuration that is on disk now. */

@@ -78,7 +78,10 @@ export interface Extension {
   recorder?: StepRecorder & Pick<Contexts, "changing">;
   /** The interconnect is open, and the engine is about to make its first step. */
   start?(): void;
-  /** The engine has made a step. There is at least one in each interval, so this can save a timer. */
+  /**
+   * The engine has made a step. There is at least one in each heartbeat interval, so periodic work needs no timer of
+   * its own.
+   */
   stepped?(): void;
   /** Returns its fields of the status. */
   view?(): Partial<AgentView>;
@@ -133,6 +136,9 @@ export interface AgentParts {
   url?: string;
   /** The servers of a configuration that is not committed yet. Their addresses serve only to reach each other. */
   proposedServers?: readonly ServerConfig[];
-  /** The digest of an earlier configuration from which `config` differs only in local settings. */
+  /**
+   * The digest of the previous agent's configuration, if `config` differs from it only in this server's local settings.
+   * This agent may then inherit that agent's running groups.
+   */
   succeeds?: string;
 }

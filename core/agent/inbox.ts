@@ -28,7 +28,10 @@ const STEP_TIME_SHARE = 0.03;
 const BURST_MS = 100;
 /** The longest delay of an event: as a fraction of the heartbeat interval, and of the shortest remaining lease. */
 const [MAX_DELAY_PER_INTERVAL, MAX_DELAY_PER_LEASE] = [1 / 2, 1 / 8];
-/** The full delay applies if the last step had this many additional events. A lone event gains nothing by waiting. */
+/**
+ * The full delay applies if the last step had this many events beyond the first, and a proportional part if it had
+ * fewer. A lone event gains nothing by waiting.
+ */
 const FULL_DELAY_BATCH_SIZE = 8;
 /** For this fraction of a heartbeat interval after a decision, heartbeats with unchanged state trigger no new one. */
 const DECISION_REUSE_FRACTION = 1 / 4;
@@ -57,7 +60,10 @@ export class Inbox {
   /** The last heartbeat of each server that was passed to the engine. */
   readonly #latest = new Map<string, Heartbeat>();
   #decidedMs = -Infinity;
-  /** The time by which the steps so far will have used only their share. */
+  /**
+   * The time at which the work done so far will amount to no more than `STEP_TIME_SHARE` of the elapsed time. While it
+   * is in the future, the server is overloaded.
+   */
   #withinShareAtMs = -Infinity;
   #overloadedUntilMs = -Infinity;
   #starvedUntilMs = -Infinity;

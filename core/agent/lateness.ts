@@ -57,9 +57,12 @@ export interface LateBy extends HistogramView {
   worstMs: number;
 }
 
-/** The process hardly ran: other programs had the processors, the machine was stalled, or a system call blocked. */
+/**
+ * A cause of delay: the process hardly ran, because other programs had the processors, the machine was stalled, or a
+ * system call blocked.
+ */
 export const NOT_RUNNING = "the wait for a processor";
-/** The process ran, outside of named callbacks. */
+/** A cause of delay: the process ran, but in none of the callbacks that are timed by name. */
 export const OTHER_WORK = "garbage collection and other work";
 
 /** Timers are this late without any cause, in milliseconds. */
@@ -82,7 +85,7 @@ const PROCESS_GAUGES: Gauges = {
   longCallbacks,
 };
 
-/** The lateness of one agent. */
+/** Records by how much one agent's timed steps run late, in total and by cause. */
 export class Lateness {
   readonly all: Histogram = new Histogram();
   readonly #sources = new Map<string, { histogram: Histogram; worstMs: number }>();

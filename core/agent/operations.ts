@@ -45,8 +45,8 @@ const SCHEMAS: Readonly<Record<Field["kind"], z.ZodMiniType>> = {
   reason: z.exactOptional(operatorText),
 };
 /**
- * A request has the name and the fields of its operation. These are the exceptions, whose format earlier releases have
- * fixed.
+ * A forwarded request normally has the fields that `OPERATIONS` declares for it. These operations differ, because
+ * earlier Baton versions expect this format.
  */
 const LEGACY_FORMS: Readonly<Record<string, Readonly<Record<string, z.ZodMiniType>>>> = {
   "move": { group: name, to: name, force: z.exactOptional(z.boolean()) },
@@ -136,7 +136,8 @@ export class Operations {
     }
     if (on !== undefined && on !== me) {
       const requests = this.#split(request);
-      // Try the unsplit request first: only that shows the other server which suspension is meant.
+      // Try the unsplit request first, because it names the resource or group that the operator meant. If the other
+      // server refuses it, send one request for each monitor.
       const isDone = requests[0] !== request && (await this.#forward(on, request)).refused === undefined;
       for (const one of isDone ? [] : requests) {
         const result = await this.#forward(on, one);
@@ -208,8 +209,8 @@ export class Operations {
   }
 
   /**
-   * Splits a request to suspend or resume into one for each monitor, because earlier releases accept no resource or
-   * group there.
+   * Splits a request to suspend or resume into one for each monitor, because earlier Baton versions accept no resource
+   * or group there.
    */
   #split(request: ForwardableRequest): ForwardableRequest[] {
     if (request.op !== "suspend" && request.op !== "resume") return [request];

@@ -1,7 +1,9 @@
 /**
  * The validators for all data from outside the process: heartbeats from the network (another version of Baton may hold
- * the same key), and the state from disk (another program may have written it). The fields are documented at the types
- * that the schemas validate.
+ * the same key), and the state from disk (another program may have written it). The field names are stored and sent
+ * between Baton versions, so they can't change, and some differ from today's terms: `edition` is the configuration
+ * revision, `file` the configuration, and `copy` a replica of a mirror disk. Each field is documented at the type that
+ * its schema validates (the argument of `schemaOf`).
  *
  * @module
  */
@@ -80,7 +82,7 @@ export const INSTANCE_ID = /^i-[0-9a-f]{8,32}$/;
 export const count: z.ZodMiniNumber = z.int().check(z.minimum(0), z.maximum(MAX_COUNT));
 /** A time on a monotonic clock, or a duration that has passed, in milliseconds. */
 export const clockMs: z.ZodMiniNumber = z.number().check(z.minimum(0), z.maximum(MAX_CLOCK_MS));
-/** The duration of a promise, in milliseconds. */
+/** A duration that one server promises another, such as a lease or a detection time, in milliseconds. */
 export const promiseMs: z.ZodMiniNumber = z.number().check(z.minimum(0), z.maximum(MAX_PROMISE_MS));
 /** The version of the latest operator request that was handled; -1 if none was. */
 const served = z.int().check(z.minimum(-1), z.maximum(MAX_COUNT));
@@ -98,7 +100,10 @@ const voteRecord = z.strictObject({
   released: z.boolean(),
   under: z.exactOptional(count),
 });
-/** The pins of a group: the records that it is frozen on a server (`core/cluster/freeze/pins.ts`). */
+/**
+ * The pins of a group: the records that it is frozen (in maintenance mode) on a server, and may run on no other
+ * (`core/cluster/freeze/pins.ts`).
+ */
 export const pins = schemaOf<GroupPins>()(byServer(
   z.strictObject({ number: count, boot: z.exactOptional(name) }),
 ));
@@ -219,8 +224,8 @@ const obstacles = z.pipe(
 );
 
 /**
- * Why a configuration change can't be undone automatically. A value that only a later version knows prevents the undo
- * too.
+ * Why a configuration change can't be undone automatically. A value that only a later version knows is read as
+ * `servers`, so it prevents the undo too.
  */
 export const undoBar = z.catch(z.enum(["servers", "storage"]), "servers");
 export const failedChange = z.object({ group: name, server: name, name: z.string(), message: z.string() });
@@ -273,7 +278,8 @@ export const groupLineSchema = schemaOf<[string, HeartbeatGroup]>()(z.tuple([
 ]));
 
 /**
- * The rest of a heartbeat: the state of the server itself. Among the standing requests, only a suspension has `via`.
+ * The rest of a heartbeat: the state of the server itself. `standing` holds the operators' requests that stay in force
+ * (drains, suspensions and resets). Only a suspension has the field `via`.
  */
 export const serverStateSchema = schemaOf<
   Omit<Heartbeat, keyof HeartbeatHeader | "groups">,
@@ -330,9 +336,9 @@ export const serverStateSchema = schemaOf<
 export const durableSchema = schemaOf<DurableState, `.standing.${StandingKind}.*.via`>()(z.object({
   version: z.exactOptional(version),
   voteRecords: z.record(name, voteRecord),
-  // A version without freezes has written none.
+  // Baton versions without `baton freeze` wrote no pins.
   pins: z._default(z.record(name, pins), {}),
-  // Nor has a version without mirrored data.
+  // Baton versions without mirror disks wrote none of the next five fields.
   data: z._default(z.record(name, dataRecord), {}),
   lacking: z._default(z.record(name, byServer(name)), {}),
   volumes: z._default(z.record(name, byServer(name)), {}),

@@ -39,8 +39,8 @@ const MAX_SHARE = 0.003;
 const MAX_POLL_INTERVAL_MS = 5_000;
 
 /**
- * This long after the latest change, only the passing of time can cause a problem. It is also the polling interval from
- * then on.
+ * Once nothing has changed for this long, a new problem can arise only from the passing of time, so polling slows down
+ * to this interval.
  */
 const IDLE_INTERVAL_MS = 15_000;
 

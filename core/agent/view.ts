@@ -138,7 +138,8 @@ export function downGroups({ groups }: View): string[] {
 }
 
 /**
- * Returns the groups that need no dead man's switch here: nothing of them is up, or they keep running without an agent.
+ * Returns the groups that need no dead man's switch here: nothing of them is up, they are in maintenance mode (frozen)
+ * and keep running without an agent, or their startup cleanup is still pending.
  */
 export function unguardedGroups(engine: Pick<Engine, "view" | "queries">): string[] {
   const view = engine.view();

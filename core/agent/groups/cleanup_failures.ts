@@ -1,10 +1,14 @@
 /**
- * Decides which failures of a startup cleanup count. That cleanup runs each resource's stop, to remove what an earlier
- * agent may have left of a group.
+ * Decides whether a startup cleanup has failed. When an agent starts, it runs the stop of each resource, to remove what
+ * an earlier agent may have left of the group.
  *
- * Many stop commands fail if nothing is running, and some are stored on a disk that only the active server has. So a
- * program's failure is ignored if the group can't have been left running on this server, and nothing of the resource is
- * seen running.
+ * On a standby, such a stop often fails for harmless reasons: many stop commands fail if nothing is running, and some
+ * are stored on a disk that only the active server has mounted. So a failed stop is ignored if all of this holds:
+ *
+ * - A program that the stop runs is missing or has reported an error. Timeouts always count, and so do the errors
+ *   that drop-ins (users' plugins) report.
+ * - The group can't have been left running on this server.
+ * - A check finds no process, address or other sign that the resource is running.
  *
  * @module
  */
@@ -28,14 +32,17 @@ export interface CleanupContext {
   server: string;
   resources: readonly ResourceConfig[];
   processes: Pick<GroupProcesses, "of">;
-  /** False if this server has released the group or never had it, or if it is known to have been down since. */
+  /**
+   * True if an earlier agent may have left the group running here. False if this server never acquired the group, has
+   * given it up after a complete stop, or knows that it has been down since.
+   */
   mayBeUp: boolean;
   context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
-  /** Reports a failure that does not count. */
+  /** Logs a failed stop that is ignored. */
   reportIgnored(resource: ResourceConfig, message: string): void;
 }
 
-/** A failed startup cleanup. `seen`: something of the group is seen running. */
+/** A failed startup cleanup. `seen`: a check has found one of the failed resources still running. */
 export interface CleanupFailure {
   failure: Failure;
   seen?: true;
@@ -43,7 +50,7 @@ export interface CleanupFailure {
   resources?: string[];
 }
 
-/** Resolves with undefined if none of the failures counts. */
+/** Combines the failed stops of a cleanup into one failure. Resolves with undefined if all of them can be ignored. */
 export async function evaluateCleanup(
   left: readonly StopFailure[],
   work: CleanupContext,
@@ -72,14 +79,15 @@ export async function evaluateCleanup(
     causes.set(JSON.stringify(cause), cause);
   }
   if (failures.length === 0) return undefined;
+  // The code and the symptom are kept only if all failures have the same ones.
   const [cause, ...others] = causes.values();
   const common = cause !== undefined && others.length === 0 ? cause : { code: FAULT_CODES.internal };
   return { failure: { ...common, message: failures.join("; ") }, resources, ...(seen ? { seen } : {}) };
 }
 
 /**
- * Returns whether something of a resource is seen running; undefined if the check has failed. Monitors are not used,
- * because they may reach the service on the active server.
+ * Returns whether a process, the address or the plugin's own check shows that a resource is running here; undefined if
+ * that could not be determined. Monitors are not used, because they may reach the service on the active server.
  */
 function isSeenRunning(
   resource: ResourceConfig,
@@ -94,7 +102,7 @@ function isSeenRunning(
       const nics = await context.os.nics(within);
       if (nics.some(({ addresses }) => addresses.some(({ ip }) => ip === context.options["ip"]))) return true;
     }
-    // The program of a check may be missing for the same reason as that of the stop.
+    // A check that throws counts as "not running": its program may be missing for the same reason as the stop command.
     const verdict = await plugin.check?.(context).catch(() => undefined);
     return verdict?.status === "normal" || verdict?.status === "warning";
   }).catch(() => undefined);

@@ -13,7 +13,7 @@
  * until which it may serve, and the switch fires if no update arrives:
  *
  * 1. At lease expiry + stall, the switch kills the programs that the agent was running. It then does what self-fencing
- *    does, in the same order and with the same shares of the time: remove the addresses, stop, kill, stop once more.
+ *    does, in the same order and with the same time budgets: remove the addresses, stop, kill, stop once more.
  * 2. Those steps end within `switchMs` of the stop time (`core/cluster/stopping/stop_budget.ts`).
  * 3. The rest of the stop time is for the *last resort*, if the group is not fenced: the shutdown or reboot that the
  *    key `emergencyStop` specifies.
@@ -26,9 +26,9 @@
  * ## The deadline
  *
  * The *deadline* is the time at which the last resort begins, on the machine's uptime clock. It derives from the expiry
- * of a lease and from nothing else, so only votes move it: those for this agent, even if it wakes up after its switch
- * has fired, or those for the next agent (`group_startup.ts`). An agent that dies early in its lease leaves the switch
- * that much more time.
+ * of a lease and from nothing else, so it is postponed only when a majority renews the lease: for this agent, even if
+ * it wakes up after its switch has fired, or for the next agent (`group_startup.ts`). An agent that dies early in its
+ * lease leaves the switch that much more time.
  *
  * ## While the agent self-fences
  *
@@ -39,7 +39,8 @@
  *
  * Pausing the group, and the cleanup, last beyond the deadline. The agent has reported the group as fenced by then, so
  * a switch that fires takes no last resort. It kills before it runs a stop command, because that command would resume a
- * paused service. A confirmed pause needs no agent, so the switch then tolerates as long a stall as under a full lease.
+ * paused service. Once the processes are confirmed to be paused, they stay fenced without the agent, so the switch then
+ * tolerates as long a stall as under a full lease.
  *
  * ## Other cases
  *
@@ -96,7 +97,10 @@ const MIN_COMMAND_MS = 40;
 const REARM_DELAY_MS = 250;
 /** During self-fencing, the switch gets this many keep-alives per tolerated stall. */
 const KEEPALIVES_PER_STALL = 3;
-/** The longest wait for a full pipe. A switch that does not read its pipe has missed its time, and sends no release. */
+/**
+ * The longest wait for a write to the switch's pipe. A switch that does not read its pipe misses its deadline, and then
+ * sends no release, so it is safe to stop waiting.
+ */
 const PIPE_TIMEOUT_MS = 1_000;
 /** The interval between checks of whether the switch's release is still valid. */
 const RELEASE_CHECK_INTERVAL_MS = 1_000;
@@ -105,13 +109,15 @@ const RELEASE_CHECK_INTERVAL_MS = 1_000;
 export interface SwitchExtras {
   /** Records the switch for the next agent. Absent if there will be none. */
   switches?: SwitchPidFiles;
-  /** The marker that identifies the group's processes; see `marked_processes.ts`. */
+  /** The tag that identifies the group's processes; see `marked_processes.ts`. */
   mark?: string;
   /** The action to take if self-fencing leaves something up; default: `shutdown`. */
   emergencyStop?: SelfFencingAction;
   /** True if the switch may take that action too. */
   mayTakePowerAction?: boolean;
-  /** Returns the stop time of a group without a long lease (which a group gets if it can be killed at once). */
+  /**
+   * Returns the configured stop time. A group that can be killed at once has a shorter one, and a longer lease instead.
+   */
   usualStopMs?(): number;
   /** Reports something that an operator should know. */
   report?(journalEvent: JournalEvent): void;
@@ -146,14 +152,16 @@ export class GroupSwitch {
   /** The resources that are known to be down. */
   readonly #down = new Set<string>();
   /**
-   * The state of self-fencing (this field and the next two), which is passed on to a switch that is armed meanwhile.
+   * The timers that hold the switch off during self-fencing. The next two fields say whether the switch was told that
+   * self-fencing has begun, and that the group is fenced. A switch that is armed meanwhile gets the same state.
    */
   readonly #holds = new Set<ReturnType<typeof every>>();
   #isHurried = false;
   #isFenced = false;
   /**
-   * The resources whose stop the switch can't verify: because of their type (this map), or because of the processes
-   * that their latest start left (the next one).
+   * The tracking gaps, by resource: the reasons why the switch could not verify that a resource has stopped, so that it
+   * must send no release. They follow from the resource's type (this map), or from the processes that its latest start
+   * left (the next one).
    */
   #staticGaps = new Map<string, TrackingGap>();
   readonly #runtimeGaps = new Map<string, TrackingGap>();
@@ -358,7 +366,7 @@ export class GroupSwitch {
     return this.#settleSent = atMost(PIPE_TIMEOUT_MS, this.#armed.settle(settled));
   }
 
-  /** Gives the switch a new release if the other servers would no longer accept the old one. */
+  /** Gives the switch a newly signed release if the other servers would no longer accept the old one. */
   reseal(): void {
     const [sealed, { releases, mark }] = [this.#release, this.extras];
     if (!sealed || !releases || !mark || performance.now() - sealed.checkedMs < RELEASE_CHECK_INTERVAL_MS) return;
@@ -412,7 +420,8 @@ export class GroupSwitch {
    */
   resume(): boolean {
     if (this.hasFired || (Number.isFinite(this.#firesMs) && performance.now() >= this.#firesMs)) return false;
-    // The lease may expire earlier than the extended hold of the pause would.
+    // While the group was paused, the firing time may have been moved beyond the expiry of the lease. Reset it, so that
+    // an earlier time can be sent.
     this.#firesMs = -Infinity;
     this.#clearSelfFencing();
     return true;
@@ -465,7 +474,7 @@ export class GroupSwitch {
     const fired = await armed.fired;
     if (fired && this.#armed === armed) {
       this.#fired = armed;
-      // It may not have read the latest deadline.
+      // The switch may have fired before it read the latest deadline, so send that again.
       this.#deadlineMs = -Infinity;
       this.updateLease();
       this.extras.fired?.();
@@ -482,7 +491,8 @@ export class GroupSwitch {
       return Promise.resolve();
     });
     if (fired) return;
-    // The cause, such as too little memory, may keep another switch from being started for a while.
+    // The switch was killed. The cause, such as too little memory, may keep a new one from starting for a while, so
+    // retry.
     for (let isReported = false;;) {
       try {
         return await this.#enqueue(async () => {
@@ -500,6 +510,10 @@ export class GroupSwitch {
     }
   }
 
+  /**
+   * Makes the switch fire in `ms` unless it is updated again. Sends nothing unless that postpones it by more than
+   * `minChangeMs`.
+   */
   #sendLease(ms: number, minChangeMs: number): void {
     const firesMs = performance.now() + ms;
     if (!this.#armed || !Number.isFinite(ms) || ms <= 0 || firesMs <= this.#firesMs + minChangeMs) return;
@@ -537,8 +551,8 @@ export class GroupSwitch {
     const release = sealed && this.#staticGaps.size === 0 ? withChecks(sealed, probes) : undefined;
     this.#isReleaseAccepted = sealed !== undefined;
     this.#plannedFingerprint = releases?.fingerprint(name);
-    // The stop command of a drop-in without `guard` (the one with `input`) is not counted, because earlier releases
-    // started its group with this timing.
+    // The stop command of a drop-in (a user's plugin) without `guard`, recognizable by its `input`, does not count
+    // towards the limit below. Earlier Baton versions started such a group with this timing, so it must still start.
     const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
     const timing = this.#timing;
     const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, selfFencing);

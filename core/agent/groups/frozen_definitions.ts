@@ -1,12 +1,12 @@
 /**
- * Records the resource definitions of the groups that are frozen on this server (`baton freeze`), because such a group
- * keeps running without an agent. An agent that started with a different `cluster.yaml` would look for other resources,
- * and could never stop the ones that are running. It therefore refuses to start.
+ * Records the resource definitions of the groups that are frozen on this server (in maintenance mode, by `baton
+ * freeze`), because such a group keeps running without an agent. An agent that started with a different `cluster.yaml`
+ * would look for other resources, and could never stop the ones that are running. It therefore refuses to start.
  *
  * Only what the user wrote is compared: the names and types of the resources, and each option that `cluster.yaml` set
  * at the time of the freeze or sets now. So a resource type may gain options and defaults meanwhile.
  *
- * Each group has two files. Release 0.1.0 reads and writes only `frozen.NAME.digest`; `frozen.NAME.json` lists the
+ * Each group has two files. Baton 0.1.0 reads and writes only `frozen.NAME.digest`; `frozen.NAME.json` lists the
  * options one by one. 0.1.0 leaves the JSON file behind when it thaws the group, so that file is valid only together
  * with the digest that it names.
  *

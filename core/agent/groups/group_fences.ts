@@ -1,7 +1,13 @@
 /**
- * Fences one group on this server instantly, that is, makes it unable to act: removes its addresses, and pauses (with
- * the cgroup freezer) or kills its services. Also resumes a paused group. A `ServiceFence` is the operating system's
- * handle for pausing or killing one service.
+ * The instant steps of self-fencing for one group on this server. When the group's lease expires, they make it unable
+ * to act, without running a stop command: they remove its IP addresses, and pause or kill the processes of its
+ * services. If quorum returns, a paused group is resumed. (Powering off another server is a different thing, and is not
+ * done here.)
+ *
+ * A "fence" in this file is a `ServiceFence`: the operating system's handle for the processes of one resource. Its
+ * `freeze` and `thaw` pause and resume them with the cgroup freezer, and have nothing to do with `baton freeze`. A
+ * fence is reliable only if it reaches all processes of the resource. A `TrackingGap` is a reason why it may not, such
+ * as a process that has left its cgroup.
  *
  * Fencing and resuming are synchronous. They only change kernel memory, and nothing can come between checking the lease
  * and resuming the processes. A thread pool would not help, because hung disks can fill it.
@@ -21,14 +27,17 @@ import { rawMessageOf } from "../fault_text.ts";
 /** A restored address is announced this many times, at this interval: a neighbor may miss one announcement. */
 const [ANNOUNCEMENTS, ANNOUNCE_INTERVAL_MS] = [3, 200];
 
-/** A reason not to pause a unit that lasts this long has been observed twice: a healthy unit is examined every 30 s. */
+/**
+ * A service that was pausable is reported as unpausable only after it has looked so for this long. The state of a
+ * healthy systemd unit is read every 30 s, so by then two readings have agreed.
+ */
 const UNPAUSABLE_CONFIRM_MS = 40_000;
 
 const UNTRACKED = "Baton can't track all of the resource's processes";
 
 /**
  * Returns the fence of a resource that is fenced by pausing or killing its processes; undefined for other resources,
- * and on a system without such fences.
+ * and on a system without such fences. `mark`: the tag that identifies the group's processes.
  */
 export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?: string): ServiceFence | undefined {
   const { fencedBy, occupies } = traitsOf(resource, server);
@@ -38,8 +47,10 @@ export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?:
 }
 
 /**
- * Returns whether the cleanup commands of a killed service may run without a lease. They must not access storage that
- * another server may be using by then. A program that starts before the service may have mounted such storage.
+ * Returns whether the service manager may still run a killed service's own cleanup commands after the lease has
+ * expired. They must not access storage that another server may be using by then. So all storage of the group must
+ * admit only one writer by itself, and no resource that starts earlier may run a user's program, which could have
+ * mounted other storage.
  */
 export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig, server: string): boolean {
   return resources.every((one, index) => {
@@ -48,12 +59,16 @@ export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig,
   });
 }
 
+/** Fences and resumes the resources of one group, and tracks which of them can be paused. */
 export class GroupFences {
   readonly #paused = new Set<ServiceFence>();
   readonly #dropped = new Map<string, DroppedAddress>();
   /** For each resource that has started: why Baton can't track all of its processes, or undefined if it can. */
   readonly #trackingGap = new Map<string, TrackingGap | undefined>();
-  /** The fences that could pause their service right after its start, and since when they no longer can. */
+  /**
+   * The resources that were pausable right after their start, each with the time since which it has been unpausable
+   * (Infinity while it is not).
+   */
   readonly #watched = new Map<ResourceConfig, { fence: ServiceFence; sinceMs: number }>();
   #wasKilled = false;
 
@@ -77,6 +92,7 @@ export class GroupFences {
     this.#wasKilled = false;
   }
 
+  /** Notes that a resource has started. If it has a tracking gap, its fence is unreliable and is disabled. */
   started(resource: ResourceConfig, trackingGap: TrackingGap | undefined): void {
     this.#trackingGap.set(resource.name, trackingGap);
     const fence = this.of(resource);
@@ -91,6 +107,7 @@ export class GroupFences {
   takeNewlyUnpausable(): { resource: ResourceConfig; why: string } | undefined {
     for (const [resource, watch] of this.#watched) {
       const { unpausable: why, isSteady } = watch.fence;
+      // During a start, stop or restart (not `isSteady`), a service may look unpausable for a moment.
       watch.sinceMs = why !== undefined && isSteady ? Math.min(watch.sinceMs, performance.now()) : Infinity;
       if (why === undefined || !(performance.now() - watch.sinceMs > UNPAUSABLE_CONFIRM_MS)) continue;
       this.#watched.delete(resource);
@@ -128,8 +145,9 @@ export class GroupFences {
   }
 
   /**
-   * Fences a resource (`freeze` pauses its processes). Returns why that failed, or undefined on success. `isLeased`:
-   * this server still holds the lease, so no other server runs the group.
+   * Fences a resource: `remove` takes its address off the NIC, `freeze` pauses its processes, and `kill` kills them.
+   * Returns why that failed, or undefined on success. `isLeased`: this server still holds the lease, so no other server
+   * runs the group.
    */
   fence(resource: ResourceConfig, how: "remove" | "freeze" | "kill", isLeased = false): string | undefined {
     try {
@@ -155,7 +173,8 @@ export class GroupFences {
   #remove(ip: string): string | undefined {
     const dropped = this.os.dropAddress?.(ip);
     if (!dropped) return "pausing a group that has an IP address is not supported on this operating system";
-    // A second pause may begin before the first was resumed.
+    // If the address is already gone, keep the record of the first removal: a second pause may begin before the first
+    // was resumed.
     if (dropped.nics.length > 0) this.#dropped.set(ip, dropped);
     return undefined;
   }

@@ -5,6 +5,7 @@
  *
  * This file also keeps the group's dead man's switch ("the switch") up to date. That is a separate process that stops
  * the group if the agent dies or hangs, and may then *release* the group to the other servers (`dead_mans_switch.ts`).
+ * A *frozen* group is in maintenance mode (`baton freeze`), and has no switch.
  *
  * @module
  */
@@ -99,7 +100,7 @@ export class GroupOrders {
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #up = false;
-  /** The same, but a start may be unfinished. */
+  /** Like `#isUp`, but also true while a service that already listens has an unfinished start job. */
   #isAllStarted = false;
   /** Aborts at the next order that is not a start. */
   #startSequence = new AbortController();
@@ -156,14 +157,15 @@ export class GroupOrders {
     if (!isQuiet) return;
     this.#switch.reseal();
     const late = this.#fences.takeNewlyUnpausable();
-    // The engine may be in the middle of a step.
+    // Deferred, because the engine may be in the middle of a step.
     if (late) {
       soon("a shorter lease", () => this.#shortenLeaseIfNeeded(late.resource, { kind: "unpausable", why: late.why }));
     }
   }
 
   /**
-   * Probes early whether the addresses that the old server has just removed are free. Routes must wait for the lease.
+   * Called while another server hands the group over to this one. Probes early whether the addresses that it has just
+   * removed are free. Addresses that need a route are skipped, because changing a route requires the lease.
    */
   probeEarly(): void {
     for (const address of firstPreactivated(this.group)) {
@@ -218,7 +220,8 @@ export class GroupOrders {
     try {
       // The switch must not release the group while an order may have a cloud change in flight.
       const unsettled = this.#switch.settle(false);
-      // Self-fencing waits neither for the aborted order nor for the switch: in the cloud, it only releases resources.
+      // Self-fencing waits neither for the aborted order nor for the switch, because it only gives cloud resources up
+      // and takes none.
       if (order.do !== "emergency-stop") await Promise.all([before, unsettled]);
       if (ticket !== this.#ticket) return;
       const startSequence = this.#startSequence.signal;
@@ -289,7 +292,8 @@ export class GroupOrders {
       within.throwIfAborted();
       await resource.plugin.repair!.run(this.#context(resource, within));
     }).finally(() => this.#repairs.delete(repair));
-    // Self-fencing releases such an address, and must release it again if this call completes late.
+    // Self-fencing gives up an address that exists only in the cloud, and must do so again if this repair completes
+    // after it.
     if (resource.plugin.cloudOnly) this.#inFlight.track(name, work);
     this.#idle = Promise.allSettled([this.#idle, work]).then(() => {});
     await work;
@@ -367,7 +371,7 @@ export class GroupOrders {
       });
     } catch (error) {
       failure = failureOf(error);
-      // The group stays frozen, and a switch that was armed too late, or without the watchdog, would stop it.
+      // The group stays frozen, so disarm: a switch that was armed too late, or without the watchdog, would stop it.
       if (!signal.aborted) await atMost(SWITCH_TIMEOUT_MS, this.disarm());
     }
     if (!failure && !signal.aborted) {
@@ -408,8 +412,8 @@ export class GroupOrders {
   }
 
   /**
-   * Takes over the running group of the previous agent. No order aborts the replacement of its switch, which would
-   * otherwise fire into whatever follows.
+   * Takes over the running group of the previous agent, and replaces that agent's switch by a new one. No order aborts
+   * the replacement, because the old switch would otherwise fire during whatever the group does next.
    */
   async inherit(previous: InheritedSwitch, signal: AbortSignal): Promise<void> {
     const current = this.#current.signal;
@@ -420,7 +424,7 @@ export class GroupOrders {
     await this.#watchRunning(current);
     // The old switch guards the group meanwhile.
     while (failure && await elapsed(REPLACE_RETRY_DELAY_MS, current)) failure = await this.renew(signal);
-    // Any order since the start of the agent has changed the group.
+    // If an order has been issued since the agent started, the group may no longer be up.
     if (this.#ticket > 0) return;
     this.#up = true;
     this.#cameUp();
@@ -525,6 +529,7 @@ export class GroupOrders {
       await refresh("running");
       const found = inspectProcesses &&
         trackingGapAfter(await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, inspectProcesses, 0).catch(() => unknown));
+      // A service that starts on demand may have no process yet, which is not a tracking gap.
       const isIdle = found?.kind === "no-member" && fence?.startsOnDemand && fence.unpausable === undefined;
       const trackingGap = isIdle ? undefined : found;
       if (informsSwitch) this.#switch.started(resource, trackingGap);
@@ -602,7 +607,7 @@ export class GroupOrders {
     try {
       await this.#overlaps.stop(signal);
       const planned = this.#stops.planned(resource);
-      // The lease is back, so storage has no reason to use force.
+      // If this graceful stop takes over from self-fencing, the lease is back, so storage need not use force.
       const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
       const took = this.contexts.times.measure(resource.name, "stopMs");
       const disconnects = this.#disconnects(cause);
@@ -627,7 +632,10 @@ export class GroupOrders {
     }
   }
 
-  /** Returns whether a stop ends the clients' connections. Those of a service that stays up survive a restart. */
+  /**
+   * Returns whether a stop closes the clients' connections. They are kept during a restart in which the group's first
+   * service stays up.
+   */
   #disconnects(cause: Cause): boolean {
     if (cause !== "recover") return true;
     const firstService = this.group.resources.map((one) => this.#stops.planned(one))
@@ -637,7 +645,8 @@ export class GroupOrders {
 
   /**
    * Kills a failed service whose last stop has timed out, in place of the default power action. Returns whether it did.
-   * An operator's stop or move is not cut off, nor any stop on the last server, where no power action would follow.
+   * It never kills during an operator's stop or move. Nor does it kill if there is no standby, because no power action
+   * would follow then.
    */
   #killHung(resource: ResourceConfig, { cause, attempt }: Deactivation): boolean {
     const { name, group, explicitFinalAction, deactivateStallAction, deactivateRetries } = resource;
@@ -696,7 +705,7 @@ export class GroupOrders {
     const timing = this.timing();
     const stopped: string[] = [];
     const stopping = this.#stops.run({
-      // A graceful stop would resume a paused service.
+      // Processes that are already paused are killed, because a graceful stop would resume them.
       mode: order.pause ? "pause" : this.#fences.paused.length > 0 ? "kill" : selfFencingMode(timing),
       reason: "emergency-stop",
       resources: this.#plan(),
@@ -769,7 +778,8 @@ export class GroupOrders {
   }
 
   /**
-   * Returns the context of a plugin call. Every process that the call starts is marked with the group and the resource.
+   * Returns the context of a plugin call. Every process that the call starts is tagged with the group's `mark` and the
+   * resource's name, so that it can be found later.
    */
   #context(resource: ResourceConfig, signal: AbortSignal): PluginContext {
     const subject = {

@@ -130,7 +130,7 @@ export class GroupProcesses {
   /**
    * Returns the mark of the processes that must exit with a resource. Of the resources that can have processes, the
    * last one to stop takes all remaining processes of the group with it: those that a recovery script or an earlier
-   * release has started may name no resource, and a Windows job object does not distinguish resources.
+   * Baton version has started may name no resource, and a Windows job object does not distinguish resources.
    */
   #markToTerminate(resource: ResourceConfig): string | undefined {
     const { os, mark } = this.parts;

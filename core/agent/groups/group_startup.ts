@@ -2,8 +2,8 @@
  * Prepares a group when an agent starts:
  *
  * 1. Waits for the previous agent's dead man's switch, the separate process that stops the group when its agent dies.
- * 2. Adopts a frozen group (`baton freeze`) that is still running. Otherwise runs the startup cleanup, which stops
- *    whatever the previous agent may have left running.
+ * 2. Adopts a frozen group (in maintenance mode, by `baton freeze`) that is still running. Otherwise runs the startup
+ *    cleanup, which stops whatever the previous agent may have left running.
  * 3. Preloads what the resources need for a fast start.
  *
  * @module
@@ -26,7 +26,7 @@ import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
 /** The time that the previous agent's switch gets in addition to what the timing allows. */
 const SWITCH_MARGIN_MS = 1_000;
-/** The interval between checks of whether new votes allow that switch a later deadline. */
+/** The interval between checks of whether a renewed lease allows that switch a later deadline. */
 const POSTPONE_INTERVAL_MS = 50;
 /** The delay before a failed startup cleanup is retried. */
 const CLEANUP_RETRY_DELAY_MS = 5_000;
@@ -46,7 +46,7 @@ export interface GroupStartupParts {
   isCleanupCancelled?(): boolean;
   /** Resolves with whether the machine has booted since the agent before this one. */
   booted: Promise<boolean>;
-  /** The stop time of a group without a long lease (which a group gets if it can be killed at once). */
+  /** The configured stop time. A group that can be killed at once has a shorter one, and a longer lease instead. */
   usualStopMs?: number;
   /** The group's configured `stopTime`. */
   stopTimeMs?: number | undefined;
@@ -84,13 +84,14 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
 
 /**
  * Waits for the previous agent's switch, which would stop what this agent starts. Returns whether it has taken the
- * group down. Meanwhile, postpones that switch's deadline as far as the votes allow: no other server starts the group
- * until the tolerated stall and the stop time have passed after the lease expires (`core/cluster/timing.ts`).
+ * group down. Meanwhile, postpones that switch's deadline as far as this agent's lease allows: no other server starts
+ * the group until the tolerated stall and the stop time have passed after the lease expires (`core/cluster/timing.ts`).
  */
 async function waitForPreviousSwitch(group: string, parts: GroupStartupParts): Promise<boolean> {
   const { switches, signal, resources } = parts;
   const startedMs = performance.now();
-  // The previous agent may have had its whole lease left, and a `stopTime` for which this agent has no votes.
+  // Assume the worst case: the previous agent had its whole lease left, and the voters had granted it the group's
+  // `stopTime`, which this agent's own timing may not include yet.
   const { leaseMs = 0, stopMs, stopTimeMs = 0, ...rest } = parts.timing();
   const timing = { ...rest, stopMs: stopMs - stopTimeMs + (parts.stopTimeMs ?? 0) };
   const ownMs = deadlineMs(leaseMs, timing) + overtimeMs(timing) * (2 + resources.length) + SWITCH_MARGIN_MS;

@@ -1,8 +1,8 @@
 /**
  * Performs the individual steps of stopping a group, such as running a stop command, killing processes or pausing a
  * service, through the plugins and the operating system. The executor of stop plans
- * (`core/cluster/stopping/executor.ts`) decides which step runs when. In the names of steps, `processes` are a resource's
- * processes, and `freeze` is the cgroup freezer.
+ * (`core/cluster/stopping/executor.ts`) decides which step runs when. In the names of steps, `members` are a resource's
+ * processes, and `freeze` is the cgroup freezer. A group's `mark` is the tag by which its processes are found.
  *
  * @module
  */
@@ -143,7 +143,8 @@ export class GroupStops {
         );
       case "kill-members":
         if (!this.#killCgroups()) return void await within((own) => this.#killMarked(own));
-        // They are fenced already. But a stop command is more likely to succeed once they are gone.
+        // The processes have been killed, so they can't act any more. The wait is optional: a stop command is more
+        // likely to succeed once they are gone.
         return await within((own) => this.#waitForEmptyCgroups(own)).catch(() => {});
       case "reap-members":
         return await within((own) => this.#reap(own));
@@ -161,7 +162,7 @@ export class GroupStops {
     if (mode === "planned" || mode === "sweep") {
       if (!await running.succeeds(resource.name, signal)) await stop(signal);
     } else if (this.planned(resource).storage) {
-      // It may use force, so it must not outlive the self-fencing that started it.
+      // The stop of storage may use force, so it must not outlive the self-fencing that started it.
       await stop(signal);
     } else await this.#stopDespiteSwitch(resource, signal, () => running.run(resource.name, signal, stop));
   }

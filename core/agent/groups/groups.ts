@@ -51,7 +51,7 @@ export interface GroupsParts extends ReleaseParts {
   hasStandby(group: string): boolean;
   /** Returns whether the engine is waiting for a startup cleanup of the group. */
   sweeps(group: string): boolean;
-  /** Returns whether the group is frozen and may still be running here. */
+  /** Returns whether the group is frozen (in maintenance mode) and may still be running here. */
   adopts(group: string): boolean;
   /** The groups with services that may have been running since before Baton was installed. */
   preexisting?: readonly string[];
@@ -89,8 +89,8 @@ export class Groups {
   /** For each group, the controller that aborts its startup. */
   readonly #startUps = new Map<string, AbortController>();
   /**
-   * The groups that were blocked after a failed stop under this agent. An earlier reboot does not prove that they are
-   * down.
+   * The groups that were blocked (held on this server after a failed stop) under this agent. A reboot before the agent
+   * started does not prove that they are down.
    */
   readonly #blocked = new Set<string>();
   /** The switches that guard the groups which the previous agent left running, until each group's startup. */

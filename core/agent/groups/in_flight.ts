@@ -9,7 +9,7 @@ import { Fault, FAULT_CODES } from "../../base/fault.ts";
 interface Stop {
   ended: Promise<void>;
   end: AbortController;
-  /** True once aborting the self-fencing no longer aborts this stop. */
+  /** True once this stop is to continue even if the self-fencing that began it is aborted. */
   spared: boolean;
 }
 
@@ -48,7 +48,10 @@ export class RunningStops {
     for (const stop of this.#stops.values()) stop.spared = true;
   }
 
-  /** Waits for the spared stop of a resource, which `signal` can now abort. Returns whether it has succeeded. */
+  /**
+   * Waits for a resource's stop that has outlived self-fencing (see {@linkcode spare}), and lets `signal` abort it.
+   * Returns whether there was one and it has succeeded.
+   */
   async succeeds(resource: string, signal: AbortSignal): Promise<boolean> {
     const stop = this.#stops.get(resource);
     if (!stop?.spared) return false;

@@ -74,7 +74,7 @@ export class InheritedSwitch implements DeadMansSwitch {
 
   /**
    * Returns the waiting switch of a group; undefined if there is none. Its note is consumed, so only one agent can use
-   * it. `succeeds` is the digest of an earlier configuration with the same groups. Never rejects.
+   * it. `predecessorDigest` is the digest of an earlier configuration with the same groups. Never rejects.
    */
   static async find(
     switches: SwitchPidFiles,

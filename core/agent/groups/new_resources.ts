@@ -1,10 +1,14 @@
 /**
- * Tracks which resources are *new*, that is, have never been online on any server. If such a resource fails to stop,
- * Baton blocks its group instead of shutting down or rebooting the machine (`core/cluster/groups/blocks.ts`). Both
- * outcomes keep the group from running twice, so a lost write or a wrong guess costs only availability.
+ * Tracks which resources are *new*, that is, have never been online on any server.
  *
- * The list has its own file, which earlier releases ignore. Without that file, as after an upgrade, the resources of
- * every group that some server has ever acquired count as having been online.
+ * Normally a server that fails to stop a resource shuts down or reboots its machine (a *power action*). If the resource
+ * is new, the cause is most likely a mistake in the configuration. So Baton *blocks* the group instead: the machine
+ * stays up, and no other server may start the group (`core/cluster/groups/blocks.ts`). Both outcomes keep the group
+ * from running twice, so a lost write or a wrong guess here costs only availability.
+ *
+ * The resources that have been online are listed in `resources.json`, which earlier Baton versions ignore. Without that
+ * file, as after an upgrade, the resources of every group that some server has ever acquired count as having been
+ * online.
  *
  * @module
  */
@@ -25,14 +29,17 @@ const schema = z.object({ format: z.literal(1), online: z.array(z.string()) });
 type Config = Pick<ClusterConfig, "stateDir" | "groups" | "digest">;
 type ObservedState = Pick<EngineState, "groups" | "peers">;
 
-/** A resource that gets another type is a new one. */
+/** Identifies a resource in the file. The key includes the type, so a resource whose type changes counts as new. */
 const keyOf = ({ name, type }: ResourceConfig): string => `${type} ${name}`;
 const pathOf = ({ stateDir }: Config): string => join(stateDir, "resources.json");
 
 /** The new resources, as one agent knows them. */
 export class NewResources {
   #new: ResourceConfig[] = [];
-  /** Resources that may be new only because this server has lost its state. */
+  /**
+   * The keys of the resources that count as new only because the file was missing at startup. They may have been online
+   * before this server lost its state.
+   */
   #doubtful = new Set<string>();
   #stored: string | undefined;
   #saving: Promise<void> = Promise.resolve();
@@ -43,6 +50,7 @@ export class NewResources {
   static async open(config: Config, voteRecords: Readonly<Record<string, VoteRecord>>): Promise<NewResources> {
     const stored = await Deno.readTextFile(pathOf(config)).then((text) => schema.parse(JSON.parse(text)))
       .catch(() => undefined);
+    // The groups that some server has acquired, according to this server's persisted votes.
     const won = config.groups.filter(({ name }) => voteRecords[name]?.won || (voteRecords[name]?.epoch ?? 0) > 1);
     const list = new NewResources(config, new Set(stored?.online ?? won.flatMap((one) => one.resources.map(keyOf))));
     list.#stored = JSON.stringify(stored);
@@ -51,7 +59,10 @@ export class NewResources {
     return list;
   }
 
-  /** The names of the new resources whose failed stop causes no power action: those with the default final action. */
+  /**
+   * The names of the new resources whose failed stop causes no power action. A resource with an explicitly configured
+   * final action is not exempt.
+   */
   get exemptFromPowerAction(): string[] {
     return this.#new.filter(({ explicitFinalAction }) => !explicitFinalAction).map(({ name }) => name);
   }
@@ -85,6 +96,7 @@ export class NewResources {
     await atMost(DISK_TIMEOUT_MS, this.#saving);
   }
 
+  /** Returns whether a resource is online on this server, or on another one according to its heartbeat. */
   #isOnline(
     resource: ResourceConfig,
     here: ObservedState["groups"][number] | undefined,
@@ -93,14 +105,18 @@ export class NewResources {
     const { group, name } = resource;
     if (here?.phase === "online") {
       const index = this.config.groups.find((one) => one.name === group)!.resources.indexOf(resource);
+      // No check is pending (`awaited`), the resource is among those started (`raised` is their number), and its start
+      // has not failed.
       return here.awaited === null && index < here.raised && !here.failures.starts.has(name);
     }
     const isDoubtful = this.#doubtful.has(keyOf(resource));
-    // If a resource that was just added runs here, Baton did not start it, whatever another server has started since.
+    // This server is still in its startup cleanup (`sweeping`). If it finds a resource running that was just added,
+    // Baton did not start it. So the resource stays new here for now, even if another server has started it since.
     if (here?.phase === "sweeping" && !isDoubtful) return false;
     return heartbeats.some((heartbeat) =>
       heartbeat.groups[group]?.status === "online" &&
-      // With another configuration the group may be online without this resource.
+      // The peer must run the same configuration, because with another one the group may be online without this
+      // resource.
       (isDoubtful || heartbeat.file?.running === this.config.digest) &&
       !heartbeat.troubles?.some((trouble) => trouble.kind === "resource-down" && trouble.name === name)
     );

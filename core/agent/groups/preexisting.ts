@@ -56,7 +56,10 @@ export function runningServices(groups: readonly GroupConfig[], server: string, 
   );
 }
 
-/** Returns the groups whose first startup cleanup waits until the cluster has formed. Never rejects. */
+/**
+ * Returns the groups whose services may predate the installation, so that their first startup cleanup waits until the
+ * cluster has formed. Never rejects.
+ */
 export async function findPreexisting(
   config: Config,
   server: string,

@@ -11,7 +11,10 @@ import { secretEnvironment } from "../../os/environment.ts";
 import type { SwitchResource } from "../../os/switch_plan.ts";
 import type { Contexts } from "../contexts.ts";
 
-/** The standard input of the hidden command, as JSON. After an upgrade a later release reads it, so only add to it. */
+/**
+ * The standard input of the hidden command, as JSON. After an upgrade a later Baton version reads it, so only add to
+ * it.
+ */
 export interface DeactivateOrder extends Pick<DropInOrigin, "file" | "settings"> {
   type: string;
   name: string;
@@ -40,7 +43,9 @@ export function dropInStop(
   return { stop: [deactivateCommand], input: JSON.stringify(order), env: secretEnvironment(), ...workingDirectory() };
 }
 
-/** The drop-in's file, permissions and options may have relative paths. */
+/**
+ * Returns the agent's working directory, because the drop-in's file, permissions and options may have relative paths.
+ */
 function workingDirectory(): { cwd?: string } {
   try {
     return { cwd: Deno.cwd() };

@@ -45,7 +45,7 @@ export class SwitchPidFiles {
 
   /** Records the PID of a group's switch. Throws if the write does not finish in time. */
   async add(group: string, pid: number): Promise<void> {
-    // A deadline from an earlier boot may name the same process id.
+    // Remove any old deadline file first: one from an earlier boot may name the same PID.
     const written = Deno.remove(this.filesOf(group).later).catch(() => {})
       .then(() => Deno.writeTextFile(this.#path(group), String(pid), { mode: 0o600 }));
     if (!await atMost(DISK_TIMEOUT_MS, written)) {
