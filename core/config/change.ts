@@ -159,7 +159,7 @@ function isMirrored({ resources }: GroupConfig): boolean {
 
 /**
  * Returns whether the agent on `server` must restart for the change. An agent can't replace what it opened at startup,
- * and its engine must keep its promises for as long as it runs.
+ * nor change the settings that its engine relies on for as long as it runs (`isReloadable`).
  */
 function needsRestart(before: ClusterConfig, after: ClusterConfig, server: string): boolean {
   const [old, next] = [before, after].map((config) => canonicalJson([server], startupSettings(config, server)));
@@ -197,7 +197,8 @@ function isLocalOrAll(host: string): boolean {
 }
 
 /**
- * Returns true when a drop-in that both configurations use has lost an option. Its running code still has that option.
+ * Returns true when a drop-in (a user's plugin) that both configurations use has lost an option. Its running code still
+ * has that option.
  */
 function dropInLostOption(before: ClusterConfig, after: ClusterConfig): boolean {
   const next = new Map(pluginUsers(after).map(({ plugin, type }) => [`${plugin.kind} ${type}`, plugin.options]));

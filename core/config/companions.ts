@@ -30,7 +30,8 @@ type CompanionRequest = Omit<CompanionMonitor, "options"> & { options: PerServer
 
 /**
  * Builds the companions of all resources. `written` holds the monitors that the user defined. All other names must
- * already be registered, because a companion with `yieldsBy` takes another name if its own is in use.
+ * already be registered, because some companions give way to the user's definitions: one whose type sets `yieldsBy` is
+ * dropped if the user has defined an equivalent monitor, and takes another name if its own is in use.
  */
 export async function readCompanions(
   resources: readonly ReadResource[],

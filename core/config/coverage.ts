@@ -1,7 +1,12 @@
 /**
- * Determines which resources a monitor *covers*: those whose downtime makes it fail. The monitor must not trigger
- * recovery during maintenance on such a resource, whether Baton detects the maintenance by itself or `baton suspend`
- * announces it.
+ * Determines which resources a monitor *covers*: those that make its check fail while they are down. For example, an
+ * HTTP check covers the web server, and also the volume and the database that start before it in the group.
+ *
+ * The purpose is maintenance. While a resource is down on purpose, the monitors that cover it must not trigger
+ * recovery. That applies both when an operator runs `baton suspend` for the resource, and when Baton detects by itself
+ * that an administrator is restarting a service.
+ *
+ * A *companion* is a monitor that Baton adds automatically for a resource; its `companionOf` names that resource.
  *
  * @module
  */
@@ -13,7 +18,10 @@ import type { ClusterConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 
 type Config = Pick<ClusterConfig, "groups" | "monitors">;
 
-/** Returns what a monitor's type observes (its subject), and the traits that follow from that. */
+/**
+ * Returns what a monitor's type checks (its *subject*, such as a port, a database or the service manager), and what a
+ * failed check of that subject implies (`core/plugin/observes.ts`).
+ */
 export function observedBy(
   { type, plugin }: Pick<MonitorConfig, "type" | "plugin">,
 ): SubjectTraits & { subject: MonitorSubject } {
@@ -22,8 +30,12 @@ export function observedBy(
 }
 
 /**
- * Returns the resources that a monitor covers: its own and, if it depends on a running service, those that start
- * earlier. A monitor of a whole group covers all but the addresses.
+ * Returns the resources that a monitor covers:
+ *
+ * - A monitor that queries the service manager covers the service resources with the same unit name, if there are any.
+ * - Otherwise it covers the resource that it belongs to. If its check needs a running service, it also covers the
+ *   resources that start earlier in the group, or all of them if it belongs to the group as a whole. These extra
+ *   resources never include addresses.
  */
 export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): ResourceConfig[] {
   const units = observedBy(monitor).subject === "service-manager" ? groups.flatMap(({ resources }) => resources) : [];
@@ -37,13 +49,20 @@ export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "grou
 }
 
 /**
- * Returns whether a monitor may depend on a running service. One listed under `healthy` decides the placement instead.
+ * Returns whether a monitor's check is expected to fail while the service is down. A monitor that a group lists under
+ * `healthy` is excluded: it rates servers for placement, and runs on the standbys too.
  */
 export function dependsOnService(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): boolean {
   return observedBy(monitor).needsService && !groups.some(({ healthy }) => healthy?.monitors.includes(monitor.name));
 }
 
-/** Returns what the engine needs to know for the suspension of a monitor. */
+/**
+ * Returns the fields of the engine's monitor spec that control suspension:
+ *
+ * - `covers`: suspending one of these resources suspends the monitor.
+ * - `suspendedWith`: only for the companion that asks the service manager about a service. Suspending one of these
+ *   user-defined monitors of that service (or of its whole group) suspends the companion too.
+ */
 export function coverageOf(monitor: MonitorConfig, config: Config): Pick<MonitorSpec, "covers" | "suspendedWith"> {
   const covers = coveredBy(monitor, config).map(({ name }) => name);
   const watched = observedBy(monitor).subject === "service-manager" ? monitor.companionOf : undefined;
@@ -54,10 +73,12 @@ export function coverageOf(monitor: MonitorConfig, config: Config): Pick<Monitor
   return { ...covers.length > 0 && { covers }, ...suspendedWith.length > 0 && { suspendedWith } };
 }
 
+/** Returns the resource that a monitor belongs to: as its companion, as its `check`, or by its recovery target. */
 function resourceOf({ companionOf, checks, recovery: { target } }: MonitorConfig): string | undefined {
   return companionOf ?? checks?.resource ?? (target.kind === "resource" ? target.resource : undefined);
 }
 
+/** Returns whether a monitor and a `service` resource name the same unit on some server. */
 function watchesUnit(monitor: MonitorConfig, resource: ResourceConfig): boolean {
   return resource.type === "service" &&
     [...resource.options].some(([server, { service }]) => monitor.options.get(server)?.service === service);

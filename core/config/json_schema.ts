@@ -1,6 +1,7 @@
 /**
  * Generates the JSON Schema of `cluster.yaml`, for completion and checks in editors, from the declarations that
- * validate the file.
+ * validate the file (its *shapes*, `shape/shape.ts`) and the option declarations of the built-in plugin types. A
+ * *drop-in* is a user's own plugin type, whose options are unknown here.
  *
  * @module
  */
@@ -83,8 +84,8 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
   for (const [key, child] of Object.entries(shape.keys)) properties[key] = shapeSchema(child, catalogue);
   const required = Object.entries(shape.keys).filter(([, child]) => child.required).map(([key]) => key);
   const base = { type: "object", description: shape.description, ...(required.length > 0 ? { required } : {}) };
-  // A drop-in may have an option with the same name as one of these keys, so they are validated only for built-in
-  // types.
+  // `newerKeys` were added in later Baton versions, and an existing drop-in may have an option with the same name. So
+  // their values are validated only for built-in types.
   const later: Record<string, JsonSchema> = {};
   for (const key of shape.newerKeys ?? []) {
     later[key] = properties[key]!;

@@ -16,7 +16,10 @@ export interface ApplyRequest {
   by: string;
   /** Treats the mistakes that the pre-commit test (`pretest.ts`) finds as warnings. */
   force?: boolean;
-  /** Marks an automatic rollback: an agent or a group could not start with the committed configuration. */
+  /**
+   * True for an automatic rollback: an agent or a group could not start with the committed configuration. In the case
+   * of a group, `undoes` is its failed start.
+   */
   back?: boolean;
   undoes?: FailedChange;
   /** Set if all agents were restarted with the same edit (`presented.ts`): the digest of its shared settings. */

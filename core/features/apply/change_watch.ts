@@ -1,6 +1,7 @@
 /**
  * Tracks, on one server, whether the groups that the latest configuration change restarts come back online. If one does
- * not, the change is rolled back. `core/cluster/reconfiguration/undo.ts` defines this `Watch` and its rules.
+ * not, the change is rolled back. `core/cluster/reconfiguration/undo.ts` defines the list of those groups (the *watch*)
+ * and its rules. A *generation* is the sequence number of a committed configuration.
  *
  * The watch is kept in memory, so a crash ends it. An agent that restarts for the change hands it over to its successor
  * in `watch.json`, which is read once.

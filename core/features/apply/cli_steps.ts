@@ -101,7 +101,8 @@ export async function compareWithCommitted(
 }
 
 /**
- * Returns the committed configuration of this server. Earlier releases store none, so for them it is `cluster.yaml`.
+ * Returns the committed configuration of this server. Earlier Baton versions store none, so for them it is
+ * `cluster.yaml`.
  */
 export async function committedVersion(options: Options): Promise<Version | undefined> {
   const path = await configPath(options.string("config"));
@@ -160,7 +161,7 @@ export async function send(
   const newerFields = view.version === undefined
     ? {}
     : { gone, dropIns: plan.dropIns.files, dryRun: options.boolean("dry-run") };
-  // An agent of an earlier release tests nothing, and does not know the field.
+  // An agent of an earlier Baton version does not test changes, and does not know the field `force`.
   const force = options.boolean("force") && testsChanges(version) && { force: true };
   const body = {
     file: plan.after.text,

@@ -130,7 +130,10 @@ export class ConfigChanges {
     ];
   }
 
-  /** Lets a new instance replace `server` if the old one is proven to be gone. */
+  /**
+   * Lets a new instance replace `server` if the old one is proven to be gone. The response has the new configuration
+   * (`file`), or a refusal; `waits` means that it is temporary.
+   */
   async #admit(server: string, endpoints: readonly Endpoint[]): Promise<Admission> {
     const { participant, participant: { host } } = this;
     const text = withAddresses(participant.versions.committed.text, server, endpoints);

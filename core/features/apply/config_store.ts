@@ -4,7 +4,7 @@
  *
  * | file                | content                                                                  |
  * | ------------------- | ------------------------------------------------------------------------ |
- * | `applied.json`      | the generation, in the format that earlier releases read                 |
+ * | `applied.json`      | the generation, in the format that earlier Baton versions read           |
  * | `committed.json`    | the text and its drop-in plugins, and the previous ones for a rollback   |
  * | `provisional.json`  | what a running agent has not stored there yet; only CLI commands read it |
  * | `applied.json.next` | the generation of a prepared version                                     |
@@ -14,9 +14,12 @@
  * | `set-aside.plugins` | the edited drop-ins that it has overwritten                              |
  * | `set-aside.unseen`  | exists until a command has notified the author of that edit              |
  *
+ * A new version is first *prepared* on every server and then committed, in a two-phase commit (`coordinator.ts`). Each
+ * commit has a sequence number, the *generation*. *Drop-ins* are users' plugins, which are distributed with the text.
+ *
  * The rename of `applied.json.next` is the commit point. Everything that needs disk space comes before it, and what
- * follows is repeated after a crash. A commit also writes `cluster.yaml`, so that later edits and earlier releases
- * start from the committed text.
+ * follows is repeated after a crash. A commit also writes `cluster.yaml`, so that later edits and earlier Baton
+ * versions start from the committed text.
  *
  * @module
  */
@@ -38,7 +41,7 @@ import {
 } from "./drop_in_files.ts";
 import { Trial } from "./trial.ts";
 
-/** The metadata of a configuration version: its generation, and how the servers roll it out. */
+/** The metadata of a configuration version: its generation (sequence number), and how the servers roll it out. */
 export type Applied = z.output<typeof appliedSchema>;
 
 /** The maximum length of `by` (who applied it) in an {@linkcode Applied}, in characters. */
@@ -46,7 +49,10 @@ export const MAX_AUTHOR_LENGTH = 256;
 
 const servers = z.array(z.string()).check(z.maxLength(64));
 
-/** The schema of a `Watch` (`core/cluster/reconfiguration/undo.ts`). */
+/**
+ * The schema of the rollback watch: the groups that must come back online after a change, or the change is rolled back
+ * automatically (`core/cluster/reconfiguration/undo.ts`). `bar` is the reason why it may not be rolled back, if any.
+ */
 export const watchSchema = z.object({
   groups: z.readonly(z.array(z.object({
     group: z.string(),
@@ -60,7 +66,7 @@ export const watchSchema = z.object({
   failure: z.optional(failedChange),
 });
 
-/** The schema of `applied.json`. */
+/** The schema of `applied.json`. Its field names are also sent between agents, so they can't change. */
 export const appliedSchema = z.object({
   /** The number of configurations that were applied; 0 if none ever was. */
   generation: count,
@@ -72,11 +78,11 @@ export const appliedSchema = z.object({
   mayMove: z.boolean(),
   by: z.string().check(z.maxLength(MAX_AUTHOR_LENGTH)),
   /**
-   * Marks the automatic rollback of a configuration with which a server could not start. It can't be rolled back
-   * itself.
+   * True if this version is an automatic rollback, because an agent or a group could not start with the previous one. A
+   * rollback is never rolled back itself.
    */
   back: z.optional(z.boolean()),
-  /** The failed group start because of which this version rolls back the previous one. */
+  /** For a rollback because of a group: the failed start that caused it. */
   undoes: z.optional(failedChange),
   /**
    * The groups that must come back online with this version, or it is rolled back. Only the servers that take part in
@@ -84,23 +90,24 @@ export const appliedSchema = z.object({
    */
   watch: z.optional(watchSchema),
   /**
-   * The configuration revision: a summary of all changes so far, for servers that lack this version. Absent if the
-   * version was applied under the rules of the first cluster version.
+   * The configuration revision (`edition` is its stored name): a summary of all changes so far, for servers that lack
+   * this version. Absent if the cluster still used its first protocol version, which has no revisions.
    */
   edition: z.optional(revision),
   /**
    * `asked`: the participating servers, the coordinator first. `strict`: a server is left out. `after`: the generation
-   * that the apply was based on. `gone`: the servers that are permanently down. Earlier releases omit the plan.
+   * that the apply was based on. `gone`: the servers that are permanently down. Earlier Baton versions omit the plan.
    */
   plan: z.optional(z.object({ asked: servers, strict: z.boolean(), after: count, gone: z.optional(servers) })),
   /**
-   * Set if all agents were restarted with the same edit (`presented.ts`): the digest of its shared settings. Each
-   * server then commits its own text.
+   * Set if this version was not sent by an operator's command, but applied because every agent was restarted with the
+   * same edit of `cluster.yaml` (`presented.ts`). It is the digest of the edit's cluster-wide settings. Each server
+   * then commits its own text, which may have different local settings.
    */
   presented: z.optional(z.string().check(z.maxLength(64))),
 });
 
-/** A configuration with the drop-ins that it names. */
+/** The text of a configuration, with the files of the drop-ins (users' plugins) that it uses. */
 export interface Content {
   text: string;
   dropIns: DropInFiles;
@@ -232,9 +239,13 @@ export class ConfigStore {
   }
 
   /**
-   * Commits the prepared version. With `onTrial`, an agent that can't start with it falls back to the previous one. If
-   * `cluster.yaml` holds an edit (neither the new text nor `unedited`), the edit is saved and `isSetAside` is returned
-   * as true. `isAnnounced`: the author of that edit knows that it is being replaced.
+   * Commits the prepared version, and overwrites `cluster.yaml` with it. With `onTrial`, an agent that can't start with
+   * it falls back to the previous one.
+   *
+   * `uneditedText` is what `cluster.yaml` contains if no operator has edited it. If the file has neither that nor the
+   * new text, it is first saved as `set-aside.yaml`, and the result has `isSetAside`. Unless the author of that edit
+   * knows that it is being replaced (`isAnnounced`), a marker file is left for {@linkcode
+   * ConfigStore.takeOverwriteNotice}.
    */
   commit(
     applied: Applied,
@@ -255,6 +266,7 @@ export class ConfigStore {
       if (isSetAside) await writePrivate(this.setAsidePath, old);
       if (isSetAside && !isAnnounced) await writePrivate(this.#unseenPath, "");
       else await remove(this.#unseenPath);
+      // A rollback overwrites the drop-ins of the failed version, so they are saved too.
       if (applied.back) await setDropInsAside(this.path, committed.dropIns, join(this.stateDir, "set-aside.plugins"));
       if (onTrial) await Trial.create(this.stateDir, applied.digest);
       else await Trial.pass(this.stateDir);
@@ -267,7 +279,10 @@ export class ConfigStore {
     });
   }
 
-  /** Returns, once, whether the latest commit has replaced an edit without its author's knowledge. */
+  /**
+   * Returns whether the latest commit has overwritten an edit of `cluster.yaml` without its author's knowledge. It
+   * removes the marker file, so the author is notified only once.
+   */
   takeUnseen(): Promise<boolean> {
     return Deno.remove(this.#unseenPath).then(() => true, () => false);
   }
@@ -307,6 +322,7 @@ export class ConfigStore {
     await this.#queue;
   }
 
+  /** Moves the prepared files into place after the commit point. Safe to repeat after a crash. */
   async #install(committed: Committed): Promise<void> {
     if (existsSync(`${this.path}.next`)) {
       await rename(`${this.path}.next`, this.path);
@@ -322,6 +338,7 @@ export class ConfigStore {
     if (existsSync(this.dropInsDir)) await writeDropIns(this.dropInsDir, dropIns);
   }
 
+  /** Returns the prepared content if its text has the digest of this version. */
   async #preparedAs({ digest }: Applied): Promise<Committed | undefined> {
     const prepared = await read(this.#preparedPath, committedSchema);
     return prepared && await digestOf(prepared.text) === digest ? prepared : undefined;
@@ -348,6 +365,7 @@ function read<Value>(path: string, schema: z.ZodMiniType<Value>): Promise<Value 
   return Deno.readTextFile(path).then((text) => schema.safeParse(JSON.parse(text)).data).catch(() => undefined);
 }
 
+/** Reads a stored configuration. Ignores it if an account other than root and the agent's own could have changed it. */
 async function readTrusted(path: string): Promise<Stored | undefined> {
   const stored = await read(path, committedSchema);
   return stored && await exposed(path) === undefined ? stored : undefined;

@@ -85,7 +85,7 @@ const SETTLE_TIMEOUT_MS = 3_000;
 /** The polling interval while waiting for the stamps or for the previous apply. */
 const POLL_INTERVAL_MS = 25;
 
-/** Reasons to refuse an apply that clear up without an operator. */
+/** Reasons to refuse an apply that clear up without an operator: the previous change is still taking effect. */
 const TRANSIENT_OBSTACLES: readonly ApplyObstacle["kind"][] = [
   "not-seen-down",
   "still-retimes",
@@ -203,7 +203,7 @@ export class Coordinator {
       const servers = [...prepared.keys()].sort().map((server) => ({ server, why: prepared.get(server)! }));
       throw new ApplyRefused({ kind: "not-accepted", servers });
     }
-    // After a restart, this server has to recognize its own stamps.
+    // Store the final metadata before stamping, so that this server recognizes its own stamps after a restart.
     await participant.versions.prepare({ applied, text, dropIns }, config).catch(async (error) => {
       await abort();
       throw new ApplyRefused({ kind: "not-in-place", message: errorText(error) });
@@ -223,7 +223,8 @@ export class Coordinator {
     try {
       await participant.commit(applied);
     } catch (error) {
-      // If all servers have prepared the configuration, its stamps can't be withdrawn.
+      // The local commit has failed. With a witness and no server left out, the stamps count as the commit and can't be
+      // withdrawn, so the apply can be aborted only in the other cases.
       if (proposal?.strict !== false || !host.view().witness) {
         await abort();
         throw new ApplyRefused({ kind: "not-in-place", message: errorText(error) });
@@ -330,7 +331,8 @@ export class Coordinator {
       ...decision.obstacles,
     ];
     const order = restartOrder(view, asked.filter((server) => !change.gone.includes(server)));
-    // A group without a record in the witness needs a majority of servers, or a response from all of them.
+    // A new group has no record in the witness yet. Its first start needs a majority without the witness's vote, or a
+    // response from all servers.
     const needsAll = Boolean(view.witness) && absent.some((server) => !change.gone.includes(server)) &&
       view.votes.visible.filter((vote) => vote !== WITNESS_VOTE).length < view.votes.majority;
     const cannotStart = config.groups.filter(({ name, startup }) =>
@@ -473,14 +475,15 @@ function errorText(error: unknown): string {
 }
 
 // The functions below find the changes that can't be applied while servers are left out (`--without`). Such a server
-// returns with its old configuration, and runs groups and votes by it until it learns of the newer one. It may return
-// in a partition where it reaches no other server.
+// returns with its old configuration, and uses it to run groups and to vote until it learns of the newer one. It may
+// return in a partition where it reaches no other server.
 
 /** Returns why the change has to wait for the servers that are left out; empty if it need not wait. */
 function waitsForAbsent(view: View, change: Change, without: readonly string[]): ApplyObstacle[] {
   const absent = without.filter((server) => !change.gone.includes(server));
   const found: ApplyObstacle[] = [];
-  // If it returns isolated, it can't learn of the new timing settings or the new witness.
+  // If an absent server returns isolated, it can't learn of new timing settings or a new witness, so such changes must
+  // wait for it.
   const lasting = [
     ...change.timing ? ["timing" as const] : [],
     ...change.down.filter(({ lasts }) => lasts).map(({ why }) => why),

@@ -5,7 +5,8 @@
  * 1. An edited `cluster.yaml`: in full if it changes only this server's local settings. Otherwise only its local
  *    settings are used, and the rest is *presented* to the cluster as a proposal (`presented.ts`).
  * 2. The committed configuration.
- * 3. The previous one, while the committed one is on trial (`trial.ts`).
+ * 3. The previous one, while the committed one is on trial, that is, no agent here has run with it successfully yet
+ *    (`trial.ts`).
  *
  * A configuration whose drop-in plugins can't be used is retried with their committed versions.
  *
@@ -31,8 +32,8 @@ import { proposalOf, readServerFiles, type ServerFiles, type Startup } from "./s
 import type { Trial } from "./trial.ts";
 
 /**
- * Returns the function that starts the agent in this process. Restarts for a commit are not initiated by the operator,
- * so they ignore edits made since the first start.
+ * Returns the function that starts the agent in this process. It is called again when the agent restarts for a commit.
+ * No operator has asked for that restart, so it ignores edits of `cluster.yaml` made since the first start.
  */
 export function launcher(): Launch {
   let first: ServerFiles | undefined;

@@ -5,8 +5,11 @@
  *
  * Every server first prepares a version: it validates it with its own plugins and stores it. The version is committed
  * once the coordinator has committed it, or has *stamped* the witness (written the new generation to its records) with
- * all servers prepared (`core/cluster/reconfiguration/revisions.ts`). A server that missed this sees in the heartbeats that a peer
- * has a newer version, and fetches it.
+ * all servers prepared (`core/cluster/reconfiguration/revisions.ts`). A server that missed this sees in the heartbeats
+ * that a peer has a newer version, and fetches it. "Version" here always means a version of the configuration, numbered
+ * by its *generation*. Its metadata has stored field names (`config_store.ts`): `edition` is the configuration
+ * revision, a summary of all changes so far; `back` marks an automatic rollback; and `presented` marks an edit of
+ * `cluster.yaml` with which all agents were restarted (`presented.ts`).
  *
  * @module
  */
@@ -55,7 +58,7 @@ import { Versions, type VersionsHost } from "./versions.ts";
 export interface ParticipantHost extends RolloutHost, VersionsHost, PresenterHost {
   /** Returns the latest configuration revision that the engine knows. */
   revision(): ConfigRevision | undefined;
-  /** Cheaper than building a view. */
+  /** Returns whether this server has quorum. Cheaper than building a view. */
   hasQuorum(): boolean;
   preparedFate(): Proposals["preparedOutcome"];
   keepsPrepared: Proposals["whyKeepPrepared"];
@@ -127,7 +130,7 @@ export class Participant {
     this.#presenter = new Presenter(host, this.peerConfigs, host.startup.presented);
     this.#rollout = new Rollout(host, this.peerConfigs);
     this.#watch = new ChangeWatch(versions.store.stateDir, host.server);
-    // The predecessor of a rejected configuration may be of any earlier generation.
+    // If the committed version was rejected, the agent runs the previous one, whose generation is unknown.
     this.#runningGeneration = versions.rejected ? 0 : versions.applied.generation;
     const { prepared } = versions, coordinator = prepared?.plan?.asked[0] ?? host.server;
     if (prepared && coordinator !== host.server) this.#lock.restore(coordinator, prepared.digest);
@@ -174,7 +177,8 @@ export class Participant {
    * Polls for pending work, rate-limited. Called after engine steps, and also by a timer while a change is in progress.
    */
   poll(): void {
-    // Groups may start from now on, and the next step may be a heartbeat interval away.
+    // The first quorum lets groups start, so store the configuration at once: the next step may be a heartbeat interval
+    // away.
     if (!this.#isBound && this.host.hasQuorum()) [this.#isBound, this.#lastPollMs] = [true, -Infinity];
     if (this.#isPolling || this.#closed.signal.aborted || performance.now() < this.#lastPollMs + POLL_INTERVAL_MS / 2) {
       return;
@@ -232,7 +236,7 @@ export class Participant {
         try {
           return { refused: await this.#handlePrepare(server, file) };
         } catch (refusal) {
-          // A coordinator of an earlier release (which sends no plan) can only display `Busy`.
+          // A coordinator of an earlier Baton version (which sends no plan) can only display `Busy`.
           if (refusal instanceof Busy || (refusal instanceof Occupied && file.applied.plan)) {
             return { refused: refusal.why };
           }
@@ -270,7 +274,8 @@ export class Participant {
     if (applied.generation <= generation || generation > (applied.plan?.after ?? generation)) {
       throw new Outdated(generation);
     }
-    // A new configuration replaces the prepared one, even if it is refused later.
+    // Preparing overwrites the version that is already prepared, even if the new one is refused later. So refuse if
+    // that version may have been committed elsewhere.
     const doubt = this.versions.prepared && this.host.keepsPrepared([from, ...gone]);
     if (doubt) throw new InDoubt(doubt);
     const held = this.#lock.acquire(from, applied.digest);
@@ -355,7 +360,7 @@ export class Participant {
       );
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
-    // A rollback would return to what runs here now.
+    // Watch for a failed change only if this server runs the version that a rollback would return to.
     if (versions.isRunning) this.#watch.begin(own);
     try {
       await this.#commitLocally(own, this.#change);
@@ -376,7 +381,8 @@ export class Participant {
 
   async #dropPrepared(): Promise<void> {
     this.#change = null;
-    // The engine may report that it has no prepared configuration only once no restart can bring it back.
+    // Drop it from the disk first. The engine must not report that nothing is prepared while a restart could still
+    // bring it back.
     await this.versions.dropPrepared();
     this.#notifyEngine();
   }
@@ -461,6 +467,7 @@ export class Participant {
     else if (fate === "superseded") await this.#dropPrepared();
   }
 
+  /** Does the pending work: catches up with the peers, rolls back a failed version, or loads the committed one. */
   async #pollOnce(): Promise<void> {
     const { versions } = this;
     this.#presenter.releaseIfDue(versions.isRunning);
@@ -553,15 +560,18 @@ export class Participant {
       .catch((thrown) => waitFor({ kind: "failed", message: firstLineOf(thrown) }, RETRY_DELAY_MS));
   }
 
-  /** A group that has failed on all servers is stopped, and would otherwise stay stopped after the rollback. */
+  /**
+   * Starts the group that caused a rollback again. If it has failed on all servers, the cluster has stopped it, and it
+   * would otherwise stay stopped.
+   */
   #startAfterUndo({ undoes, by }: Applied): void {
     const intent = this.host.view().groups.find(({ name }) => name === undoes?.group)?.intent;
     if (intent?.run === false && typeof intent.by !== "string") this.host.startAgain(undoes!.group, by);
   }
 
   /**
-   * Returns whether a fetched version would replace a later prepared one that may be committed elsewhere
-   * (`revisions.ts`).
+   * Returns whether this server has prepared a version after `generation` that may be committed elsewhere. Fetching
+   * `generation` would overwrite it (`revisions.ts`).
    */
   #awaitsLater(generation: number): boolean {
     return (this.versions.prepared?.generation ?? 0) > generation &&
@@ -581,7 +591,8 @@ export class Participant {
       throw new Error(`the configuration from ${server} was corrupted in transit`);
     }
     if (sent.applied.generation <= versions.applied.generation || this.#awaitsLater(sent.applied.generation)) return;
-    // The apply of that generation is over, even if another server has coordinated it.
+    // A prepared version up to the fetched generation can no longer be committed, whichever server coordinated it, so
+    // its lock is released.
     const { prepared } = versions;
     if (prepared && prepared.generation <= sent.applied.generation) this.#lock.release(prepared.digest);
     const held = this.#lock.acquire(server, sent.applied.digest);

@@ -22,9 +22,10 @@ export interface Consent {
 }
 
 /**
- * Returns the unmet preconditions of a change. `of` is the server whose agent restarts; if absent, all agents do. `old`
- * is set if the change gets no configuration revision (`core/cluster/reconfiguration/revisions.ts`), and lists the servers whose
- * cluster version is too old for one.
+ * Returns the unmet preconditions of a change. With `onlyServer`, only the groups that it interrupts on that server
+ * need consent. `old` is set if the change gets no configuration revision, the summary of changes that lets groups keep
+ * running while servers have different configurations (`core/cluster/reconfiguration/revisions.ts`). It then lists the
+ * servers whose cluster (protocol) version is too old for one.
  */
 export function unmetPreconditions(
   view: View,
@@ -33,7 +34,8 @@ export function unmetPreconditions(
   of?: string,
   old?: readonly string[],
 ): ApplyObstacle[] {
-  // The agent of a frozen group may be away, and must find the group as it was.
+  // No change is allowed while a group is frozen (in maintenance mode): its agent may be stopped, and must find the
+  // group as it was.
   const found: ApplyObstacle[] = view.groups.filter(({ frozen }) => frozen !== undefined).map(({ name }) => ({
     kind: "frozen",
     group: name,

@@ -34,8 +34,8 @@ export interface Agreement {
 }
 
 /**
- * Compares what the servers present. A server that already runs the configuration counts as agreeing, as earlier
- * releases do run it after a restart.
+ * Compares what the servers present. A server that already runs the configuration counts as agreeing, because an
+ * earlier Baton version simply runs the edited file after a restart.
  */
 export function agreementOn(
   { config, shared }: Presented,

@@ -86,7 +86,7 @@ export class Presenter {
   async #apply({ text, config, shared }: Presented, without: readonly string[]): Promise<void> {
     try {
       const { files: dropIns } = await dropInsOf(config);
-      // The operator has restarted every agent for it, which has always allowed groups to move.
+      // The operator has restarted every agent for this edit, which counts as consent to move groups.
       await this.host.apply({
         text,
         dropIns,

@@ -73,7 +73,10 @@ export async function pretest(
   return { found: scripts.length > 0 ? scripts : await test.run(), serving: servingGroups(host) };
 }
 
-/** A drop-in that runs from another directory would miss the files beside it. */
+/**
+ * Returns whether `plugins` has files that are not sent with the configuration. A drop-in that is tested from a
+ * temporary directory may fail because it lacks them.
+ */
 async function hasOtherFiles(configPath: string, files: DropInFiles): Promise<boolean> {
   const entries = await Array.fromAsync(Deno.readDir(join(dirname(configPath), "plugins"))).catch(() => []);
   return entries.some(({ name }) => !Object.hasOwn(files, name));

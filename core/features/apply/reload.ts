@@ -120,7 +120,8 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
       const plan = await planOf(options, path);
       const { store } = await readServerFiles(path);
       const own = (await store.committed())?.path ?? store.path;
-      // A copy in another directory is not replaced, and would undo the other change.
+      // A commit updates only the agent's own `cluster.yaml`. If this is a copy in another directory, it lacks the
+      // change that was committed meanwhile, and sending it would undo that change.
       if (own !== store.path && ![base, plan.after.config.digest].includes(digest)) {
         throw supersededError(by, store.path, own);
       }

@@ -82,7 +82,7 @@ async function entriesOf(path: string): Promise<LogEntry[]> {
     );
   }
   const [logged, applied] = [await readLog(store.stateDir), await store.readApplied()];
-  // Release 0.3.0 kept only the previous configuration.
+  // Baton 0.3.0 kept no log, only the previous configuration.
   const previous = logged.length === 0 && committed.previous && applied.generation > 0 &&
     { ...committed.previous, generation: applied.plan?.after ?? applied.generation - 1, at: null, by: "" };
   return endingWith(previous ? [{ ...previous, undone: applied.back }] : logged, applied, committed);

@@ -1,7 +1,8 @@
 /**
  * Switches one agent from the configuration that it runs to the committed one. If possible, the running agent reloads,
  * after moving away or stopping the changed groups that require it. Otherwise the agent restarts when it is its turn in
- * a rolling restart.
+ * a rolling restart. `applied` is the metadata of the committed version (`config_store.ts`). Its `edition` is the
+ * configuration revision, a summary of all changes so far, which clusters of the first protocol version lack.
  *
  * @module
  */
@@ -85,16 +86,19 @@ export class Rollout {
     const view = this.host.view();
     const down = downGroups(view);
     const restarts = change.restarts.includes(me);
-    // Servers with the old and the new votes can't confirm each other's leases, so all groups stop gracefully first.
+    // Some changes (not `bearable`) alter the votes so much that servers with the old and the new configuration can't
+    // confirm each other's leases. Then all groups stop gracefully first.
     const stopsAll = !change.bearable && applied.edition !== undefined;
     const toStop = restarts || stopsAll ? view.groups.map(({ name }) => name) : change.movesOn[me]!;
     const up = toStop.filter((name) => !down.includes(name));
     if (change.gone.includes(me)) return this.#retire(up, applied);
-    // Only the old configuration can stop what is left of a blocked group, and a restart would move the other groups.
+    // Wait for a group that is blocked here after a failed stop. Only the old configuration can stop what is left of
+    // it, and a restart of the agent would move the other groups.
     const blocked = view.groups.filter(({ name, blocked }) => up.includes(name) && blocked?.server === me);
     if (blocked.length > 0) return { kind: "stops", groups: blocked.map(({ name }) => name) };
-    // These groups stop instead of moving. Either no server may start them with the old definition, and other groups
-    // wait for their stop (`givers` pass a resource to `heirs`); or the old definition does not work.
+    // These groups stop instead of moving to another server, where they would start with the old definition. That is
+    // not allowed for a group that is removed, or that passes a resource to another one (from `givers` to `heirs`). And
+    // for a group whose change is being rolled back, the old definition does not work.
     const { givers = [], heirs = [], removed = [] } = applied.edition ?? {};
     const mustStop = up.filter((name) =>
       stopsAll ||
@@ -321,7 +325,9 @@ function isAwaited({ groups, me }: View): boolean {
   );
 }
 
-/** Returns the target for a group while this server reloads, preferring one that already runs the new configuration. */
+/**
+ * Returns the server to move a group to while this one reloads, preferring one that already runs the new configuration.
+ */
 export function moveTargetOf(name: string, { me, applied, view, peerConfigs }: RestartOrderFacts): string | undefined {
   const ready = view.groups.find((group) => group.name === name)?.servers.filter((one) => one.name !== me && one.ready);
   const unfit = view.servers.filter(({ obstacles }) => blockingObstacle(obstacles, name)).map((one) => one.name);

@@ -52,7 +52,10 @@ export interface ServerFiles {
   /** The configuration that an agent has started with and not stored yet. That agent may have exited. */
   provisional: Committed | undefined;
   trial: Trial | null;
-  /** False if it was taken over from an earlier release. */
+  /**
+   * False if `committed` is not in the state directory yet, but was taken over from the files of an earlier Baton
+   * version.
+   */
   isStored: boolean;
 }
 
@@ -72,7 +75,8 @@ export async function readServerFiles(path: string): Promise<ServerFiles> {
   // If `cluster.yaml` names no state directory, the default one may belong to another cluster.
   const isOwn = async (one: Stored): Promise<boolean> =>
     one.path === store.path || (text !== undefined && await isValid(path, text));
-  // Scripts that the configuration names may be in the same directory.
+  // Without a trusted `cluster.yaml`, its directory must be trusted, because scripts that the stored configuration
+  // names may be in it.
   const isTrusted = text !== undefined || await trustFile(dirname(store.path)).then(() => true, () => false);
   const provisional = unstored && isTrusted && await isOwn(unstored) ? unstored : undefined;
   const found = { store, text, error, provisional };
@@ -99,7 +103,7 @@ function isValid(path: string, text: string): Promise<boolean> {
 }
 
 /**
- * Returns false if the server has no state, or if an earlier release may have run another configuration since the
+ * Returns false if the server has no state, or if an earlier Baton version may have run another configuration since the
  * commit.
  */
 async function wasLastRunByThisRelease(stateDir: string): Promise<boolean> {

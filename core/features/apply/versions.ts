@@ -107,7 +107,8 @@ export class Versions {
    */
   async commit(applied: Applied, onTrial: boolean, isAnnounced = true): Promise<boolean> {
     const before = [this.applied, this.committed] as const;
-    // The operator may want to correct a text that was rejected or is undone.
+    // In a rollback, or if the committed version was rejected, that version's text in `cluster.yaml` is treated as an
+    // edit and saved, because the operator may want to correct it.
     const unedited = applied.back ? "" : (this.rejected ? this.runningContent : this.committed).text;
     const { committed, isSetAside } = await this.store.commit(applied, onTrial, unedited, { isAnnounced });
     await logCommit(this.store.stateDir, before, [applied, committed]).catch(() => {});

@@ -13,6 +13,8 @@ import { traitsOf } from "../../plugin/stop_plan.ts";
 
 /**
  * Returns the watch for a change; undefined if no group has to restart. `serving`: healthy group -> its active server.
+ * The result also lists the changed storage, and has `bar` set if the change alters the votes or the fence, which rules
+ * out an automatic rollback.
  */
 export function watchOf(
   before: ClusterConfig,
