@@ -1,6 +1,8 @@
 /**
  * Detects problems with what all servers should have in common: `cluster.yaml`, the drop-in plugins, the cluster key
- * and the cluster version. `problem.ts` describes each kind.
+ * and the cluster version. `problem.ts` describes each kind. In the status and in the names of problems, `file` means
+ * the configuration. The cluster version is the protocol version that the servers use together; each server `speaks`
+ * versions up to its own.
  */
 import { type Problem, problem } from "./problem.ts";
 import type { ObservedState } from "./observed_state.ts";
@@ -66,7 +68,7 @@ function differingConfigs({ me, servers }: ObservedState["view"], file: NonNulla
   ];
 }
 
-/** Compares the drop-ins of servers that have the same configuration. Earlier releases don't report theirs. */
+/** Compares the drop-ins of servers that have the same configuration. Earlier Baton versions don't report theirs. */
 function differingDropIns(
   { servers }: ObservedState["view"],
   { digest, dropIns = {}, others }: NonNullable<ObservedState["file"]>,

@@ -1,6 +1,8 @@
 /**
  * Detects problems of groups, such as an outage, split brain, a failed stop, or no eligible standby. `problem.ts`
- * describes each kind.
+ * describes each kind. Some public names differ from the usual terms: `carrier` is the active server, `dual-active` is
+ * split brain, and `no-reserve` means no eligible standby. In the facts of a problem, `is` is a server's condition, and
+ * `away` describes a server that is not online.
  */
 import { type GroupView, witnessedActiveServer } from "../cluster/view.ts";
 import { offlineServer } from "./offline.ts";
@@ -121,8 +123,8 @@ function resourceProblems({ view: { me } }: ObservedState, { name, status, resou
 // Problems of frozen groups.
 
 /**
- * Reports a frozen group (`baton freeze`). This is only a notice if the freeze is confirmed and not ending, the group's
- * agent is online, and the planned duration has not passed.
+ * Reports a group in maintenance mode (frozen by `baton freeze`). This is only a notice if the freeze is confirmed and
+ * not ending, the group's agent is online, and the planned duration has not passed.
  */
 function frozenProblems(observed: ObservedState, group: GroupView): Problem[] {
   const { name, frozen, intent } = group;

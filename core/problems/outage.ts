@@ -1,6 +1,7 @@
 /**
  * Determines why a group that should run is not online on any server, as far as the local server knows. There is always
- * a cause, and each has its own next steps. `Outage` in `problem.ts` describes the causes.
+ * a cause, and each has its own next steps. `Outage` in `problem.ts` describes the causes. In their fields, `carriers`
+ * are active servers, `is` is a server's condition, and `away` describes servers that are not online.
  *
  * @module
  */
@@ -102,8 +103,9 @@ export function discardsOf(servers: readonly UnreadyServer[]): Discard[] {
 }
 
 /**
- * Ranks how much a replica lacks: 0 perhaps nothing, 1 perhaps the latest writes. A replaced volume may be older or
- * newer than an outdated replica. A partial replica is unusable, and can't be kept.
+ * Ranks how much data a replica (a `copy`, in the names of conditions) lacks: 0 perhaps nothing, 1 perhaps the latest
+ * writes, Infinity if it is partial and can't be kept. A replaced volume may be older or newer than an outdated
+ * replica, so they rank the same.
  */
 function lossOf(is: Condition): number {
   if (is.kind === "copy-behind") return 1;

@@ -1,12 +1,14 @@
 /**
- * A problem of the cluster, as data: what is wrong, how urgent it is, and the facts from which
- * `core/messages/problems` builds its description and next steps.
+ * A problem of the cluster, as data: what is wrong, how urgent it is, and the facts from which `core/messages/problems`
+ * builds its description and next steps.
  *
  * Status, explanations, health checks, metrics and notifications all read the same list (`problems.ts`), so they never
  * disagree.
  *
  * "The local server" is the one from whose view the problems are derived. Fields named `is` hold a server's condition,
- * and fields named `away` describe servers that are not online.
+ * and fields named `away` describe servers that are not online. The kinds and facts are public names, and some differ
+ * from the usual terms: `carrier` is the active server, `dual-active` is split brain, `reserve` means the eligible
+ * standbys, and `file` is the configuration.
  *
  * @module
  */
@@ -75,7 +77,7 @@ export interface MissingVotes {
   voteless: Condition | null;
   /** The servers that it must contact once before it votes, because it has no saved state. */
   unheard: readonly string[];
-  /** True if an operator's confirmation that they are off also lets it vote. */
+  /** True if it may also vote once an operator has confirmed that those servers are off. */
   orOff: boolean;
   away: OfflineServer[];
   /** Reachable servers whose votes do not count here, and (`without`) those that currently have no vote. */
@@ -92,7 +94,10 @@ export interface MissingVotes {
 export interface UnreadyServer {
   server: string;
   is: Condition | null;
-  /** Its preflight finding, if that is the reason and its release is too old to report obstacles (see `standbys.ts`). */
+  /**
+   * Its preflight finding, if that is the reason and its Baton version is too old to report obstacles (see
+   * `standbys.ts`).
+   */
   found: string | null;
   /** True if a start or stop of the group failed there. */
   failed: boolean;
@@ -230,8 +235,8 @@ export interface Problems {
   /** The server has another version of these files in `plugins`. */
   "drop-ins-differ": { files: readonly string[] };
   /**
-   * The server was downgraded to a release that does not support the cluster version. `speaks`: the version that it
-   * supports.
+   * The server was downgraded to a Baton version that does not support the cluster version. `speaks`: the version that
+   * it supports.
    */
   "server-too-old": { speaks: number; uses: number };
   "server-removed": { generation: number };

@@ -69,7 +69,10 @@ export function unreadyServers(observed: ObservedState, group: GroupView, server
   });
 }
 
-/** A server that is still stopping the group reports itself as ready, because it checks its replica only afterwards. */
+/**
+ * Such a server is not eligible yet, although it reports itself as ready: it checks its replica of a mirror disk only
+ * after the stop.
+ */
 function isStopping(status: GroupView["servers"][number]["status"]): boolean {
   return status === "offline-pending";
 }
@@ -95,7 +98,7 @@ function failedStartOf({ servers }: View, group: GroupView, server: string): Unr
   return name && message ? { resource: name, message, ...code !== undefined && { code } } : null;
 }
 
-/** Returns the preflight error of a server whose release is too old to report obstacles; null if it has none. */
+/** Returns the preflight error of a server whose Baton version is too old to report obstacles; null if it has none. */
 function legacyFinding({ view, preflight }: ObservedState, { name }: GroupView, server: string): string | null {
   if (view.servers.find((one) => one.name === server)?.obstacles) return null;
   return preflight?.readiness.find((one) => one.ready === false && one.group === name && one.server === server)

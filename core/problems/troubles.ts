@@ -18,7 +18,7 @@ export function troubleProblems({ view, troubles = [] }: ObservedState): Problem
     const here = view.groups.find((one) => one.name === group);
     if (here === undefined) return [];
     if (kind === "stray") return [problem("resource-stray", resource, { server, is: trouble.is ?? null })];
-    // Only the active server's troubles count. In a split brain, those of one server are enough.
+    // Only the troubles of the active server (`carrier`) count. In a split brain, those of one server are enough.
     if (server !== here.carrier) return [];
     switch (kind) {
       // These are reported as part of the cause of an outage (`outage.ts`).

@@ -37,8 +37,8 @@ function findMissingVotes(observed: ObservedState): MissingVotes {
     without: missing.filter(({ votes }) => votes.length === 0).map(({ name }) => name),
     witness: witness && witness.reached !== true ? witness.message : null,
     tieBreaker: tieBreaker && tieBreaker.reached !== true ? tieBreaker.message : null,
-    // A server whose packets arrive is not off, and the other side would get the same advice, so both would run the
-    // group.
+    // A server whose packets arrive but can't be used (`unclear`) is still running, so don't suggest confirming that it
+    // is off. The other side would get the same advice, and both would run the group.
     fenceable: fence ? away.filter(({ unclear }) => !unclear).map(({ server }) => server) : [],
   };
 }
@@ -58,7 +58,8 @@ export function voteProblems(observed: ObservedState): Problem[] {
     ...(view.witness?.reached === false
       ? [vote("witness", witness?.name ?? "witness", witness?.message ?? view.witness.message)]
       : []),
-    // A single tie-breaker may have responded late, and then only the engine knows that it does not count.
+    // With a single tie-breaker, use the engine's view: the tie-breaker may have responded too late, and only the
+    // engine knows that such a response does not count.
     ...(tieBreakers.length > 1
       ? tieBreakers.filter(({ reached }) => reached === false).map(({ name, message }) =>
         vote("tie-breaker", name, message)

@@ -7,7 +7,7 @@
  */
 import type { Reason } from "../../../cluster/reasons.ts";
 
-/** The subject of a record that may lead to others: `peer server1`, `monitor app`, `group failover1`. */
+/** The subject of a record that may lead to others: `peer server1`, `monitor app`, `claim failover1`. */
 type Subject = `${"peer" | "monitor" | "operator" | "drain" | "claim"} ${string}`;
 
 /** The latest record about each subject. */

@@ -33,12 +33,13 @@ export interface Interruption extends Evidence {
 }
 
 /**
- * Why an interruption lasts. `unfinished`: an administrator's maintenance has not brought the service back. Only a
- * start ends `stop`.
+ * The reasons why an interruption lasts: the service fails, the group was stopped (only a start ends that), a monitor
+ * of the clients' `path` fails, an administrator's maintenance (`work`) is in progress, or it has ended without
+ * bringing the service back (`unfinished`).
  */
 type Cause = "service" | "stop" | "unfinished" | `path ${string}` | `work ${string}`;
 
-/** An outage report needs the interruptions once for each start of the group. */
+/** Cached, because an outage report needs the interruptions once for each start of the group. */
 const CACHE = new WeakMap<Timeline, Map<string, Interruption[]>>();
 
 /** Returns the interruptions of a group, the earliest first. */
@@ -93,7 +94,8 @@ class Tracker {
         if (this.#paths.has(reason.monitor) && this.#suspicions.has(reason.monitor)) {
           this.#begin(`path ${reason.monitor}`, placed);
         }
-        // If a service's error matters, `service-fails` follows. Otherwise it must not date a stop days later.
+        // Forget the suspicion, so that it does not become the start of an outage when the group stops days later. If
+        // the error does affect clients, a `service-fails` entry follows with its own evidence.
         return void this.#suspicions.delete(reason.monitor);
       case "monitor-suspended":
         return this.#passed(reason.monitor, placed);

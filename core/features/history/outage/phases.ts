@@ -100,7 +100,7 @@ export function stepsOf(
     if (record === first?.record) add({ kind: "agent-start", server, toMs });
     const found = interruptions.find((each) => each.record === record);
     if (found) {
-      // A repair is reported when it is done.
+      // A repair is logged only when it is done, so the fault was detected that much earlier.
       const line = reasonIn(record);
       const foundMs = line?.kind === "repaired" ? toMs - line.tookMs : toMs;
       if (found.reason.kind !== "maintenance-wait") {
@@ -131,7 +131,8 @@ export function stepsOf(
     if (reason === undefined || (reason.group ?? group) !== group) continue;
     if (reason.kind === "claim" && wait?.cause === "no-server") endWait(toMs);
     if (reason.kind === "recovery" && wait?.server === server && wait.cause === "unrecovered") endWait(toMs);
-    // A standby also releases the group, after a failed attempt to acquire it.
+    // Ignore a release of the group by a server that has not just acted: a standby also logs one after a failed attempt
+    // to acquire the group.
     if (reason.kind === "released" && steps.at(-1)?.server !== server) continue;
     const attribution = attributionOf(reason, before?.server, wait?.cause);
     wait = waitAfter(reason, server, wait);
@@ -143,7 +144,8 @@ export function stepsOf(
     }
     add({ ...attribution, server, reason, toMs: toMs - (reason.kind === "service-answers" ? reason.agoMs : 0) });
   }
-  // The problem list explains why a group is down now; it may have been stopped on purpose.
+  // An ongoing `no-server` wait is not reported, because the group may have been stopped on purpose. The problem list
+  // explains why it is down now.
   const waiting = wait?.cause === "no-server" ? undefined : wait;
   return { steps: steps.filter(({ toMs }) => toMs <= untilMs).sort((a, b) => a.toMs - b.toMs), waiting };
 }

@@ -115,7 +115,9 @@ export function groupOf({ event }: Pick<HistoryRecord, "event">): string | undef
   return event.type === "order" ? event.order.group : undefined;
 }
 
-/** The journal entries that show where a group was online, and when it ran without an agent (frozen). */
+/**
+ * The journal entries that show where a group was online, and when it ran without an agent (frozen for maintenance).
+ */
 const LASTING_KINDS: readonly string[] = [
   "online",
   "online-without",

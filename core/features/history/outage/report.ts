@@ -183,7 +183,9 @@ function outageReportOf(timeline: Timeline, gap: Gap, nowMs: number): OutageRepo
   const phases: Phase[] = [];
   let fromMs = beganMs;
   for (const step of steps) {
-    // A release by the dead man's switch can be the first evidence of the outage, and still explains the takeover.
+    // Steps that end when the outage begins are dropped, with one exception. The message from the dead man's switch
+    // (the process that stops a group whose agent has died) can be the first evidence of the outage, and still explains
+    // the takeover.
     const isFirstEvidence = end !== undefined && step.toMs === beganMs && step.reason?.kind === "peer-died";
     if ((step.toMs <= beganMs && !isFirstEvidence) || step.toMs > (servedMs ?? Infinity)) continue;
     phases.push({ ...step, fromMs });
@@ -202,7 +204,7 @@ function outageReportOf(timeline: Timeline, gap: Gap, nowMs: number): OutageRepo
   };
 }
 
-/** Returns the journal entry that says so if an outage ended only because Baton stopped trusting the check. */
+/** If an outage ended only because Baton stopped trusting a failing check, returns the journal entry about that. */
 function distrustedCheckReason({ placed }: Timeline, end: ServiceEnd, next: ServiceStart | undefined): Reason[] {
   return placed.flatMap(({ record, ms }) => {
     const reason = record.server === next?.server && ms > end.ms && ms <= next.onlineMs ? reasonIn(record) : undefined;

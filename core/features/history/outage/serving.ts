@@ -1,6 +1,7 @@
 /**
  * Derives from the history records the periods in which a group served clients, and how each of them ended. The gaps
- * between these periods are the outages that `baton why` reports.
+ * between these periods are the outages that `baton why` reports. An *incarnation* is one run of an agent, a *reason*
+ * is the data of a journal entry, and `placed` are the records of all servers in time order (`timeline.ts`).
  *
  * @module
  */
@@ -110,7 +111,8 @@ function inheritancesOf(timeline: Timeline, group: string): (Ownership & AgentRu
     if (reason?.kind !== "inherited" || reason.group !== group) return [];
     return [{ server: record.server, incarnation: record.incarnation, epoch: reason.epoch, ms }];
   });
-  // A new start would have a new epoch.
+  // A group that is online under a new incarnation with the same epoch was inherited, because a new start would have a
+  // new epoch.
   const reported = reportedStatuses(timeline, group).filter(({ status }) => status === "online").filter((
     one,
     index,
@@ -219,7 +221,8 @@ export function endOf(
   const ownershipEnd = endOfOwnership(timeline, group, served, next);
   const untilMs = next?.server === served.server ? next.onlineMs : Infinity;
   for (const { record, ms, epoch, passedMs, failedMs, reason: evidence } of interruptionsOf(timeline, group)) {
-    // One line can both report an interruption and end it.
+    // An interruption recorded at `onlineMs` belongs to the previous period, because one journal entry can both report
+    // an interruption and end it.
     if (ms <= served.onlineMs || ms > untilMs || record.server !== served.server || epoch !== served.epoch) continue;
     const fromMs = Math.max(served.ms, passedMs ?? -Infinity);
     if (ownershipEnd !== undefined && ownershipEnd.ms < fromMs) break;
@@ -270,8 +273,9 @@ function endOfOwnership(
     server === served.server && incarnation !== served.incarnation && ms > served.onlineMs &&
     ms < (next?.onlineMs ?? Infinity)
   );
-  // A status other than `online` may only mean that a failed resource is being started while the others are up. Only
-  // the server's own records show that.
+  // Fall back on the server's heartbeats. A status other than `online` may only mean that a failed resource is being
+  // started while the others are up, and only the server's own records show that. So if they exist, only an `offline`
+  // status counts as the end.
   const silent = !placed.some(({ record }) => record.incarnation === served.incarnation);
   const replacedMs = next !== undefined && next.server !== served.server ? next.onlineMs : Infinity;
   // Once another server had the group, this one was unreachable. Its later heartbeats say nothing about the time
@@ -295,7 +299,8 @@ function endOfOwnership(
   const death = deathOf(timeline, run, replacedMs);
   if (death === undefined) return undefined;
   const ended = death.how === "silent" && hasCompleteRecords(timeline, run, death.ms);
-  // If the group was frozen, it kept running without this agent.
+  // If the group was frozen (in maintenance mode), it kept running without this agent, so the outage may have begun any
+  // time later.
   const laterMs = responsibleRun(timeline, group, served, death.ms) === undefined ? null : death.laterMs;
   return { ...death, ...(ended ? { how: "ended" } : {}), laterMs, cutOffMs: 0 };
 }

@@ -47,7 +47,7 @@ export interface DescribedPhase extends Phase {
   brief?: string;
 }
 
-/** Adds the messages to an outage report. For `certain` see `outageTitle`. */
+/** Adds the messages to an outage report. `certain` is passed on to `outageTitle`. */
 export function describeOutage(outageReport: OutageReport, certain = false): DescribedOutage {
   const result = outageReport.drill?.result ?? null;
   return {

@@ -35,7 +35,10 @@ export interface Timeline {
   at(incarnation: string, atMs: number): number | undefined;
 }
 
-/** Ties an incarnation's clock to the timeline: around the clock value `ranMs`, timeline time = clock + `originMs`. */
+/**
+ * Ties an incarnation's clock to the timeline. Near the clock value `ranMs` (which includes the time that the machine
+ * slept), timeline time = clock value + `originMs`.
+ */
 interface ClockAnchor {
   ranMs: number;
   originMs: number;
@@ -123,7 +126,10 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
   return { reference, placed, outcomes, clocks: [...clocks.values()], at };
 }
 
-/** The wall clock may be adjusted while an agent runs. Its latest value is the one that users see. */
+/**
+ * Anchors a run by its latest wall-clock time. The wall clock may be adjusted while an agent runs, and its latest value
+ * is the one that users see.
+ */
 function wallClockAnchors(run: AgentRun): [ClockAnchor] {
   const { atMs, wallMs } = latestOf(run.records);
   const ranMs = ranFor(run, atMs);
