@@ -38,7 +38,7 @@ import type { FrozenSince } from "./reminders.ts";
 /** The delay before retrying to arm the dead man's switch, in milliseconds. */
 const REARM_DELAY_MS = 2_000;
 
-/** The dead man's switch of a frozen group. */
+/** The dead man's switch of a frozen group. The engine's commands and events call it `guard`. */
 export interface FrozenSwitch {
   is: "off" | "arming" | "armed";
   /** The earliest time of the next attempt to arm it. */
@@ -47,6 +47,7 @@ export interface FrozenSwitch {
 
 /** The state of the freezes on this server. */
 export interface FreezeState {
+  /** Group -> its dead man's switch. */
   guards: Map<string, FrozenSwitch>;
   /** Group -> when its freeze began, if the operator gave a planned duration (`reminders.ts`). */
   since: Map<string, FrozenSince>;
@@ -59,7 +60,10 @@ export function newFreeze(): FreezeState {
   return { guards: new Map(), since: new Map(), leased: new Map() };
 }
 
-/** Returns whether a previous agent may have left the frozen group running on this server. */
+/**
+ * Returns whether a previous agent may have left the frozen group running on this server: the pin was confirmed in the
+ * current boot of the machine, and this server is still the group's holder.
+ */
 export function mayStillRunFrozen({ me, boot, remembers, durable }: Local, group: string): boolean {
   const pin = durable.pins[group]?.[me];
   const voteRecord = durable.voteRecords[group];
@@ -162,7 +166,10 @@ export class Freeze {
     this.local.log(warning({ kind: "freeze-refused", group: run.name, why }));
   }
 
-  /** Returns why the next agent could not adopt the group in its current state; undefined if it could. */
+  /**
+   * Returns why the next agent could not adopt the group in its current state; undefined if it could. `raised` is the
+   * number of resources that may be up, and `unseen` is a resource for which Baton can't check that.
+   */
   #whyNotAdoptable({ raised, spec: { resources, unseen } }: GroupRun): Why | undefined {
     const down = resources.slice(raised).map(({ name }) => name);
     if (down.length > 0) return { kind: "not-whole", resources: down };
@@ -171,7 +178,7 @@ export class Freeze {
     return this.local.boot === undefined ? { kind: "needs-its-agent", server: this.local.me } : undefined;
   }
 
-  /** Advances a pin that this server holds. */
+  /** Advances a pin that this server holds. `pin.boot` is undefined until the pin is confirmed (`pin.ts`). */
   #advanceOwnPin(run: GroupRun, pin: Pin, leaving: boolean): void {
     if (this.#mayMissFreeze(run.name)) return;
     const wanted = this.local.pins.isFreezeRequested(run.name);
@@ -182,7 +189,8 @@ export class Freeze {
       // All resources are down. An unconfirmed pin is ended, so that it does not hold up other servers for long.
       if (!wanted || pin.boot === undefined) this.#end(run);
     } else if (run.active && pin.boot === FORGOTTEN_BOOT) {
-      // The group runs here under a lease again. Only a new pin, confirmed by its own majority, can replace that lease.
+      // This server lost its state, and has since started the group again under a lease. The old pin may never have
+      // been confirmed, so only a new pin, confirmed by its own majority, can replace that lease.
       this.local.pins.end(run.name, this.local.me);
     } else if (run.phase === "online") {
       if (pin.boot === undefined && !wanted) this.local.pins.end(run.name, this.local.me);
@@ -193,8 +201,9 @@ export class Freeze {
 
   /**
    * Returns whether this server has lost its state, and may have read its pin from the witness without having received
-   * the operator's freeze request yet. The request as known to a majority of the servers is enough, because a freeze
-   * would keep a lost server from being removed.
+   * the operator's freeze request yet. The missing request would look like a thaw. The server waits only for the
+   * heartbeats of a majority of the servers, not of all: a lost server never sends one, and can't be removed from the
+   * configuration while the group is frozen.
    */
   #mayMissFreeze(group: string): boolean {
     const { durable, me, others, spec, majority } = this.local;
@@ -203,6 +212,7 @@ export class Freeze {
     return durable.intents[group] === undefined || spec.servers.length - unheard.length < majority;
   }
 
+  /** Confirms the pin once a majority has persisted it, on more than this server's own disk (`alone`). */
   #confirm(run: GroupRun, pin: Pin): void {
     if (this.revisions.mayBeRemoved) return;
     const { votes, alone } = this.votes.of(run, pin);
@@ -254,6 +264,7 @@ export class Freeze {
     return guard;
   }
 
+  /** Records how long the lease has been valid without a gap, while a freeze or a thaw waits for it. */
   #trackLease({ name, lease, frozen }: GroupRun, pin: Pin): void {
     const { nowMs, pins, me } = this.local;
     const waits = frozen

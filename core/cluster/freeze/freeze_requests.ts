@@ -28,6 +28,7 @@ export class FreezeRequests {
     const { op, group, by } = request;
     const known = this.groups.some(({ name }) => name === group);
     const pinned = this.local.pins.holder(group);
+    // A thaw needs a group that is frozen or about to be. A freeze needs one that is online or frozen already.
     this.local.refused = !known
       ? { kind: "no-group", group, groups: this.groups.map(({ name }) => name) }
       : op === "thaw"
@@ -60,7 +61,7 @@ export class FreezeRequests {
       const pin = this.local.pins.of(group, server);
       if (!isInForce(pin) || isRestart(pin)) continue;
       this.local.pins.end(group, server, OFF_BOOT);
-      // That server may have written data that no other replica has.
+      // That server may have written data that no other replica has, so the local replica may be outdated.
       this.local.data.doubt(group);
       if (this.local.pins.isFreezeRequested(group)) this.intents.record(group, { run: true }, by);
       this.local.log(warning({ kind: "pin-ended", group, peer: server, by }));

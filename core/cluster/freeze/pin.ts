@@ -33,7 +33,7 @@ export const OFF_BOOT = "off";
 
 /**
  * The `boot` of a pin that blocks its group (`groups/blocks.ts`), before and after its confirmation. Neither is a real
- * boot ID, so no Baton release adopts such a group.
+ * boot ID, so no agent, of any Baton release, takes such a group for a frozen one that it could adopt.
  */
 export const BLOCK_BOOT = "blocked";
 export const BLOCK_CONFIRMED_BOOT = "blocked-confirmed";

@@ -18,7 +18,7 @@ export class PinVotes {
     private readonly written: WrittenVotes,
   ) {}
 
-  /** Returns whether the confirmation of the current pin is on this server's disk. */
+  /** Returns whether the confirmation of the current pin, which sets its `boot` field, is on this server's disk. */
   isConfirmed(group: string): boolean {
     return this.disk.pins(group)[this.local.me]?.boot !== undefined;
   }

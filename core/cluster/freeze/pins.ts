@@ -21,9 +21,9 @@
  * 2. v was not granted to C before it persisted pin n. Otherwise its vote record would have named C and a later epoch,
  *    and epochs only grow.
  * 3. So v was granted afterwards, which means that v had received the end of pin n.
- * 4. Only three parties end pin n: A itself, once it has its lease and its switch again or all of G is down; a server
- *    to which a fence or an operator has confirmed that A is off; and a server that holds a lease for G. By steps 1 to
- *    3, the third can only follow one of the first two.
+ * 4. Only three parties end pin n: A itself, once it has its lease and its dead man's switch again or all of G is down;
+ *    a server to which a fence or an operator has confirmed that A is off; and a server that holds a lease for G. By
+ *    steps 1 to 3, the third can only follow one of the first two.
  *
  * W is a majority of all configured votes. Which votes count towards it:
  *
@@ -45,7 +45,7 @@
  *   (`votes/lost_state.ts`), and every heartbeat contains the sender's pins.
  * - A **holder that has lost its disk** recovers its own pin in the same way. The others may not yet know that the pin
  *   was confirmed, although the operator does. So the holder keeps the group down until a thaw, as after a reboot.
- * - A **transferred vote** arrives in a heartbeat, and so with the giver's pins.
+ * - A **transferred vote** arrives in a heartbeat, and so with the pins of the server that gives it.
  * - A **newly added server** is treated like one that has lost its disk. `baton apply` neither adds nor removes servers
  *   during a freeze.
  *
@@ -168,9 +168,11 @@ export class Pins {
     const all = mergePins(mine, theirs);
     if (all === mine) return;
     this.#write(group, all);
-    // Only this server creates its own pins, so one that it first receives from others was lost with its state.
+    // Only this server creates its own pins. So if it first learns of one from others, it has lost its state, and marks
+    // the pin with `FORGOTTEN_BOOT` unless the pin already has a `boot`.
     const { me } = this.local;
-    // A server that was confirmed off may have written data that no other replica has, and no vote could record that.
+    // A server that was confirmed off may have written data that no other replica has, and no voter could record that.
+    // So the local replica may be outdated.
     const wasOff = ([server, pin]: [string, Pin]) => server !== me && pin !== mine[server] && pin.boot === OFF_BOOT;
     if (Object.entries(all).some(wasOff)) this.local.data.doubt(group);
     const own = all[me];

@@ -27,7 +27,7 @@ export interface FrozenSince {
 /** The durations of the freezes that have a planned duration. */
 export class Reminders {
   constructor(
-    /** Group -> its freeze. */
+    /** Group -> when its freeze began. */
     private readonly state: Map<string, FrozenSince>,
     private readonly local: Local,
     private readonly intents: Intents,
@@ -37,8 +37,9 @@ export class Reminders {
   intent(group: string): Intent {
     const intent = this.intents.of(group);
     const { frozen } = intent;
-    // A server that still has a removed group in its configuration would persist the default as a stop request, which
-    // would keep the group down if it is added again.
+    // Report a group that was removed from the configuration as wanted. Otherwise a server that still has the group in
+    // its configuration would persist the default intent as a stop request, which would keep the group down if it is
+    // added again.
     if (
       intent.version === 0 && !intent.run && this.local.spec.groups.some((one) => one.name === group && one.removed)
     ) {

@@ -13,11 +13,12 @@
  *    group is down, or if ordinary confirmations give a lease that lasts as long. A later restart replaces it with a
  *    pin that expires later.
  * 3. The extended lease ends `pauseMs + stopMs` before that moment, so the group is fenced in time, as under any lease
- *    (`timing.ts`). A dead man's switch guards it throughout: the next agent arms its own before it ends the old one.
+ *    (`timing.ts`). A dead man's switch guards it throughout: the next agent arms its own before it disarms the
+ *    previous agent's.
  *
  * The next agent may renew the lease while the others can't receive its heartbeats. So once the pin has ended, A counts
- * as silent rather than as having left gracefully (`Peers.left`): as after a crash, a tie-breaker waits for it and a
- * fence stops it.
+ * as silent rather than as having shut down gracefully (`Peers.left`). As after a crash, a tie-breaker then waits for
+ * A's silence, and a configured fence powers A off.
  *
  * Earlier Baton releases persist the pin but never let it expire. If one of them is in the cluster, the groups move as
  * at any other stop of the agent.
@@ -99,9 +100,10 @@ export class Restarts {
         !pins.isFreezeRequested(run.name);
       return groups.includes(run.name) && isSteady(run) && canPin;
     }).map(({ name }) => name);
-    // The next agent must find the groups defined as they run. For the same reason, a leaving agent commits no
-    // configuration.
+    // The next agent must find the groups with the definitions under which they were started, so none is kept during a
+    // configuration change. For the same reason, an agent that is shutting down commits no configuration.
     if (this.revisions.isChanging) this.#giveUp("configuration");
+    // A server whose heartbeats lack `waivers` runs an earlier Baton release, which never lets a pin expire.
     if (others.some((server) => this.peers.everHeard(server) && !this.peers.heartbeat(server)?.waivers)) {
       this.#giveUp("earlier-release");
     }
@@ -184,13 +186,15 @@ export class Restarts {
   #endExtension({ name, lease }: GroupRun): void {
     const { pins, me } = this.local;
     if (!lease?.extension) return;
-    // The dead man's switch already has the extended deadline, and a deadline never moves earlier.
+    // Keep the extension until the ordinary lease lasts as long: the dead man's switch already has the extended
+    // deadline, and a deadline never moves earlier.
     const confirmedUntilMs = this.leases.majority(lease).confirmedMs + lease.timing.leaseMs;
     if (confirmedUntilMs < extendedUntilMs(lease.extension, lease.timing)) return;
     delete lease.extension;
     if (isRestart(pins.of(name, me))) pins.end(name, me);
   }
 
+  /** Ends a restart pin once this server has known it for its lifetime, or at once if its own group is down. */
   #expire({ name: group, phase, timing }: GroupRun, server: string): void {
     const { pins, me, nowMs } = this.local;
     const pin = pins.of(group, server);
@@ -212,7 +216,10 @@ function firesAfterMs(pinMs: number, timing: GroupRun["timing"]): number {
   return switchWaitsMs(extendedUntilMs(extension, timing), timing);
 }
 
-/** Returns whether the group is online with all of its resources, under a lease whose timing is not changing. */
+/**
+ * Returns whether the group is online with all of its resources (`raised` counts those that are up), under a lease
+ * whose timing is not changing.
+ */
 function isSteady({ status, leased, raised, spec, lease }: GroupRun): boolean {
   return status === "online" && leased && raised === spec.resources.length && !lease?.isStale && !lease?.bridge;
 }

@@ -1,10 +1,10 @@
 /**
  * Adopts a service that was running before Baton was installed, so that the installation causes no outage.
  *
- * An agent normally begins with a startup cleanup, which stops whatever it finds of each group. On its first start
- * after an installation, it defers that cleanup until all servers have joined. Of the servers on which the whole
- * service runs, the first in the group's order then keeps it, and claims the group without a cleanup. All others clean
- * up.
+ * An agent normally begins with a startup cleanup (the phase `sweeping`), which stops whatever it finds of each group.
+ * On its first start after an installation, it defers that cleanup until all servers have joined. Of the servers on
+ * which the whole service runs, the first in the group's order then keeps it, and claims the group (requests the votes
+ * to run it) without a cleanup. All others clean up.
  *
  * ## Why no second instance starts
  *
@@ -78,7 +78,10 @@ export class Adoption {
     return server === undefined ? undefined : { kind: "preexisting-elsewhere", server };
   }
 
-  /** Advances the adoption of a group. */
+  /**
+   * Advances the adoption of a group. It ends once the group is won or cleaned up. Until then, the instance is either
+   * stopped, or kept and the group made ready for a claim.
+   */
   advance(run: GroupRun): void {
     const { name: group, phase } = run;
     const own = this.state.get(group);
@@ -97,6 +100,10 @@ export class Adoption {
     }
   }
 
+  /**
+   * Returns whether to stop what was found here: the group has been won before, an operator has stopped it, or all
+   * servers have joined and this is not the instance to keep.
+   */
   #mustStop(run: GroupRun): boolean {
     const { me, others } = this.local;
     const { name } = run;
@@ -106,7 +113,7 @@ export class Adoption {
       return true;
     }
     const intent = this.intents.of(name);
-    // With `startup: manual`, everything stays as it is until an operator decides.
+    // With `startup: manual`, everything stays as it is until an operator decides. Version 0 is the default intent.
     if (!intent.run) return intent.version > 0;
     return this.#haveAllJoined() &&
       (!this.keeps(run) || (this.intents.pendingMoveTarget(name) ?? this.keepers(run)[0]) !== me);

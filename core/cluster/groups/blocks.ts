@@ -10,8 +10,8 @@
  *
  * ## Why the group runs nowhere else
  *
- * 1. Until the pin is confirmed, the group keeps its lease, its switch and its last-resort power action, like any group
- *    that failed to stop.
+ * 1. Until the pin is confirmed, the group keeps its lease, its dead man's switch and its last-resort power action,
+ *    like any group that failed to stop.
  * 2. The pin is confirmed by the same rule as for a freeze: while the lease is valid, a majority has persisted it
  *    together with a vote record that names this server and its epoch. By the proof in `pins.ts`, no other server wins
  *    the group until the pin ends. Earlier Baton releases honour it too: they take it for a freeze whose thaw was
@@ -21,7 +21,8 @@
  *    pin only when this one is confirmed off.
  *
  * A standby may also find a new resource running that Baton has not started, and fail to stop it. The standby has no
- * lease, so its pin is never confirmed, and keeps the group down only at servers that receive it before a claim.
+ * lease, so its pin is never confirmed. That pin keeps the group down only at servers that receive it before they vote
+ * on a claim.
  *
  * @module
  */
@@ -57,7 +58,10 @@ export class Blocks {
     private readonly votes: PinVotes,
   ) {}
 
-  /** Returns whether only new resources hold up the group's stop or cleanup. */
+  /**
+   * Returns whether only new resources hold up the group's stop or cleanup. `unswept` are the resources that the
+   * cleanup has failed to stop, and `raised` is the number of resources that may be up.
+   */
   isHeldUpByNew({ phase, unswept, spec, raised }: GroupRun): boolean {
     const names = phase === "sweeping" ? unswept : spec.resources.slice(0, raised).slice(-1).map(({ name }) => name);
     return names.length > 0 && names.every((name) => this.state.newResources.includes(name));
@@ -69,8 +73,8 @@ export class Blocks {
   }
 
   /**
-   * Returns whether a blocked group may be redefined: its other resources are down, and nothing that it started is seen
-   * running.
+   * Returns whether a new configuration may change a blocked group: its other resources are down, and nothing that this
+   * server has started is seen running.
    */
   mayRedefine(run: GroupRun): boolean {
     return this.isHeldUpByNew(run) &&
@@ -89,7 +93,8 @@ export class Blocks {
   avoidsPowerAction(run: GroupRun): boolean {
     if (this.#isConfirmed(run)) return true;
     if (!this.isHeldUpByNew(run)) return false;
-    // A server that has lost its state may have been the active one.
+    // A standby may stay on. But a server that has lost its state may have been the active one, which it can rule out
+    // only once it has the heartbeats of the others.
     if (!this.voter.holds(run.name)) return this.voter.awaitedServers().length === 0;
     return this.local.nowMs < this.leases.renewedUntilMs(run.lease);
   }

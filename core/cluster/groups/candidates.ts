@@ -49,7 +49,8 @@ export class Candidates {
   obstacle(run: GroupRun, server: string): Obstacle | undefined {
     const obstacle = blockingObstacle(this.obstacles(server), run.name);
     if (obstacle === undefined || this.statusOn(run, server) !== undefined) return undefined;
-    // Another attempt costs nothing while the group is down.
+    // A failed start on that server is ignored while the group is down everywhere, because another attempt then costs
+    // nothing.
     return obstacle.kind === "start" && !run.active && !this.isActiveElsewhere(run) ? undefined : obstacle;
   }
 
@@ -114,8 +115,8 @@ export class Candidates {
   }
 
   /**
-   * Returns why this server, which placement has chosen since `chosenMs`, gives others more time before it claims;
-   * undefined if it need not wait.
+   * Returns why this server delays its claim (its request for votes) in favour of other servers; undefined if it need
+   * not wait. Placement has chosen this server since `chosenMs`.
    */
   whyWait(run: GroupRun, chosenMs: number): Why | undefined {
     return this.precedence.whyWait(run, chosenMs);

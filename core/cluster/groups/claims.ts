@@ -125,6 +125,7 @@ export class Claims {
     return run.phase === "claiming" && this.state.clearing.has(run.name);
   }
 
+  /** Wins a claim that only clears the group, and releases the group at once. Gives up after one lease time. */
   #clear(run: GroupRun, lease: Lease): void {
     const withinMs = Math.round(this.local.nowMs - lease.askedMs);
     if (this.regrouping.clear(run)) {
@@ -133,7 +134,7 @@ export class Claims {
     } else if (withinMs >= lease.timing.leaseMs) this.withdraw(run, { kind: "not-agreed", withinMs });
   }
 
-  /** Continues under a later epoch if the other server has recorded one of its own (see `Ballot.raiseEpoch`). */
+  /** Continues under a later epoch if the other server has recorded one of its own (see `Election.raiseEpoch`). */
   raiseEpoch(run: GroupRun): void {
     const peer = this.ballot.raiseEpoch(run);
     if (peer === undefined) return;
@@ -147,6 +148,7 @@ export class Claims {
     run.delayNextClaim(this.local.spec.timing.intervalMs * (1 + 3 * this.local.random()));
   }
 
+  /** Wins the claim, determines whether this is a move, a failover or a plain start, and starts the group. */
   #win(run: GroupRun): void {
     assert(
       run.phase === "claiming" && run.lease !== null,

@@ -2,8 +2,11 @@
  * Decides in every step, for each group, whether this server claims it (requests the votes to run it), waits, or
  * deliberately stops it: for an operator's stop, a move, a monitor's failover or a failback.
  *
- * Operators' requests arrive as *intents* (`intents.ts`). To *clear* a group is to claim it without starting it, which
- * proves that it no longer runs anywhere under an earlier configuration (`reconfiguration/regrouping.ts`).
+ * Operators' requests arrive as *intents* (`intents.ts`), in which `run` says whether the group should be online. To
+ * *clear* a group is to claim it without starting it, which proves that it no longer runs anywhere under an earlier
+ * configuration (`reconfiguration/regrouping.ts`). Some fields have their names from the heartbeat (`placement.ts`):
+ * `crowded` is an exclusion rule or a drain, `unwell` a failing monitor, and the condition `copy` a fault of the local
+ * replica.
  *
  * @module
  */
@@ -29,6 +32,7 @@ export interface DecisionsState {
   waitsFor: Map<string, Why>;
   /** The latest version of the intent that this server has handled. */
   seen: Map<string, number>;
+  /** Since when a preferred server has been fit for a failback. */
   failbackSinceMs: Map<string, number>;
   /** Since when placement has chosen this server. */
   chosenMs: Map<string, number>;
@@ -85,6 +89,7 @@ export class Decisions {
       return;
     }
     if (this.claims.isClearing(run)) return;
+    // A new configuration may require this server to give up the group.
     if (this.revisions.isVacated(run.name) && run.phase !== "stuck" && !this.local.pins.holder(run.name)) {
       run.stop("move", { kind: "server", server: this.local.me, is: { kind: "makes-way" } });
     }
@@ -93,8 +98,9 @@ export class Decisions {
     if (run.phase === "online" && this.local.pins.holder(run.name) === undefined) this.#reconsider(run);
     const { run: wanted, by } = this.intents.of(run.name);
     if (run.phase === "activating") {
-      // If an operator has discarded other servers' writes, that overrides earlier data records until this server has
-      // written its first one.
+      // Stop a start whose replica turns out to be unusable, unless an operator has discarded other servers' writes.
+      // That request overrides the earlier data records (the lists of current replicas) until this server has written
+      // its first one.
       const condition = run.discards.length === 0 ? this.replicas.whyUnusable(run) : undefined;
       if (!wanted) run.stop("stop", { kind: "stopped", by });
       else if (condition !== undefined && condition.kind !== "copy") {
@@ -117,7 +123,8 @@ export class Decisions {
     this.state.unclearedMs.delete(run.name);
     if (!this.regrouping.mayClear(run) || this.candidates.isActiveElsewhere(run)) return false;
     this.state.unclearedMs.set(run.name, sinceMs);
-    // The claim would make this server the last holder, which starts a `failover: manual` group without an operator.
+    // Don't clear a `failover: manual` group: the claim would make this server its last holder, and the group would
+    // then start here without an operator.
     if (why.kind !== "stopped" && this.candidates.needsOperator(run)) return false;
     if (this.#leavesToOthers(run)) return false;
     const staysDown = !this.intents.of(run.name).run;
@@ -125,15 +132,17 @@ export class Decisions {
       ? this.candidates.of(run).find(({ last, alive, ready }) => last && alive && ready)
       : undefined;
     const server = last?.server ?? this.candidates.place(run).server;
-    // The servers may disagree about which one is chosen, so the chosen one only gets a head start.
+    // The servers may disagree about which one placement has chosen. So the chosen one only gets a head start of one
+    // detection time, after which any server may clear the group.
     const mayAnyServerClear = server === undefined || nowMs - sinceMs >= timing.detectionMs;
     const isMine = server === me || (mayAnyServerClear && !this.replicas.isBehind(run));
     return isMine && this.claims.waitsFor(run) === undefined;
   }
 
   /**
-   * Returns whether this server leaves the clearing to others. A drained server may start a group that it held last, so
-   * it clears another server's group only if no undrained server is reachable.
+   * Returns whether this server leaves the clearing to others. Clearing would make it the group's last holder, and a
+   * drained server may start a group that it held last. So a drained server clears another server's group only if no
+   * undrained server is reachable.
    */
   #leavesToOthers(run: GroupRun): boolean {
     const { me } = this.local;
@@ -180,8 +189,8 @@ export class Decisions {
     const seen = this.state.seen.get(run.name) ?? version;
     this.state.seen.set(run.name, version);
     if (version <= seen || recovery) return;
-    // An operator's new request retries a stop that has failed. An intent from a final action in this same step is not
-    // such a request.
+    // An operator's new request retries a stop that has failed, unless self-fencing has failed too (`lost`). An intent
+    // from a final action in this same step is not such a request.
     if (run.phase === "stuck" && !run.lost && run.sinceMs < this.local.nowMs) {
       run.stop("stop", { kind: "asked-again", by });
     }
@@ -194,7 +203,8 @@ export class Decisions {
     const intent = this.intents.of(run.name);
     if (!intent.run) return this.#stop(run, intent.by);
     const condition = this.replicas.whyUnusable(run);
-    // A server whose own disk has failed can continue on the remote replica.
+    // A server whose own disk has failed can continue on the remote replica, so it fails over only if a standby is
+    // ready.
     if (condition !== undefined && (condition.kind !== "copy" || this.#hasReadyStandby(run))) {
       return run.stop("failover", { kind: "server", server: this.local.me, is: condition });
     }

@@ -18,8 +18,8 @@ import type { StartAfter, StopOccasion } from "../spec.ts";
 /** Waits that are in progress or have timed out. */
 export interface DependenciesState {
   /**
-   * Start waits that have timed out -> since when placement had chosen this server. The timeout is logged once each
-   * time that placement chooses it.
+   * "group dependency" -> the value of `sinceMs` (see `startWait`) for which that start wait has timed out. So the
+   * timeout is logged only once each time that placement chooses this server.
    */
   givenMs: Map<string, number>;
   /** When a group began to wait before it stops. */
@@ -33,7 +33,7 @@ export function newDependencies(): DependenciesState {
   return { givenMs: new Map(), stopSinceMs: new Map(), stopGiven: new Set() };
 }
 
-/** The waits of one server. */
+/** The `startAfter` and `stopAfter` waits of one server. */
 export class Dependencies {
   constructor(
     private readonly state: DependenciesState,
@@ -72,7 +72,10 @@ export class Dependencies {
     return undefined;
   }
 
-  /** Returns what would keep the group from starting on any server now. A running group is not moved meanwhile. */
+  /**
+   * Returns what would keep the group from starting on any server now; undefined if nothing would. A running group is
+   * not moved meanwhile.
+   */
   holdsBack(run: GroupRun): Why | undefined {
     const missing = run.spec.startAfter?.filter(({ sameServer }) => !sameServer).map((after) =>
       this.#unmetDependency(after)
@@ -80,7 +83,10 @@ export class Dependencies {
     return this.regrouping.waitsFor(run.name) ?? missing?.find((why) => why !== undefined);
   }
 
-  /** Returns what a group waits for before it stops here; undefined if it waits for nothing, or no longer. */
+  /**
+   * Returns what a group waits for before it stops here; undefined if it waits for nothing, or the wait has timed out.
+   * `occasion` says what is being stopped: this group, this server, or the whole cluster.
+   */
   stopWait(run: GroupRun, occasion: StopOccasion): Why | undefined {
     const { stopAfter } = run.spec;
     // Groups that an operator stops together stop in the same order as when the whole cluster stops.
@@ -131,6 +137,7 @@ export class Dependencies {
     return this.#statuses(group, false).some((status) => status !== "offline" && status !== "online-failure");
   }
 
+  /** Returns the group's status on each server that is present. */
   #statuses(group: string, here = true): string[] {
     const others = this.local.others.filter((server) => this.peers.isReachable(server) && !this.peers.left(server))
       .map((server) => this.peers.groupReport(server, group)?.status ?? "offline");

@@ -42,7 +42,7 @@ export class Draining {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** Clears `sentAway` once the group is online again. */
+  /** Clears `sentAway`, the note that the drain has moved the group off this server, once the group is online again. */
   trackArrival(run: GroupRun): void {
     if (run.sentAway && this.candidates.online(run) !== undefined) run.setSentAway(false);
   }
@@ -88,10 +88,13 @@ export class Draining {
     return wanted && to !== undefined && drained && this.candidates.online(run) === undefined;
   }
 
-  /** Returns the server that should take the group. Without `force`, it must be healthy. */
+  /**
+   * Returns the server that should take the group. Without `force`, it must be healthy: not slow, with no failing
+   * monitor (`unwell`), no recorded errors, and no obstacle (a known reason why it might fail to run the group).
+   */
   #target(run: GroupRun, server: string, force: boolean): string | undefined {
-    // Another drained server may report itself ready, so that it can take back a group that fails to start. It would
-    // only send the group here again.
+    // Skip other drained servers, which would only send the group here again. They may report themselves ready, because
+    // they can take back a group that fails to start elsewhere.
     const others = this.#others(run, server).filter((other) => !this.standing.drain(other.server));
     const healthy = others.filter(({ slow, unwell, errors }) =>
       slow === undefined && unwell === undefined && errors === 0
@@ -116,6 +119,7 @@ export class Draining {
   }
 }
 
+/** Returns why a server can't take a group from the drained one. `crowded` is an exclusion rule or a drain. */
 function whyPassedOver(
   { server, why, slow, unwell, crowded, errors }: Candidate,
   obstacle: Obstacle | undefined,

@@ -1,7 +1,8 @@
 /**
  * Delays the agent's graceful exit until its state is persisted, so that after a restart this server does not again
  * count on votes that it has transferred or groups that it has released. The delay lasts at most one lease time. There
- * is no delay while something is running that only the exit itself takes down.
+ * is no delay while a group that needs a lease is still up, because only the exit takes it down. A group whose lease
+ * was extended for a restart of the agent does not count, because it is meant to stay up.
  *
  * @module
  */

@@ -1,6 +1,7 @@
 /**
  * Determines whether this server is eligible to run a group, and what counts against it. The result goes into placement
- * (`placement.ts`, which documents the fields) and into this server's heartbeats.
+ * (`placement.ts`) and into this server's heartbeats. The fields have their names from the heartbeat: `crowded` is an
+ * exclusion rule or a drain, `unwell` a failing monitor, `slow` a slow disk or link, and `hangs` an extremely slow one.
  *
  * @module
  */
@@ -32,7 +33,7 @@ export function pickEligibility({ ready, errors, why, crowded, unwell, slow, han
   return self;
 }
 
-/** The fitness of one server for its groups. */
+/** The eligibility of this server for its groups. */
 export class Fitness {
   constructor(
     private readonly local: Local,
@@ -58,8 +59,9 @@ export class Fitness {
   }
 
   /**
-   * Describes this server for its heartbeats. A monitor that has not passed yet is reported in `unwell`, like one in
-   * error, so that an active server of any Baton release delays its failback.
+   * Describes this server for its heartbeats. A monitor that has not passed yet, or has not passed for long enough
+   * after a failure (its probation), is reported in `unwell` like one in error. That makes an active server of any
+   * Baton release delay its failback.
    */
   forHeartbeat(run: GroupRun): Eligibility {
     const self = this.eligibility(run);
@@ -84,8 +86,8 @@ export class Fitness {
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
     if (run.phase === "stuck" || run.failedCleanup) return { kind: "stuck", why: run.why };
-    // A server that is evacuating before a power action (`leave.ts`) never announces that it has left. The others would
-    // wait for it to start the groups that it has released.
+    // This server is stopping its groups before a shutdown or reboot (`leave.ts`), and will never announce that it has
+    // left. If it reported itself ready, the others would wait for it to start the groups that it has released.
     if (this.leave.evacuationEndsMs !== null) return { kind: "not-ready" };
     const yields = this.presence.whyMustYield();
     if (yields !== undefined) return yields;

@@ -1,8 +1,11 @@
 /**
  * The state machine of one group on this server (`phase.ts`): startup cleanup (phase `sweeping`), claim (the request
- * for votes), start of the resources in sequence, online, stop in reverse sequence, release. Self-fencing (phase
- * `emergency-stop`) is the fast way down. The engine sends commands to the agent, and passes their results to the
- * methods here. `group_state.ts` documents the fields.
+ * for votes), start of the resources in sequence, online, stop in reverse sequence, release (giving up the lease).
+ * Self-fencing (phase `emergency-stop`) is the fast way down. The engine sends commands to the agent, and passes their
+ * results to the methods here. `group_state.ts` documents the fields. Their names are those of the engine's state tree:
+ * `emergency` is the progress of self-fencing, `lost` means that self-fencing has failed too, `awaited` is a start that
+ * waits for monitors, and `floor` and `ceiling` are the resource indexes at which a partial stop and a partial start
+ * end.
  *
  * `raised` is the number of resources that may be active. It is incremented *before* a start is commanded, and
  * decremented *after* a stop is confirmed. So every resource at or above that index is always known to be off. While
@@ -59,13 +62,19 @@ export class GroupRun extends GroupFacts {
     return this.lease?.timing ?? this.waits.timing(this.spec);
   }
 
-  /** The timing that the current configuration gives the group as it runs here. */
+  /**
+   * The timing that the current configuration gives the group as it runs here. `isUnseen` is set by
+   * `requireFullStopTime`.
+   */
   get configuredTiming(): GroupTiming {
     const timing = this.waits.timing(this.spec);
     return this.lease?.isUnseen && timing.stopTimeMs === 0 ? groupTiming(this.local.spec, {}) : timing;
   }
 
-  /** True if a new resource has failed to stop here (`blocks.ts`). */
+  /**
+   * True if the group is blocked on this server, because a resource that has never been online has failed to stop
+   * (`blocks.ts`).
+   */
   get blocked(): boolean {
     return isBlock(this.local.pins.of(this.name, this.local.me));
   }
@@ -80,7 +89,10 @@ export class GroupRun extends GroupFacts {
     return status === "offline" && failed ? "online-failure" : status;
   }
 
-  /** True if the next server may already probe for the addresses (`overlap.ts`). */
+  /**
+   * True if the group is stopping and has removed its addresses, so that the next server may already probe for them
+   * (`overlap.ts`).
+   */
   get handsOver(): boolean {
     return handsOver(this.spec.resources, this.state);
   }
@@ -106,8 +118,8 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Gives up a long lease, which assumes that the group can be killed at once, because the group has turned out to need
-   * the full stop time.
+   * Shortens the lease, to leave the group the full stop time. A long lease assumes that the group can be killed at
+   * once, which has turned out to be false.
    */
   requireFullStopTime(): void {
     const { lease } = this;
@@ -117,7 +129,8 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Replaces the lease: with a transitional one for a timing change (`reconfiguration/retiming.ts`), or with a claim for a thaw.
+   * Replaces the lease: with a transitional one for a timing change (`reconfiguration/retiming.ts`), or with a new
+   * claim that a frozen group needs for its thaw.
    */
   changeLease(lease: Lease): void {
     this.state.lease = lease;
@@ -184,6 +197,7 @@ export class GroupRun extends GroupFacts {
     this.activate("start");
   }
 
+  /** Handles the result of starting a resource. With `unfinished`, its start job is still running (`overlap.ts`). */
   activated(
     resource: string,
     epoch: number,
@@ -280,6 +294,7 @@ export class GroupRun extends GroupFacts {
     this.#beginStop(0, "stop", false, why);
   }
 
+  /** Handles the result of stopping a resource. If it fails with no retry left, the group is `stuck`. */
   deactivated(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
     if (this.phase !== "deactivating" || epoch !== this.epoch) return;
     const spec = this.spec.resources[this.raised - 1];
@@ -317,7 +332,8 @@ export class GroupRun extends GroupFacts {
   reactivate(resource: string | undefined, why: Why): void {
     if (this.phase !== "online") return;
     const index = this.spec.resources.findIndex(({ name }) => name === resource);
-    // The restart of a whole group may be meant to repair its addresses.
+    // When a single resource restarts, the addresses after it stay on this server (`overlap.ts`). When the whole group
+    // restarts they don't, because the restart may be meant to repair them.
     const later = index < 0 ? [] : this.spec.resources.slice(index + 1);
     const kept = later.filter(({ name, address }) => address && this.isResourceUp(name)).map(({ name }) => name);
     this.#beginStop(Math.max(0, index), "recover", true, why, kept);
@@ -361,10 +377,12 @@ export class GroupRun extends GroupFacts {
     return isUp && (this.spec.maxPauseMs ?? 0) > 0 && this.lease !== null && !this.lease.isUnseen;
   }
 
+  /** Handles the agent's report that nothing of the group can act any more. */
   selfFenced(epoch: number): void {
     if (this.phase === "emergency-stop" && epoch === this.epoch) this.#emergency.markFenced();
   }
 
+  /** Handles the agent's report that the group's processes are paused. */
   pauseHeld(epoch: number): void {
     if (!this.pauseState || epoch !== this.epoch) return;
     this.#emergency.markFenced();
@@ -375,7 +393,8 @@ export class GroupRun extends GroupFacts {
   pauseFailed(epoch: number, message: string): void {
     if (!this.paused || epoch !== this.epoch) return;
     const why: Why = { kind: "pause-failed", failure: { message } };
-    // The `startRemainingResources` command has superseded the command under which the agent would clean up.
+    // The `resume` command has superseded the self-fencing command under which the agent would clean up, so
+    // self-fencing must be commanded again.
     if (this.phase === "resuming") this.selfFence(why);
     else this.#endPause(why);
   }
@@ -455,6 +474,7 @@ export class GroupRun extends GroupFacts {
     this.local.order({ do: "emergency-stop", group: this.name, epoch: this.epoch, ...this.#emergency.order });
   }
 
+  /** Handles the result of self-fencing. If the group is fenced for good (`final`), only its cleanup has failed. */
   selfFencingEnded(epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
     if (this.phase !== "emergency-stop" || epoch !== this.epoch) return;
     if (failure && this.state.emergency.fence === "final") {
@@ -526,8 +546,8 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Collects confirmations during the startup cleanup if this server's vote record names it as the holder. They let the
-   * machine stay on if the cleanup fails (`last_resort.ts`).
+   * Keeps an expired lease during the startup cleanup if this server's vote record names it as the holder, so that
+   * confirmations are collected. They let the machine stay on if the cleanup fails (`stopping/last_resort.ts`).
    */
   holdWhileSweeping(): void {
     const { epoch, won, under } = this.voter.voteRecord(this.name);
@@ -558,13 +578,17 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Lets the next cleanup count as a success. The release waits for it, because a cleanup that is still running would
-   * stop whatever starts next.
+   * Lets the next startup cleanup count as a success, on an operator's confirmation. The group is released only when
+   * that cleanup ends, because a cleanup that is still running would stop whatever starts next.
    */
   excuseStartupCleanup(): void {
     this.state.excused = true;
   }
 
+  /**
+   * Handles the result of the startup cleanup. After a failure, `seen` is true if part of the group is seen running,
+   * and `resources` are those that failed to stop.
+   */
   swept(failure: Failure | undefined, seen: boolean, resources: readonly string[] = []): void {
     if (this.phase !== "sweeping") return;
     if (failure ? this.state.excused && resources.length > 0 : this.blocked) return this.release({ kind: "unblocked" });
@@ -625,7 +649,7 @@ export class GroupRun extends GroupFacts {
     const { name: group, epoch } = this;
     this.state.startedFrom = Infinity;
     this.#enter("online", this.why);
-    // Only a partial deactivation ends here with this cause.
+    // With the cause `stop`, only some of the resources were stopped, and the rest stays online.
     if (this.state.cause === "stop") {
       const without = this.spec.resources.slice(this.raised).map(({ name }) => name);
       return this.local.log(warning({ kind: "online-without", group, epoch, without }));
@@ -660,6 +684,7 @@ export class GroupRun extends GroupFacts {
     });
   }
 
+  /** Begins to stop the resources from the last one down to the index `floor`. With `again`, they then restart. */
   #beginStop(floor: number, cause: Cause, again: boolean, why: Why, kept: readonly string[] = []): void {
     this.state.kept = kept;
     this.state.floor = floor;
@@ -700,9 +725,11 @@ export class GroupRun extends GroupFacts {
     this.state.coolUntilMs = this.local.nowMs + coolDownMs;
   }
 
+  /** Repeats self-fencing that has failed, or else takes its final action. */
   #selfFencingFailed(why: Why, hooks: GroupHooks): void {
     if (this.paused) this.#endPause(why);
-    // The processes are no longer held paused, and the kill has failed. The stop time has long passed.
+    // If the group counted as fenced by its pause, that is over: the processes are no longer held paused, and the kill
+    // has failed. The stop time has long passed, so the deadline is now.
     if (this.fenced) this.state.emergency.deadlineMs = this.local.nowMs;
     this.#emergency.unfence();
     const again = hooks.selfFencingAgain(this.name, this.state.emergency.tries);

@@ -1,7 +1,7 @@
 /**
  * The state of one group on this server, and a read-only view of it for the engine's other components. `group.ts` is
  * the state machine that changes it. In names, "sweep" is the startup cleanup, which stops what a previous agent has
- * left, and "emergency" is self-fencing.
+ * left, and "emergency" is self-fencing. The state tree keeps these names.
  *
  * @module
  */
@@ -54,12 +54,15 @@ export interface GroupState {
   finishing: boolean;
   /** The addresses that stay on this server during the current restart (`overlap.ts`). */
   kept: readonly string[];
+  /** The cause of the latest start or stop. */
   cause: Cause;
   /** The reason for the current phase. */
   why: Why;
-  /** When the current phase began, and (`bornMs`) when this engine first had the group in its configuration. */
+  /** When the current phase began. */
   sinceMs: number;
+  /** When this engine first had the group in its configuration. */
   readonly bornMs: number;
+  /** The failures that are recorded against this server for the group. Placement prefers servers with fewer. */
   errors: number;
   /** The end of the cool-down after a failed start. Until then, this server is not eligible. */
   coolUntilMs: number;
@@ -91,6 +94,7 @@ export interface GroupState {
   unswept: readonly string[];
   /** True if an operator has confirmed that nothing is left, so the next cleanup counts as a success. */
   excused: boolean;
+  /** The progress of self-fencing. */
   emergency: SelfFencingState;
   failures: FailuresState;
 }
@@ -244,7 +248,7 @@ export class GroupFacts {
     return this.state.emergency.waives;
   }
 
-  /** Its pause, until the command to resume; null if there is none. */
+  /** The group's pause (self-fencing that halts its processes), until the command to resume; null if there is none. */
   get pauseState(): Pause | null {
     return this.state.emergency.pause;
   }

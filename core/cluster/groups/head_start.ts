@@ -1,9 +1,10 @@
 /**
  * Gives a group's last active server (its holder) a head start after an outage in which this server also had no quorum.
  *
- * The holder has probably paused the group. Links don't all recover at the same moment, and a standby that reached the
- * witness first would restart a service that could have resumed. A standby that has kept its quorum, as in an ordinary
- * failover, does not wait. Waiting is always safe.
+ * The holder has probably paused the group: it has halted the processes, and resumes them if it regains its lease.
+ * Links don't all recover at the same moment, and a standby that reached the witness first would restart a service that
+ * could have resumed. A standby that has kept its quorum, as in an ordinary failover, does not wait. Waiting is always
+ * safe.
  *
  * @module
  */
@@ -47,10 +48,12 @@ export class HeadStart {
   /** Tracks the loss and return of quorum. Runs in every step. */
   trackQuorum(): void {
     const { nowMs, majority, spec: { groups, timing } } = this.local;
-    // Where fencing replaces a vote, every failover begins without quorum.
+    // No head start where fencing replaces a vote (two servers and no third vote), because there every failover begins
+    // without quorum. Nor is one needed if no group can be paused.
     if (this.fencing.countsVotes || !groups.some(({ maxPauseMs }) => maxPauseMs)) return;
     if (this.votes.reachable(undefined, majority).length < majority) return void (this.state.lostMs ??= nowMs);
-    // A slow witness appears unreachable between its responses. That must not postpone a takeover repeatedly.
+    // Ignore a brief loss of quorum. A slow witness appears unreachable between its responses, which would otherwise
+    // postpone a takeover again and again.
     if (nowMs - (this.state.lostMs ?? nowMs) >= LOST_HEARTBEATS * timing.intervalMs) {
       this.state.untilMs = nowMs + HEAD_START_SHARE * timing.leaseMs;
     }
@@ -63,7 +66,8 @@ export class HeadStart {
     const { maxPauseMs } = run.spec;
     if (leftMs <= 0 || !maxPauseMs) return undefined;
     const record = this.voter.voteRecord(run.name);
-    // A claim that was lost leaves a released record, which hides the winner.
+    // A failed claim leaves a released vote record, which no longer names the holder. The holder is then the server
+    // that last reported the group as active.
     const holder = record.released
       ? this.local.others.find((server) => mayBeActive(this.peers.groupReport(server, run.name)?.status ?? "offline"))
       : record.holder;

@@ -61,7 +61,8 @@ export class Intents {
       const report = heartbeat.groups[name];
       if (!report) continue;
       const { intent: theirs, served } = report;
-      // `served` can't exceed the intent's version. Such a value would mark all later moves as executed.
+      // `served` is the latest version whose move has been executed, so it can't exceed the intent's version. A higher
+      // value is ignored, because it would mark all later moves as executed.
       if (served <= theirs.version) this.#recordServed(name, served);
       if (!overrules(theirs, this.of(name))) continue;
       this.local.durable.intents[name] = theirs;
@@ -88,7 +89,8 @@ export class Intents {
 
   /**
    * Accepts or refuses an operator's request. A request that is impossible now is refused with the reason, not queued.
-   * `held` is why the group could not start again, and `obstacle` why it would not work on the target of a move.
+   * For a move, `moveBlocker` is why the group could not start again on any server, and `obstacle` is why it would not
+   * work on the target.
    */
   handleRequest(
     request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>,

@@ -8,8 +8,8 @@
  *
  * When a group is *stuck* (it failed to stop) and the machine must be shut down or rebooted, the other groups are first
  * stopped gracefully. This evacuation lasts only while a majority confirms every stuck group, so that no other server
- * can acquire one (`votes/voter.ts`, `stopping/last_resort.ts`). The power action happens before the first of these
- * confirmations expires, which is sooner than after self-fencing.
+ * can acquire one (`votes/voter.ts`, `stopping/last_resort.ts`). The power action (the shutdown or reboot) happens
+ * before the first of these confirmations expires, which is sooner than it would after self-fencing.
  *
  * @module
  */
@@ -28,13 +28,16 @@ import type { Restarts } from "../freeze/restarts.ts";
 
 /** The longest evacuation, unless a group has a longer `stopTime`. The stuck group is down meanwhile. */
 const EVACUATION_MS = 60_000;
-/** The time for the releases to reach the other servers after an evacuation, in heartbeat intervals. */
+/**
+ * The time for the news that the groups are released to reach the other servers after an evacuation, in heartbeat
+ * intervals.
+ */
 const RELEASE_INTERVALS = 2;
 
 /** A power action on this machine. */
 export interface Power {
   action: "shutdown" | "reboot";
-  /** True if this is one of the final actions whose number is limited. */
+  /** True if the action counts towards the limit on the number of reboots and shutdowns. */
   counts: boolean;
 }
 
@@ -52,6 +55,7 @@ export interface LeaveState {
   final: boolean;
   /** When all groups were down; null before. */
   downMs: number | null;
+  /** True if this server will not transfer its vote, so that there is no transfer to wait for. */
   voteTransferDone: boolean;
   exited: boolean;
 }
@@ -134,7 +138,8 @@ export class Leave {
       if (!waits) run.stop("stop", { kind: "leaves", server: this.local.me });
     }
     if (this.groups.some((run) => run.phase === "stuck")) return;
-    // The first cleanup of a blocked group (`blocks.ts`) stops its other resources.
+    // A blocked group (`blocks.ts`) has a resource that failed to stop. Wait for its first cleanup, which stops its
+    // other resources.
     if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
     if (this.groups.some((run) => (run.leased && !this.restarts.isReady(run)) || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
@@ -156,7 +161,8 @@ export class Leave {
   #evacuate(): void {
     const { state, local: { nowMs, me, spec: { timing: { intervalMs } } } } = this;
     if (state.exited) return;
-    // The next step may be an interval away.
+    // Exit now unless every group may stay up for another heartbeat interval, because the next step may be that far
+    // away.
     if (!state.power || !this.groups.every((run) => this.#mayStayUpUntil(run, nowMs + intervalMs))) return this.#exit();
     const others = this.groups.filter((run) => run.leased && run.phase !== "stuck");
     if (state.evacuationEndsMs === null) {
@@ -173,6 +179,10 @@ export class Leave {
     if (nowMs >= state.evacuationEndsMs) this.#exit();
   }
 
+  /**
+   * Returns whether the group allows the machine to stay on until `ms`. A stuck group needs its lease until then, or
+   * fresh confirmations if its self-fencing has failed too (`lost`).
+   */
   #mayStayUpUntil({ phase, lost, lease }: GroupRun, ms: number): boolean {
     if (lost) return ms < this.leases.renewedUntilMs(lease);
     return phase === "stuck" ? ms < this.leases.untilMs(lease) : phase !== "emergency-stop";

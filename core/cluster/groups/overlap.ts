@@ -29,7 +29,10 @@
 import type { ResourceSpec } from "../spec.ts";
 import type { GroupState } from "./group_state.ts";
 
-/** Returns the addresses to preactivate while the resource at index `raised - 1` starts. */
+/**
+ * Returns the addresses to preactivate while the resource at index `raised - 1` starts. The start ends before the index
+ * `ceiling`, and `kept` are the kept addresses.
+ */
 export function toPreactivate(
   resources: readonly ResourceSpec[],
   { raised, ceiling, kept }: Pick<GroupState, "raised" | "ceiling" | "kept">,
@@ -39,7 +42,10 @@ export function toPreactivate(
     .map(({ name }) => name);
 }
 
-/** Returns whether a group is about to be released, and has removed the addresses that the next server probes. */
+/**
+ * Returns whether a group is about to be released, and has removed the addresses that the next server probes. `floor`
+ * is the index down to which it stops, and `again` is true if it then restarts here.
+ */
 export function handsOver(
   resources: readonly ResourceSpec[],
   { phase, raised, floor, again }: Pick<GroupState, "phase" | "raised" | "floor" | "again">,

@@ -49,7 +49,10 @@ export class PeerCandidates {
     return this.peers.groupReport(server, group)?.handsOver === true && this.peers.isReachable(server);
   }
 
-  /** Returns whether a server's agent is shutting down. Its monitors then report nothing. */
+  /**
+   * Returns whether a server's agent is shutting down. Its monitors then report nothing, so it may falsely look
+   * healthy.
+   */
   isLeaving(server: string): boolean {
     return this.peers.heartbeat(server)?.leaving === true;
   }

@@ -2,14 +2,16 @@
  * Chooses the server that should run a group. This is the "failover policy" of NEC's EXPRESSCLUSTER guide. Among the
  * eligible servers it prefers, in this order:
  *
- * 1. servers that are not so slow that they delay the cluster for longer than a lease (`hangs`);
- * 2. the server that an operator requested, unless it is slow and another one that is not slow has no more recorded
- *    errors;
- * 3. healthy servers;
- * 4. servers that no exclusion rule applies to;
- * 5. servers with the fewest errors;
- * 6. servers that are not slow at all;
+ * 1. servers that are responsive, over those that would delay the cluster for longer than a lease (`hangs`);
+ * 2. the server that an operator requested. If that server is slow, the request is ignored in favour of any fast server
+ *    with the same number of errors or fewer;
+ * 3. healthy servers, over those with a failing monitor (`unwell`);
+ * 4. servers that no exclusion rule or drain applies to (`crowded`);
+ * 5. servers with the fewest errors, except with the policy `priority`;
+ * 6. fast servers, over those with a slow disk or link (`slow`);
  * 7. the server that the group's `policy` selects.
+ *
+ * The field names in parentheses are those that the servers send in their heartbeats.
  *
  * @module
  */
@@ -35,7 +37,7 @@ export interface Candidate {
   unchecked?: true;
   /** Why its disk or its links are too slow to win a claim in good time. */
   slow?: Condition;
-  /** True if it is so slow that a server with errors is better. */
+  /** True if it is so slow that even a server with recorded errors is a better choice. */
   hangs?: true;
   errors: number;
 }
@@ -87,7 +89,7 @@ export function place(candidates: readonly Candidate[], request: PlacementReques
   return { server, why: { kind: "next", server, before: whyPassedOver(before, best, fewest) } };
 }
 
-/** Returns whether some candidate is not slow and has no more errors than this one. */
+/** Returns whether there is a fast candidate with the same number of errors as this one, or fewer. */
 function hasFasterAlternative({ errors }: Candidate, candidates: readonly Candidate[]): boolean {
   return candidates.some((other) => other.slow === undefined && other.errors <= errors);
 }

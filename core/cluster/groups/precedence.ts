@@ -1,6 +1,6 @@
 /**
- * Delays this server's claim to a group briefly, in favour of servers that placement would prefer. They may have
- * started at the same moment, or may be reconnecting after a network partition.
+ * Delays this server's claim to a group (its request for votes) briefly, in favour of servers that placement would
+ * prefer. They may have started at the same moment, or may be reconnecting after a network partition.
  *
  * @module
  */
@@ -29,7 +29,10 @@ export class Precedence {
     return this.#waitAfterStart(run) ?? this.#waitAfterPartition(run, chosenMs) ?? this.headStart.waitsFor(run);
   }
 
-  /** Returns the servers that placement would prefer to this one if they were eligible. */
+  /**
+   * Returns the servers that placement would prefer to this one if they were eligible. That is all of them if an
+   * exclusion rule or a drain applies here (`crowded`).
+   */
   #preferredServers(run: GroupRun): string[] {
     const { me } = this.local;
     const { crowded } = this.restraints.of(run);
@@ -43,7 +46,8 @@ export class Precedence {
   /** After this server's start, waits for preferred servers to become reachable and ready. */
   #waitAfterStart(run: GroupRun): Why | undefined {
     const { startedMs, spec: { timing: { detectionMs } } } = this.local;
-    // This also applies to a group that a new configuration has added, because others may apply it a moment later.
+    // The wait counts from when this engine first had the group (`bornMs`). So it also applies to a group that a new
+    // configuration has added, which other servers may apply a moment later.
     const untilMs = run.bornMs + detectionMs;
     if (this.local.nowMs >= untilMs || this.intents.pendingMoveTarget(run.name) === this.local.me) return undefined;
     const before = this.#preferredServers(run);

@@ -55,7 +55,7 @@ export class Restraints {
 interface Exclusion {
   /** Why the group must not run there. */
   forbidden?: Condition;
-  /** Why the group should preferably run elsewhere. */
+  /** Why the group should preferably run elsewhere. `crowded` is the name of this field in the heartbeat. */
   crowded?: Condition;
 }
 

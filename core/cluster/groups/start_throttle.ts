@@ -34,7 +34,7 @@ const LATE_SHARE = 0.5;
 const LOW_LEASE_SHARE = 0.25;
 /** The longest wait at a cold start, per group, as a share of the detection time. */
 const COLD_START_WAIT_SHARE = 0.5;
-/** After a lag at a cold start, the limit does not grow for this many detection times. */
+/** After late confirmations at a cold start, the limit does not grow for this many detection times. */
 const NO_GROWTH_DETECTION_TIMES = 6;
 
 /** The facts that decide whether another group may start. */
@@ -109,8 +109,8 @@ export class StartThrottle {
   }
 
   /**
-   * Returns whether so many groups are starting that a claim has to wait although it could be won. One write may win
-   * several claims at once.
+   * Returns whether so many groups are starting that a claim has to wait although it has enough votes. The limit is
+   * checked here again because one write to the disk may complete several claims at once.
    */
   isAtLimit(run: GroupRun): boolean {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
@@ -119,6 +119,7 @@ export class StartThrottle {
     ).length >= this.#limit(run);
   }
 
+  /** Returns how many groups may be starting at once. */
   #limit(run: GroupRun): number {
     const { nowMs, spec: { timing: { detectionMs, leaseMs } } } = this.local;
     if (nowMs - this.state.strainedMs < leaseMs) return 1;

@@ -1,7 +1,7 @@
 /**
- * Decides whether this server could take a group over from its previous holder, before it requests any votes: enough
- * votes must be ready to agree, and where fencing is required, the holder must have been fenced. It also explains what
- * became of the holder.
+ * Decides whether this server could take a group over from its holder (the last active server), before it requests any
+ * votes: enough votes must be ready to agree, and where fencing is required, the holder must have been fenced. It also
+ * explains what became of the holder.
  *
  * @module
  */
@@ -28,10 +28,12 @@ export class Succession {
   waitsFor(run: GroupRun): Why | undefined {
     const pinned = this.#waitForPins(run);
     if (pinned !== undefined) return pinned;
-    // Only a server that would win fences others. It then claims only with the votes that are certain.
+    // First count the votes as if fencing had succeeded, so that only a server that would win fences others. The claim
+    // itself waits until there are enough votes without that assumption.
     const presumed = this.votes.agreement(run.name, true);
     if (!presumed.enough) return presumed.missing;
-    // With strong votes, fencing is only a second safeguard against a silent holder. A released group has no holder.
+    // With strong votes (fencing is not `contested`), fencing is only a second safeguard against a silent holder. So it
+    // is skipped for a released group, which has no holder.
     const isFree = this.fencing.required && !this.fencing.contested &&
       this.votes.showsReleased(run.name, presumed.votes);
     const unfenced = isFree ? undefined : this.fencing.fenceBeforeClaim(run);
@@ -58,7 +60,7 @@ export class Succession {
     return undefined;
   }
 
-  /** Notes that this server has taken the group from `lost`, which has not released it. */
+  /** Notes that this server has taken the group from `failedHolder`, which has not released it. */
   recordTakeover(run: GroupRun, lost: string): void {
     this.fencing.fenceFormerHolder(run, lost);
   }
@@ -71,7 +73,8 @@ export class Succession {
     }
     if (released) return { kind: "released", server: holder, epoch };
     const condition = this.absence.of(holder);
-    // This includes a holder without quorum, which has waived its lease (`votes/waivers.ts`) and is not silent.
+    // Don't repeat what the placement's reason says about the holder. That includes `sees-minority`: a holder without
+    // quorum is not silent, but has waived its lease (`votes/waivers.ts`).
     const isExplained = placement.kind === "next" &&
       placement.before.some((passed) =>
         passed.server === holder && [condition.kind, "sees-minority"].includes(passed.is.kind)

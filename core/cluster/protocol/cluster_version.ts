@@ -42,7 +42,9 @@ import { FIRST_VERSION, STOP_TIME_VERSION, versionOf } from "../votes/durable.ts
 export interface ClusterVersionState {
   /** The newest version that this agent supports. */
   speaks: number;
-  /** True until a server without stored state has received heartbeats from the others. The cluster may be new. */
+  /**
+   * True while a server without stored state still waits for the others' heartbeats to know whether the cluster is new.
+   */
   founding: boolean;
 }
 
@@ -54,7 +56,10 @@ export interface VersionView {
   couldUse: number | null;
 }
 
-/** Returns the state at a start. */
+/**
+ * Returns the state at the agent's start. A server has its own entry in `voteTransfer.closed` once it has been in
+ * contact with all the others.
+ */
 export function newClusterVersion({ durable, me, others, remembers }: Local, speaks: number): ClusterVersionState {
   const isNew = others.length === 0 ? !remembers : durable.voteTransfer.closed[me] === undefined;
   return { speaks, founding: isNew && durable.version === undefined };
@@ -105,7 +110,8 @@ export class ClusterVersion {
     const used = heartbeats.flatMap(({ version }) => version === undefined ? FIRST_VERSION : version.uses ?? []);
     if (this.state.founding) {
       if (heartbeats.length < others.length && vouched === undefined) return;
-      // A server that an operator has confirmed to be off counts as supporting only the first version.
+      // No server reports a version in use, so the cluster is new. A server that an operator has confirmed to be off
+      // (`vouched`) counts as supporting only the first version.
       if (used.length === 0) return this.#use(this.#common);
     }
     if (this.local.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined)) {
@@ -130,8 +136,8 @@ export class ClusterVersion {
   }
 
   /**
-   * Switches to `version`, which something that another server already uses requires. Returns false if this agent does
-   * not support it.
+   * Raises the cluster version to `version`, because another server already uses a feature that requires it. Returns
+   * false if this agent does not support that version.
    */
   adopt(version: number): boolean {
     if (version > this.state.speaks) return false;

@@ -4,13 +4,14 @@
  * So servers with different timing configurations never form a majority that could grant a group too soon.
  *
  * A promise outlives the configuration under which it was made. A server that restarts with a shorter detection time
- * first waits the previous one once more. A server that takes over a vote waits as long as the giver did.
+ * first waits the previous one once more. A server to which a vote is transferred waits as long as the vote's previous
+ * owner did.
  *
  * ## Late acknowledgements
  *
- * A tie-breaker never overrides a reachable server, so it confirms an active server's lease no further than that server
- * does (`tie_breaker.ts`). If that server's acknowledgements take longer than a lease, because its CPU or a link is
- * slow, a healthy active server would lose its lease repeatedly. So with a tie-breaker, a server that sees late
+ * A tie-breaker never overrides a reachable standby, so it confirms the active server's lease no further than that
+ * standby does (`tie_breaker.ts`). If the standby's acknowledgements take longer than a lease, because its CPU or a
+ * link is slow, a healthy active server would lose its lease repeatedly. So with a tie-breaker, a server that sees late
  * acknowledgements waits longer for silent servers, by at least as much as the acknowledgements exceed a lease. It
  * announces this in its heartbeats, and the active server may rely on it (`extraLeaseMs` in `timing.ts`).
  *
@@ -132,14 +133,15 @@ export class DetectionPromise {
     if (!tieBreaker) return;
     const { answers } = this.state;
     const before = answers.get(server);
-    // The delay of an incarnation's first acknowledgement is unknown (Infinity).
+    // The acknowledgement is prompt, or its delay is unknown (Infinity), as for the first one after an agent's start.
     if (tookMs <= worstConfirmationMs(timing) || tookMs === Infinity) {
       if (this.lateness(server) === undefined) answers.delete(server);
       else if (before) before.sinceMs = Infinity;
       return;
     }
     const sinceMs = Math.min(before?.sinceMs ?? Infinity, nowMs);
-    // After a partition or a stall, the first heartbeats acknowledge what was sent before it.
+    // Slow acknowledgements count as late only once they have lasted a while. Right after a partition or a stall they
+    // are normal, because the first heartbeats acknowledge what was sent before it.
     const late = nowMs - sinceMs >= LOST_HEARTBEATS * timing.intervalMs;
     if (!late) {
       answers.set(server, { tookMs: before?.tookMs ?? Infinity, sinceMs, lateMs: before?.lateMs ?? -Infinity });
@@ -151,6 +153,7 @@ export class DetectionPromise {
     }
   }
 
+  /** Lengthens this server's wait by as much as an acknowledgement that took `tookMs` needs. */
   #extend(peer: string, tookMs: number): void {
     const { me, nowMs, spec: { timing } } = this.local;
     this.state.lateMs = nowMs;

@@ -13,14 +13,14 @@
  * 2. A voter shortens its wait only after every server has announced a smaller value for a period of W. The promise
  *    survives a restart, and a voter without stored state waits for a heartbeat from every server before it votes.
  * 3. A transferred vote takes its promises along, and goes only to a server that can keep them.
- * 4. The witness has W in its record. After the record has been deleted, a server waits as long as it has promised
- *    itself.
+ * 4. The witness has W in its record. If the record has been deleted, a server waits for the time that it has itself
+ *    promised as a voter.
  * 5. A tie-breaker keeps no state, and lets any other server claim alone. So it confirms such a lease only while
  *    *every* other server has echoed W. Its own waits also last W: for silence, for unusable packets (`presence.ts`),
  *    and for an unbroken series of successful probes.
  *
- * If the others may be unable to promise W, a server claims with the timing of a group without a `stopTime`. A shorter
- * stop is better than no active server.
+ * If the others may be unable to promise W, as with an earlier Baton release, a server claims with the timing of a
+ * group without a `stopTime`. A shorter stop is better than no active server.
  *
  * @module
  */
@@ -88,7 +88,8 @@ export class GroupWaits {
   isEchoed(server: string, group: string, timing: GroupTiming): boolean {
     const neededMs = neededWaitMs(timing);
     if (this.#needsAnnouncing(timing)) return (this.peers.groupReport(server, group)?.waitsMs ?? 0) >= neededMs;
-    // `voter_set.ts` checks the configured timing. A lease may still have the timing of an earlier configuration.
+    // A lease may still have the timing of an earlier configuration, so compare with the detection time that the server
+    // has announced. For the configured timing, `voter_set.ts` has done that already.
     return (neededMs <= this.#clusterWaitMs && timing.owedMs === undefined) ||
       (this.local.durable.theirDetectionMs[server] ?? 0) >= neededMs;
   }
@@ -112,7 +113,8 @@ export class GroupWaits {
   receive({ groups }: AdmittedHeartbeat): void {
     for (const { name, removed } of this.local.spec.groups) {
       this.#requestWait(name, groups[name]?.needsMs);
-      // Only the others still know how long the old dead man's switch of a removed group may take here.
+      // This server has lost its state, so only the others still know how long the previous agent's dead man's switch
+      // may take to stop a removed group here.
       if (removed && !this.local.remembers) this.#requestWait(name, groups[name]?.waitsMs);
     }
   }

@@ -1,6 +1,7 @@
 /**
  * Builds this server's heartbeat (`message.ts`) from the current state of the engine's components, without changing any
- * of them.
+ * of them. `message.ts` documents the fields, whose names are fixed by the protocol: for example, `third` is the vote
+ * of the witness or tie-breaker, `editions` the configuration revision, and `copy` the local replica.
  *
  * @module
  */
@@ -10,7 +11,7 @@ import type { Parts } from "../parts.ts";
 import { isSameRecord } from "../votes/vote_record.ts";
 import type { Heartbeat, HeartbeatGroup } from "./message.ts";
 
-/** Returns the heartbeat with the number `sequence` in this incarnation. */
+/** Returns the heartbeat with the number `sequence` in this run of the agent. */
 export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
   const { local, peers, disk, voterSet, voteTransfer, leave, furtherVote, presence, standing, detectionPromise } =
     parts;
@@ -50,9 +51,9 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
 }
 
 /**
- * Returns the status to report. With a tie-breaker, a server that has legitimately taken the group over stops it if the
- * previous holder reports that it may be active (`votes/split_brain.ts`). So a fenced holder that may have a successor
- * reports `offline`, as it would during its startup cleanup.
+ * Returns the status to report. A group that is fenced here, and may have been taken over by another server, is
+ * reported as `offline` if there is a tie-breaker, as it would be during a startup cleanup. Any other status would look
+ * like a split brain to the new active server, which would then stop the group (`votes/split_brain.ts`).
  */
 function statusOf({ local, leases }: Parts, run: GroupRun): GroupStatus {
   const mayHaveSuccessor = run.fenced && local.spec.tieBreaker && leases.renewedUntilMs(run.lease) <= local.nowMs;

@@ -6,15 +6,17 @@
  *
  * Some lateness shows only once it has cost a lease. The server then reports it until a majority has acknowledged
  * promptly for a whole detection time. Otherwise two slow servers that each keep a lease for longer than that would
- * pass a group back and forth while healthy servers stand by. Whether lateness was the cause is judged by the lease's
- * confirmations, not by the heartbeats: a prompt voter whose vote is not yet on disk confirms nothing.
+ * pass a group back and forth while healthy servers stand by. Whether lateness cost the lease is judged by the lease's
+ * confirmations, not by the acknowledgements of heartbeats, because a voter whose vote is not yet on disk acknowledges
+ * promptly but confirms nothing.
  *
- * A server also counts as late if it has twice in a row lost a lease soon after winning it, whatever the reason. An
- * overloaded CPU also processes no heartbeat in time, and links with heavy jitter look as if they dropped everything.
+ * A server also counts as late if it has twice in a row lost a lease soon after winning it, whatever the reason. This
+ * covers two cases in which the peers look unreachable rather than late: an overloaded CPU that processes no heartbeat
+ * in time, and links with heavy jitter.
  *
- * Otherwise, only the acknowledgements of continuously reachable servers count. Unreachable servers are a matter of
- * quorum (`votes.ts`). Servers that have just reconnected always appear late, until the next heartbeats have made a
- * round trip.
+ * Apart from that rule, only the acknowledgements of continuously reachable servers count. Unreachable servers are a
+ * matter of quorum (`votes.ts`). Servers that have just reconnected always appear late, until the next heartbeats have
+ * made a round trip.
  *
  * @module
  */
@@ -149,7 +151,7 @@ export class Lateness {
   #currentLatenessMs(): number | undefined {
     const { majority, others, spec: { timing } } = this.local;
     const limitMs = worstConfirmationMs(timing);
-    // A prompt server with a slow disk would still answer a claim late.
+    // A server with a slow disk does not count as prompt, because it would still answer a claim late.
     if (this.#countVotes((server) => this.#ageMs(server) <= limitMs && !this.peers.hasSlowDisk(server)) >= majority) {
       return undefined;
     }
@@ -162,6 +164,7 @@ export class Lateness {
     return byMs === Infinity ? undefined : byMs;
   }
 
+  /** Returns whether a majority is reachable, but lags with its acknowledgements (`LAG_INTERVALS`). */
   #lags(): boolean {
     const { majority, spec: { timing: { intervalMs } } } = this.local;
     const keepsUp = (server: string) =>

@@ -4,7 +4,8 @@
  * heartbeat only causes a delay, and a duplicate is harmless.
  *
  * An *incarnation* is one run of an agent. The *holder* of a group is the server that a vote was granted to. Fields
- * "added by the agent" are filled in outside the engine.
+ * "added by the agent" are filled in outside the engine. The field names are fixed by the protocol, so some differ from
+ * the terms in the comments.
  *
  * @module
  */
@@ -74,7 +75,10 @@ export interface Heartbeat {
   version?: HeartbeatVersion;
   /** The configuration revision that the sender has persisted. Absent if it knows none. */
   editions?: HeartbeatRevision;
-  /** The identifiers of the sender's machine, and the machines that it has on record (`reconfiguration/replacements.ts`). */
+  /**
+   * The identifiers of the sender's machine, and the machines that it has on record
+   * (`reconfiguration/replacements.ts`).
+   */
   machine?: readonly string[];
   machines?: Readonly<Record<string, KnownMachine>>;
   /** The names of the cluster keys that the sender accepts. Added by the agent; the engine ignores them. */
@@ -101,7 +105,10 @@ export interface Heartbeat {
   obstacles?: readonly Obstacle[];
 }
 
-/** The sender's configuration revision: its summary of all applied configuration changes (`reconfiguration/revisions.ts`). */
+/**
+ * The sender's configuration revision: its summary of all applied configuration changes
+ * (`reconfiguration/revisions.ts`).
+ */
 export interface HeartbeatRevision extends ConfigRevisionRecord {
   /** The generation of the configuration that it runs. */
   runs: number;
@@ -206,10 +213,7 @@ export interface HeartbeatGroup {
   waitsMs?: number;
   /** The pre-vote: true if the sender knows of no server that may be active, and would grant a claim now. */
   open: boolean;
-  /**
-   * True if nothing of the group is active on the sender, and nothing will be under any epoch that it has claimed so
-   * far.
-   */
+  /** True if nothing of the group is active on the sender, and nothing will be until it claims a later epoch. */
   idle: boolean;
   /** The epoch for which the sender requests votes. Absent if it requests none. */
   claim?: number;

@@ -20,7 +20,9 @@
  *
  * Silence counts from the last heartbeat or from this agent's start, whichever is later. A voter that has just
  * restarted may have confirmed an active server's heartbeat right before it went down, so it must treat every server as
- * if its heartbeat had just arrived.
+ * if its heartbeat had just arrived. `peer.ts` documents the state per server, in which `takenMs` is when the latest
+ * heartbeat was accepted, `heardMs` is the time from which the silence counts, and `candidate` and `knock` describe an
+ * unverified incarnation.
  *
  * @module
  */
@@ -53,8 +55,8 @@ export class Peers {
     const peer = this.peers.get(received.from);
     if (!peer || this.#checkInvalidAck(peer, received) || peer.former.at(-1) === received.incarnation) return undefined;
     if (peer.heartbeat?.incarnation === received.incarnation) {
-      // A heartbeat that acknowledges something sent since the latest one arrived is newer, whatever its sequence
-      // number.
+      // Ignore an older sequence number, unless the heartbeat acknowledges something that was sent since the latest one
+      // arrived, which proves that it is newer.
       if (received.sequence <= peer.heartbeat.sequence && !this.#provesAlive(peer, received)) return undefined;
     } else if (isFormerIncarnation(peer, received, this.local)) return undefined;
     else if (!this.#provesAlive(peer, received)) {
@@ -101,8 +103,9 @@ export class Peers {
   }
 
   /**
-   * Records lease waivers (`votes/waivers.ts`), and responds at once when the peer reports a paused group: each round
-   * trip until the group resumes is downtime.
+   * Records whether the peer waives a lease, that is, lets others take over its fenced group at once
+   * (`votes/waivers.ts`). Also responds at once when the peer reports a paused group: each round trip until the group
+   * resumes is downtime.
    */
   #trackPausesAndWaivers(peer: Peer, { groups }: Heartbeat): void {
     let waives = false;
@@ -117,9 +120,9 @@ export class Peers {
   }
 
   /**
-   * Returns from when the waivers in the latest heartbeat of `name` take effect. The server first gets one interval to
-   * receive the response and resume. Infinity if the heartbeat may be older than a confirmation by a vote that has
-   * since been transferred to this server.
+   * Returns from when the waivers in the latest heartbeat of `name` take effect. That server first gets one interval to
+   * receive the response and resume. Returns Infinity if the heartbeat may predate the last reset of the silence
+   * (`anewMs`): a vote that was transferred to this server at that time may have confirmed a later heartbeat.
    */
   waivedAtMs(name: string): number {
     const peer = this.peers.get(name);
@@ -356,8 +359,8 @@ export class Peers {
   left(name: string): boolean {
     const heartbeat = this.peers.get(name)?.heartbeat;
     if (!heartbeat?.left) return false;
-    // A shutdown for an agent restart counts only while its restart pin lasts (`freeze/restarts.ts`). The groups kept
-    // running, so afterwards the server is merely silent.
+    // A server that shut down to restart its agent has left its groups running. It counts as having left only while its
+    // restart pin, which reserves those groups for it, lasts (`freeze/restarts.ts`). Afterwards it is merely silent.
     return Object.entries(heartbeat.groups).every(([group, { pins }]) =>
       !isRestart(pins?.[name] ?? NO_PIN) || isRestart(this.local.pins.of(group, name))
     );

@@ -34,8 +34,8 @@
  *   active, two detection times less one lease pass. A server that has not been understood for that long is treated
  *   like one that never was.
  *
- * A clock that has stood still can't measure that time. Nor can the arrival times of packets that were queued during a
- * stall, so a heartbeat counts as being as old as the one that it acknowledges.
+ * That time can't be measured across a stall of this server: its clock may have stood still, and packets that were
+ * queued meanwhile seem newer than they are. So a heartbeat counts as being as old as the one that it acknowledges.
  *
  * An operator's confirmation that the server is off ends the wait.
  *
@@ -111,7 +111,8 @@ export class Presence {
     const { nowMs } = this.local;
     if (blind) this.state.blindMs.set(server, nowMs);
     const known = this.state.signs.get(server);
-    // Don't log for a reachable server, which has only lost a packet or two, unless a second server has its name.
+    // Don't log a sign of a reachable server, because that means only a bad packet or two. The exception is a second
+    // server with the same name.
     const shouldLog = cause === "name" || !this.peers.isReachable(server);
     const key = `${server} ${cause}`;
     if (shouldLog && nowMs - (this.state.toldMs.get(key) ?? -Infinity) >= LOG_INTERVAL_MS) {

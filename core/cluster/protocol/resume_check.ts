@@ -2,16 +2,16 @@
  * Handles a stall longer than a lease, in which the engine did not run: a stopped process, a stolen CPU, or a machine
  * that slept. All of this server's leases have then expired, and other servers may legitimately run its groups.
  *
- * With a tie-breaker, the server neither sends nor processes heartbeats until all of its groups are fenced. Otherwise
- * the new active server would see a split brain, and both would stop. To the others, this server is merely unreachable
- * a little longer, as after a few lost packets, and for at most the stop time. With strong votes it sends heartbeats at
- * once, so that a majority can let the machine stay on (`stopping/last_resort.ts`).
+ * With a tie-breaker, the server neither sends nor processes heartbeats until all of its groups are fenced (paused or
+ * stopped). Otherwise the new active server would see a split brain, and both would stop. To the others, this server is
+ * merely unreachable a little longer, as after a few lost packets, and for at most the stop time. With strong votes it
+ * sends heartbeats at once, so that a majority can let the machine stay on (`stopping/last_resort.ts`).
  *
  * A sleep of the machine (the event `suspended`) that is known to be no longer than the tolerated stall, `pauseMs`,
  * ends no lease. The clock has missed that time, so it is subtracted from each lease that was confirmed before it. For
  * the lease it is then equivalent to a stall of the agent, which the inequality in `timing.ts` covers.
  *
- * A frozen group needs no lease, so it stays up.
+ * A frozen group (`baton freeze`) needs no lease, so it stays up.
  *
  * This server received nothing during the stall, so that time does not count as silence of the others. After a long
  * stall their silence is reset, and after a shorter one the stall is subtracted. Otherwise a server that has lost a few
@@ -60,7 +60,8 @@ export class ResumeCheck {
     const { nowMs, spec: { timing, tieBreaker } } = this.local;
     const awayMs = nowMs - this.state.steppedMs;
     const isLongStall = awayMs > timing.leaseMs;
-    // A normal gap between two steps is at most this long, unless the server has just woken up.
+    // A normal gap between two steps is at most this long. While the server self-fences after a stall, any gap counts
+    // as normal.
     const isNormalGap = awayMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
     if (!isLongStall && !isNormalGap) this.peers.discountStall(awayMs);
     const isLongSleep = event.type === "suspended" && !this.#isShort(event);
@@ -77,7 +78,8 @@ export class ResumeCheck {
   /** Returns how much time the clock has missed since `ms` because of short sleeps. */
   sleptSinceMs(ms: number): number {
     let sumMs = 0;
-    // A heartbeat sent in the step that noticed a sleep is later than that sleep, and needlessly loses a little time.
+    // This includes a sleep that was noticed at exactly `ms`. A heartbeat that was sent in that step is really later
+    // than the sleep, so its lease ends a little earlier than necessary.
     for (const { atMs, forMs } of this.state.suspensions) if (atMs >= ms) sumMs += forMs;
     return sumMs;
   }
@@ -132,7 +134,7 @@ export class ResumeCheck {
       if (run.lease?.extension && this.local.nowMs < extendedUntilMs(run.lease.extension, run.timing)) continue;
       const why: Why = { kind: "stood-still", forMs: Math.round(forMs) };
       const switchAgoMs = switchActedMs(forMs - leaseMs, pauseMs);
-      // The switch of a group with a long lease has not fired yet.
+      // A group with a long lease is paused rather than killed if its dead man's switch has not fired yet.
       const pauses = run.canPause && switchActedMs(forMs - run.timing.leaseMs, pauseMs) === null;
       const how = pauses ? { switchAgoMs: null, pauses } : { switchAgoMs };
       this.local.log(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...how }));

@@ -75,6 +75,6 @@ export function replaces(a: StandingRequest, b: StandingRequest | undefined): bo
 
 /** Returns the same text for the same request, however much of its time is left. */
 function keyOf({ by, reason, force, via = [] }: StandingRequest): string {
-  // Earlier releases pass a request on without `via`. The complete one wins.
+  // Earlier Baton releases pass a request on without `via`. Including it here makes the complete request win.
   return JSON.stringify([by, reason ?? "", force ?? false, via.join()]);
 }

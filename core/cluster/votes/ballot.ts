@@ -1,5 +1,5 @@
 /**
- * The voting on this server's *claim*, its request for the votes to run a group under a new epoch. The server first
+ * The election for this server's *claim*, its request for the votes to run a group under a new epoch. The server first
  * persists its vote for itself, then requests votes in its heartbeats, collects the responses, and wins or loses.
  * `groups/claims.ts` decides when to claim.
  *
@@ -19,7 +19,7 @@ import { isPromisedTo, type VoteRecord } from "./vote_record.ts";
 import type { Voter } from "./voter.ts";
 import type { Witness } from "./witness.ts";
 
-/** The voting on one server's claims. */
+/** The elections for one server's claims. */
 export class Ballot {
   constructor(
     private readonly local: Local,
@@ -75,8 +75,9 @@ export class Ballot {
   }
 
   /**
-   * Returns whether outstanding responses may still win the claim. If a majority has confirmed it, but too late for a
-   * lease, its next confirmations will be just as late. A server that gets timely responses should claim instead.
+   * Returns whether outstanding responses may still win the claim. That is not the case if a majority has confirmed it,
+   * but too late for a lease: the next confirmations will be just as late, so a server that gets timely responses
+   * should claim instead.
    */
   isInFlight(lease: Lease): boolean {
     if (this.leases.majority(lease).confirmedMs !== -Infinity && !this.isAgreed(lease)) return false;
@@ -129,10 +130,10 @@ export class Ballot {
   }
 
   /**
-   * Lets the holder of a frozen group claim it again while it runs. Voters that have recorded a later claim of another
-   * server confirm no earlier epoch, and without them the group may never get the lease that its thaw needs. This is an
-   * ordinary claim, won only by a majority. Meanwhile the freeze excludes other servers, whatever the epoch
-   * (`freeze/pins.ts`). If a claim begins, returns the server that has recorded the competing claim.
+   * Lets the holder of a frozen group (`baton freeze`) claim it again while it runs. Voters that have recorded a later
+   * claim of another server confirm no earlier epoch, and without them the group may never get the lease that its thaw
+   * needs. This is an ordinary claim, won only by a majority. Meanwhile the freeze excludes other servers, whatever the
+   * epoch (`freeze/pins.ts`). If a claim begins, returns the server that has recorded the competing claim.
    */
   reclaim(run: GroupRun): string | undefined {
     const { name, lease } = run;
@@ -160,8 +161,8 @@ export class Ballot {
 // A server that has responded without granting its vote has refused it.
 //
 // A claim waits for a vote that is being persisted, however long that takes, because no other claim could get that vote
-// sooner. But it does not wait if another server would agree to a new claim. That server has recorded a finished claim
-// with the same epoch, so it can't grant this one.
+// sooner. But it stops waiting if a server has refused this claim and yet reports the group as `open`. That server has
+// recorded a finished claim with the same epoch, so it can't grant this one, but would grant a new one.
 
 /**
  * Returns whether a response to the claim is outstanding: a vote that is being persisted, or the response of a server

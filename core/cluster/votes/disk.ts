@@ -26,8 +26,8 @@
  * ## A slow disk is a property of its server, not of its votes
  *
  * A slow disk delays the granting of a vote and nothing else. An active server keeps its lease on the basis of what is
- * already persisted. A claim waits for a vote that is being persisted (`claims.ts`). If that is the one missing vote, a
- * tie-breaker replaces it (`tie_breaker.ts`).
+ * already persisted. A claim (a request for votes) waits for a vote that is being persisted (`claims.ts`). If that is
+ * the one missing vote, a tie-breaker replaces it (`tie_breaker.ts`).
  *
  * A server reports a disk that takes longer than {@linkcode slowWriteMs}. Placement then chooses that server only if no
  * other one is equally suitable. If the disk takes longer than a lease, placement chooses it only if no other server
@@ -53,7 +53,7 @@ import type { Timing } from "../timing.ts";
  */
 const HEARTBEAT_HOLD_MS = 20;
 
-/** Detection times between two test writes, so that a server knows how long its disk takes before it matters. */
+/** The interval between two test writes, in detection times. They show how long the disk takes before that matters. */
 const PROBE_DETECTION_TIMES = 10;
 
 /**
@@ -99,7 +99,7 @@ export function newDisk({ remembers, durable, nowMs }: Local): DiskState {
   };
 }
 
-/** The disk of one server. */
+/** The disk that holds this server's durable state. */
 export class Disk {
   constructor(private readonly state: DiskState, private readonly local: Local) {}
 
@@ -113,7 +113,9 @@ export class Disk {
     return this.state.written.voteRecords[group] ?? emptyVoteRecord();
   }
 
-  /** Returns the pins of a group that would survive a power loss. */
+  /**
+   * Returns the pins of a group, which reserve it for a server (`freeze/pins.ts`), as they would survive a power loss.
+   */
   pins(group: string): GroupPins {
     return this.state.written.pins[group] ?? NO_PINS;
   }

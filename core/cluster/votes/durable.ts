@@ -28,7 +28,7 @@ export interface Write {
   state: DurableState;
 }
 
-/** The durable state of one server. */
+/** The durable state of one server. The field names are those in the state file. */
 export interface DurableState {
   /** The cluster version in use. Default: the first. */
   version?: number;
@@ -38,8 +38,8 @@ export interface DurableState {
   /** Group -> its latest data record, which lists the current replicas (`replicas/replicas.ts`). It may have none. */
   data: Record<string, DataRecord>;
   /**
-   * Group whose local replica has failed and may lack writes -> the volumes of the replicas that were connected then.
-   * The replica counts again once a data record includes this failure.
+   * Group -> the volumes of the replicas that were connected when the group's local replica failed. The local replica
+   * may lack writes, and counts again only once a data record includes this failure.
    */
   lacking: Record<string, Readonly<Record<string, string>>>;
   /** Group -> each server's volume, according to the latest data record that named one. */
@@ -82,7 +82,8 @@ export interface DurableVoteTransfer {
   serial: number;
   held: Record<string, number>;
   /**
-   * Server -> its latest closed transfer. This server's own entry exists once its serial number is known for certain.
+   * Server -> the serial number of its latest closed transfer, whose vote is back with it or never arrived. This
+   * server's own entry exists once its serial number is known for certain.
    */
   closed: Record<string, number>;
   /** Votes of others that this server passed on: server -> serial number. */

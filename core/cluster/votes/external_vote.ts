@@ -34,7 +34,7 @@ export class ExternalVote {
   get supports(): boolean {
     const { groups, witness } = this.local.spec;
     if (!witness) return groups.every(({ name }) => this.tieBreaker.isReachedFor(this.waits.waitMs(name)));
-    // A witness that only answers reads confirms no lease.
+    // A witness that this server can read but not write to confirms no lease, so it gives no support.
     if (this.local.obstacles?.some(({ kind }) => kind === "write")) return false;
     return groups.every(({ name }) => this.witness.supports(name));
   }

@@ -84,8 +84,9 @@ export class Leases {
   }
 
   /**
-   * Records the votes that confirm without a message, because a vote that is later returned to its owner has confirmed
-   * up to that moment. Returns when the lease expires, as `untilMs` does.
+   * Records the votes that confirm without a message (`#implicitVotes`) as having confirmed the current time. A vote
+   * that is later returned to its owner then still counts up to the moment of its return. Returns when the lease
+   * expires, as `untilMs` does.
    */
   recordImplicitVotes(lease: Lease): number {
     for (const vote of this.#implicitVotes(lease)) lease.confirmedMs.set(vote, this.local.nowMs);
@@ -133,7 +134,10 @@ export class Leases {
       : -Infinity;
   }
 
-  /** The votes in `present` confirm the current time, whatever the lease has recorded for them. */
+  /**
+   * Computes the expiry. The votes in `implicitVotes` confirm the current time, whatever the lease has recorded for
+   * them.
+   */
   #untilMs(lease: Lease, present: readonly string[]): number {
     // This is `majority` without the names of the votes, because each step calls it several times.
     const times: number[] = [];
@@ -149,8 +153,8 @@ export class Leases {
   }
 
   /**
-   * Returns the votes that confirm at this moment without a message: those held here, and those of servers that are
-   * off.
+   * Returns the votes that confirm at this moment without a message: those that this server holds, and those of servers
+   * that fencing has powered off.
    */
   #implicitVotes(lease: Lease): string[] {
     const holds = isPromisedTo(this.voter.voteRecord(lease.group), this.local.me, lease.epoch);
@@ -177,8 +181,8 @@ export class Leases {
   }
 
   /**
-   * Returns the servers that the tie-breaker need not wait for. A vote that is being persisted first gets a moment to
-   * arrive.
+   * Returns the servers that have granted their votes, so that the tie-breaker need not wait for their silence. A vote
+   * that is still being persisted is included only once the write has taken longer than on a healthy disk.
    */
   #agreeingServers({ askedMs, promisingMs, agreeingMs }: Lease): ReadonlyMap<string, number> {
     return this.local.nowMs - askedMs >= slowWriteMs(this.local.spec.timing) ? promisingMs : agreeingMs;

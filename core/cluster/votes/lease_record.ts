@@ -41,8 +41,9 @@ export interface Lease {
   /** Server that has itself confirmed the lease -> the latest send time. The tie-breaker never stands in for these. */
   readonly agreeingMs: Map<string, number>;
   /**
-   * Server that has granted its vote, persisted or not -> the time up to which the tie-breaker may confirm despite it:
-   * the latest send time, plus however much longer than the detection time that server waits.
+   * Server that has granted its vote, persisted or not -> the latest time that the tie-breaker may confirm while that
+   * server is reachable. This is the latest send time that the server has acknowledged, plus however much longer than
+   * the detection time it waits.
    */
   readonly promisingMs: Map<string, number>;
   /** When votes were first requested; Infinity before that. */
@@ -60,7 +61,10 @@ export interface Lease {
   waivedMs?: number;
 }
 
-/** As of `sinceMs`, the group need not be fenced before `fencedMs`. Both are on this server's clock. */
+/**
+ * An extension of a lease, granted at `sinceMs`: the group need not be fenced before `fencedMs`. Both are on this
+ * server's clock.
+ */
 export interface LeaseExtension {
   sinceMs: number;
   fencedMs: number;
@@ -87,9 +91,10 @@ export function newLease(group: string, epoch: number, timing: GroupTiming): Lea
 }
 
 /**
- * Switches a lease that has `leftMs` left to its shorter timing, unless it would then have expired already. The stop
- * time counts from the expiry, so an expiry in the past would take time that belongs to the next active server. The sum
- * of lease and stop time is unchanged, so every deadline that a dead man's switch or a watchdog already has stays safe.
+ * Switches a lease that has `leftMs` left to its shorter timing, unless it would then have expired already. That
+ * exception is needed because the stop time counts from the expiry: after an expiry in the past, the stop could last
+ * into the time that belongs to the next active server. The sum of lease and stop time is unchanged, so every deadline
+ * that a dead man's switch or a watchdog already has stays safe.
  */
 export function shorten(lease: Lease, leftMs: number): void {
   const { timing, shorter } = lease;

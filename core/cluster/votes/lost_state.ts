@@ -11,9 +11,9 @@
  * ## Why nothing is missing then
  *
  * - **A vote that helped a server to win a majority.** Another voter of that majority knows the winner, and B has its
- *   heartbeat. Otherwise B could help two servers to win the same epoch, and the others would trust the first holder of
- *   that epoch when it returns. A later claim that never won does not hide that winner (`recoverRecord` in
- *   `vote_record.ts`).
+ *   heartbeat. Without that heartbeat, B could help two servers to win the same epoch, and the others would trust the
+ *   first holder of that epoch when it returns. A later claim that never won does not hide that winner (`recoverRecord`
+ *   in `vote_record.ts`).
  * - **A tie-breaker** records no votes. So with one, the holder may be the only server that knows that it runs the
  *   group. Either B has its heartbeat, or it was off at some time after B's loss, and its groups went down with it.
  * - **A pin.** Its holder A is silent for as long as its agent is down, so silence proves nothing, however long it
@@ -30,7 +30,7 @@
  * ## The cost
  *
  * One server of a new cluster does not run groups alone until an operator has confirmed that the others are off. The
- * same holds if one server is lost and the other has lost its disk. This takes two failures or a new cluster, and an
+ * same holds if one server is gone and the other has lost its disk. This takes two failures or a new cluster, and an
  * operator is at hand in both cases. The alternative would be to refuse a freeze wherever one lost disk could erase it.
  * That would deny maintenance without downtime to every cluster of two servers with a tie-breaker, at all times.
  *
@@ -38,7 +38,10 @@
  */
 import type { Local } from "../local.ts";
 
-/** Returns the servers whose heartbeat a voter without stored state still needs. It has those of `received`. */
+/**
+ * Returns the servers whose heartbeat a voter without stored state still needs. It has those of `received`, and needs
+ * none from the servers that an operator has confirmed to be off (`vouched`).
+ */
 export function awaitedServers({ others, durable }: Local, received: ReadonlySet<string>): string[] {
   return others.filter((server) => !received.has(server) && durable.vouched?.includes(server) !== true);
 }

@@ -1,10 +1,11 @@
 /**
  * Handles a split brain: two servers find that both run the same group.
  *
- * With strong votes, only the later epoch can have a lease, so the server with the earlier epoch stops. (It stalled
- * past the end of its own lease.) With a tie-breaker's weak vote, both may hold a lease. Then both stop until an
- * operator intervenes, because Baton can't know which server's data should survive. But if the configuration names a
- * `survivor`, the group starts again there once both are down.
+ * With strong votes (those of servers and of a witness), only the later epoch can have a lease, so the server with the
+ * earlier epoch stops. (It stalled past the end of its own lease.) With a tie-breaker's weak vote, both may hold a
+ * lease. Then both stop until an operator intervenes, because Baton can't know which server's data should survive. But
+ * if the configuration names a `survivor`, the group starts again there once both are down. In events, a split brain is
+ * called `dual-active`, and the active servers `carriers`.
  *
  * @module
  */
@@ -31,8 +32,8 @@ export class SplitBrain {
       const report = heartbeat.groups[run.name];
       if (!run.active || run.fenced || !report) continue;
       const isDecided = this.#isDecided(run, heartbeat.from);
-      // A group that is self-fencing stops anyway, but it must not restart automatically if the other server's does
-      // not.
+      // A group that is already self-fencing stops anyway. The conflict is still handled if it is undecided, so that
+      // the group does not restart automatically here while it stays down on the other server.
       if (!this.#conflicts(run, heartbeat.from, report) || (run.phase === "emergency-stop" && isDecided)) continue;
       this.#stop(run, heartbeat.from, effectiveVoteRecord(report).epoch, isDecided);
     }
@@ -43,7 +44,8 @@ export class SplitBrain {
     const { status } = report;
     const voteRecord = effectiveVoteRecord(report);
     if (!isPromisedTo(this.voter.voteRecord(run.name), this.local.me, run.epoch)) return true;
-    // A server that has just started still has its old vote record. Its status says that nothing is active there.
+    // Check the sender's status too: a server that has just started still has its old vote record, although nothing is
+    // active there.
     if (!mayBeActive(status) || voteRecord.holder !== from || !voteRecord.won || voteRecord.released) return false;
     return this.local.spec.tieBreaker || voteRecord.epoch > run.epoch;
   }

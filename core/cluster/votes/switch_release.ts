@@ -1,6 +1,6 @@
 /**
- * Handles the *release* that a dead man's switch sends. When an agent dies, its switch (a separate process) stops the
- * group at once, and then reports that to the other servers. They need not wait for the detection time.
+ * Handles the *release* of a group by a dead man's switch. When an agent dies, its switch (a separate process) stops
+ * the group at once, and then reports that to the other servers. They need not wait for the detection time.
  *
  * ## Why there is still at most one active server
  *
@@ -14,12 +14,13 @@
  * 3. *This incarnation (run) of the agent starts nothing.* The switch has read to the end of its pipe, which only the
  *    agent's death closes. A switch that fires while the agent is alive sends nothing.
  * 4. *The next incarnation starts nothing under this epoch.* It claims a later one. It continues under the same epoch
- *    only with a frozen group, and the release of a pinned group (`freeze/pins.ts`) is ignored.
+ *    only with a frozen group, and the release of a pinned group (one that is reserved for its server,
+ *    `freeze/pins.ts`) is ignored.
  *
- * The agent seals the release, with its incarnation and the epoch, when it arms the switch. Until it is sent, only the
- * switch has it. From then on it stays true forever, so a delayed or replayed release is harmless. It only must not be
- * applied to votes granted to later incarnations. So it counts only for the incarnation that sent the latest heartbeat,
- * and only for the epoch in that heartbeat.
+ * The agent prepares and authenticates the release message, with its incarnation and the epoch, when it arms the
+ * switch. Until it is sent, only the switch has it. From then on it stays true forever, so a delayed or replayed
+ * release is harmless. It only must not be applied to votes granted to later incarnations. So it counts only for the
+ * incarnation that sent the latest heartbeat, and only for the epoch in that heartbeat.
  *
  * A release that is lost, or never sent, only causes a delay: the voters then wait for the holder's silence.
  *
@@ -61,7 +62,8 @@ export class SwitchReleases {
     const peer = this.state.get(from);
     const last = peer?.heartbeat;
     if (!last || !this.#counts(release, last)) return;
-    // Heartbeats of this incarnation that are still in transit are older than the release.
+    // Mark the incarnation as over, so that its heartbeats that are still in transit are ignored. They are older than
+    // the release.
     if (!this.peers.died(from)) peer.former = [...peer.former, incarnation];
     peer.heartbeat = afterRelease(last, group);
     this.local.log(warning({ kind: "peer-died", peer: from, group, epoch }));

@@ -11,7 +11,8 @@
  *   isolated may reach the tie-breaker again a moment before it reaches its peers. Within the detection time, either
  *   their heartbeats arrive or the previous active server has stopped.
  * - A server that has restarted and receives nothing from this one can't be verified (`peers.ts`), but it is alive. The
- *   tie-breaker does not stand in for it, and does not confirm an active server that it is about to replace.
+ *   tie-breaker does not stand in for it, and does not confirm an active server from which that server is about to take
+ *   over.
  * - It does not stand in for a server whose packets arrive but can't be used (`presence.ts`).
  *
  * ## A vote that is being persisted
@@ -47,10 +48,10 @@
  * latest heartbeat that it received, which is the one that it confirmed. The active server may count up to that
  * heartbeat and no further, whatever it has sent since, and whichever server falls silent afterwards.
  *
- * A server whose acknowledgements take longer than a lease would thus end every lease, although it never takes over.
- * Such a server promises to wait longer for a silent one, and the active server may count that much further
- * (`protocol/detection_promise.ts`). This applies only to the tie-breaker: a server's vote confirms what it has
- * received, and no more.
+ * A standby whose acknowledgements take longer than a lease would thus make every lease of the active server expire,
+ * although it never takes over. Such a server promises to wait longer for a silent one, and the active server may count
+ * that much further (`protocol/detection_promise.ts`). This applies only to the tie-breaker: a server's vote confirms
+ * what it has received, and no more.
  *
  * For a claim, the detection time counts from the first response, not from the sending of that probe. While the probe
  * was in transit, the tie-breaker may have responded to the other side once more. So the response marks the latest
@@ -238,7 +239,8 @@ export class TieBreaker {
     const lostMs = LOST_HEARTBEATS * this.local.spec.timing.intervalMs;
     let untilMs = Infinity;
     for (const server of this.local.others) {
-      // A server that reports unusable packets from this one waits as long before a takeover as one that confirms it.
+      // A server that reports unusable packets from this one delays its takeover just as if it had confirmed them, so
+      // its report counts as a confirmation.
       const confirmedMs = Math.max(confirmed.get(server) ?? -Infinity, this.peers.reportedSignMs(server));
       if (this.peers.left(server) || this.peers.overdue(server, this.state.reachedMs)) continue;
       untilMs = Math.min(untilMs, Math.max(confirmedMs, this.peers.reachableSinceMs(server) - lostMs));
@@ -270,7 +272,9 @@ export class TieBreaker {
     return this.local.others.find((server) => this.voterSet.waitsTooBriefly(server) && !this.peers.left(server));
   }
 
-  /** Returns when the tie-breaker will have been reached for `waitMs` if nothing changes; Infinity if that is unknown. */
+  /**
+   * Returns when the tie-breaker will have been reached for `waitMs` if nothing changes; Infinity if that is unknown.
+   */
   supportsAtMs(waitMs: number): number {
     return this.isReachable ? this.state.sinceMs + waitMs : Infinity;
   }

@@ -85,13 +85,13 @@ function samePromise(mine: VoteRecord, theirs: VoteRecord): boolean {
  *
  * From now on the promises of each vote bind both votes:
  *
- * - A later epoch that was won ends every earlier promise. This does not hold with a tie-breaker (`weak`), where the
- *   later epoch may have ended before the earlier promise was made.
+ * - A later epoch that was won ends every earlier promise. This does not hold with a tie-breaker (`hasWeakVote`), where
+ *   the later epoch may have ended before the earlier promise was made.
  * - Otherwise a promise to a server that may be active takes precedence over a record that merely has a later epoch.
  * - Of two promises to the same server the later one stays, as when that server claims again at a single voter.
  * - One voter can't keep promises to two different servers.
  *
- * `bound` is false if this server had no vote, and so no promise, of its own.
+ * `isBound` is false if this server had no vote, and so no promise, of its own.
  */
 export function mergeTransferredRecord(
   mine: VoteRecord,
@@ -105,7 +105,7 @@ export function mergeTransferredRecord(
   if (theirs.released || theirs.holder === null) {
     if (theirs.epoch <= mine.epoch) return mine;
     if (!bound || mine.released) return { ...theirs };
-    // The later epoch may have been won just before a power loss, and must not be won a second time.
+    // Advance to the later epoch, which may have been won just before a power loss and must not be won a second time.
     return weak ? mine : advancedTo(mine, theirs.epoch);
   }
   if (bound && !mine.released) return mine.holder === theirs.holder ? laterPromise(mine, theirs) : null;

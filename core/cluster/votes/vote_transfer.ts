@@ -23,11 +23,13 @@
  *   third server. It therefore takes votes only from a giver that it has seen holding its own vote since the loss.
  *
  * A server also takes its vote back if a new configuration has removed the taker. So a server must not take a vote from
- * a giver whose configuration may already have removed it. A configuration revision (`reconfiguration/revisions.ts`) would show
- * that. Without one, the taker waits until its own configuration is as new as the giver's.
+ * a giver whose configuration may already have removed it. A configuration revision (`reconfiguration/revisions.ts`) in
+ * the giver's heartbeat would show such a removal. Without one, the taker waits until its own configuration is as new
+ * as the giver's.
  *
  * A vote's promises move with it: the vote record with the higher epoch, and a full new wait for every silent server.
- * So does the mark that the vote may have lost a data record (a list of current replicas).
+ * So does the flag (`forgot`) that the vote may have lost a data record (a list of current replicas). `durable.ts`
+ * documents the stored fields, and `protocol/message.ts` those in the heartbeat.
  *
  * @module
  */
@@ -103,7 +105,7 @@ export class VoteTransfer {
       this.local.others.length === 0;
   }
 
-  /** True if this server may be bound by promises of its own vote, or of a vote that it has returned. */
+  /** True if this server may be bound by promises that were made with a vote that it holds, or has just returned. */
   get #bound(): boolean {
     return this.#durable.given === null || this.votes.length > 0 || this.#returning;
   }
@@ -187,12 +189,14 @@ export class VoteTransfer {
   #recoverSerial({ from, voteTransfer: { closed, held, give, ask } }: AdmittedHeartbeat): void {
     const { me, others } = this.local;
     const state = this.#durable;
-    // A server that requests its own vote gets this one back with it, if neither arrived at the taker.
+    // The latest serial number under which the sender holds, offers or requests this server's vote. A request counts
+    // because the sender gets this vote back together with its own if neither arrived at the taker.
     const away = Math.max(held[me] ?? 0, give?.votes[me] ?? 0, ask?.votes[me] ?? 0);
     // A number is persisted here before it is announced. So a higher one means that the local state is new or outdated,
     // and that the vote is elsewhere.
     if (away > state.serial && !this.state.giving) {
-      // A vote that is being offered to its own server is requested from the giver, as it would be with stored state.
+      // Request the vote from the server that holds it or is being offered it. If it is being offered to this server
+      // itself, request it from the giver, as this server would with stored state.
       const to = held[me] === away || give === undefined || give.to === me ? from : give.to;
       state.serial = away;
       state.given = { to, serial: away, votes: { [me]: away } };
@@ -246,6 +250,7 @@ export class VoteTransfer {
     const give = heartbeat.voteTransfer.give;
     if (give?.to !== this.local.me) return;
     const { file, editions: revisions } = heartbeat;
+    // The giver's configuration (`file`) is newer than this server's, and than the revision that it reports.
     if (file && file.generation > Math.max(this.generation(), revisions?.edition.generation ?? 0)) return;
     const state = this.#durable;
     if (state.unsure.includes(heartbeat.from) && this.local.others.length > 1) return;
@@ -272,8 +277,8 @@ export class VoteTransfer {
     const known = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);
     const neverCame = ask.to === this.local.me && state.held[heartbeat.from] === undefined &&
       (known || this.#isNowhere(heartbeat.from, ask.serial));
-    // The taker is no longer configured. No server can state that the vote never arrived, but each can state that it
-    // does not have it.
+    // The taker is no longer configured, so it can't close the transfer. Instead, each remaining server that does not
+    // have the vote closes it.
     const elsewhere = !this.local.spec.servers.includes(ask.to) && state.held[heartbeat.from] === undefined;
     if (!holds && !neverCame && !elsewhere) return;
     if (holds && !this.waits.canKeepPromises(heartbeat.from)) return;

@@ -165,7 +165,10 @@ export class Voter {
     this.state.listened.add(heartbeat.from);
   }
 
-  /** Adopts a record after a loss of state. This grants no pending claim while the group may still run here. */
+  /**
+   * Adopts a vote record after a loss of state. If the record names another server's pending claim and the group may
+   * still run here, it is adopted in a form that confirms no lease, so that the claim is not granted.
+   */
   #recoverRecord(group: string, mine: VoteRecord, theirs: VoteRecord): VoteRecord {
     const record = recoverRecord(mine, theirs), { holder, won, released, epoch } = record;
     const isOpen = record !== mine && holder !== this.local.me && !won && !released;
@@ -174,7 +177,7 @@ export class Voter {
 
   /**
    * Returns whether the heartbeat was created after this server's vote record for the group last changed. If so, a
-   * claim that the sender has lost with its state is over, although the sender can't report that. That claim was never
+   * claim that the sender has forgotten is over, although the sender can't report that. Such a claim was never
    * persisted there, so it never won.
    */
   #isNewerThanRecord({ acks }: AdmittedHeartbeat, group: string): boolean {
@@ -197,8 +200,8 @@ export class Voter {
   ): boolean {
     if (holder === null || released || holder === from) return false;
     const { spec: { tieBreaker }, me } = this.local;
-    // A voter without stored state has `mine` only second-hand. So the later epoch counts as over only if that epoch's
-    // own holder reports it.
+    // A voter without stored state knows `mine` only from other servers. So it accepts that the later epoch is over
+    // only if that epoch's own holder reports it.
     const hasFinished = this.#hasCompleteState ? !mayBeActive(status) : voteRecord.holder === from && idle;
     const over = voteRecord.released || hasFinished;
     if (holder === me) return won && over;
@@ -208,8 +211,9 @@ export class Voter {
 
   /**
    * Returns how long a holder must be silent to end the promise to it. A holder that is confirmed off needs no time to
-   * stop. But a promise that came with a transferred vote, or from before a restart, may be to a successor of that
-   * holder from which no heartbeat ever arrived here.
+   * stop, so the plain detection time is enough. The exception is a promise that came with a transferred vote, or dates
+   * from before a restart: it may have been made to that holder's successor as the active server, from which no
+   * heartbeat ever arrived here.
    */
   #waitMs(group: string, holder: string): number {
     const mayBeInherited = this.local.nowMs - this.local.droppedMs < this.waits.waitMs(group);
@@ -257,8 +261,9 @@ export class Voter {
   }
 
   /**
-   * Returns why another server lacks the current configuration revision (`reconfiguration/revisions.ts`) or some of the group's
-   * data (`replicas/replicas.ts`); undefined if it has both. This server itself does not claim a group without them.
+   * Returns why another server lacks the current configuration revision (`reconfiguration/revisions.ts`) or some of the
+   * group's data (`replicas/replicas.ts`); undefined if it has both. This server itself does not claim a group without
+   * them. `editions` is the stored name of the revision, and `copy` is the claimant's replica.
    */
   #whyOutdated(group: string, claimant: string): Condition | undefined {
     if (claimant === this.local.me) return undefined;
@@ -288,10 +293,11 @@ export class Voter {
   }
 
   /**
-   * Returns until when the group may still run here although no vote record shows it. With a witness, a tie-breaker, a
-   * fence or another server's vote, this server may have won the group alone and then lost its state. Even an agent
-   * with stored state can't always rule that out, because its predecessor may have had none. But in that case the old
-   * dead man's switch has only its usual time.
+   * Returns until when the group may still run here although no vote record shows it. That is possible until the first
+   * startup cleanup has ended: with a witness, a tie-breaker, a fence or another server's vote, this server may have
+   * won the group alone and then lost its state. Even an agent with stored state can't always rule that out, because
+   * the previous agent may have started without any. But in that case the wait is limited to the time that the previous
+   * agent's dead man's switch needs.
    */
   #mayRunUntilMs(group: string): number {
     if (!this.state.unswept.has(group)) return -Infinity;

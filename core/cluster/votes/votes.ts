@@ -63,7 +63,8 @@ export class Votes {
         this.peers.groupReport(server, group);
       if (report) records.push(effectiveVoteRecord(report));
     }
-    // A withdrawn claim shows nothing about the holder before it.
+    // Only an epoch that was won supersedes earlier records. A withdrawn claim shows nothing about the holder before
+    // it.
     const won = Math.max(...records.map(({ epoch, won }) => won ? epoch : 0));
     return records.every(({ epoch, released }) => released || epoch < won);
   }
@@ -81,8 +82,8 @@ export class Votes {
   }
 
   /**
-   * Returns the votes that would agree to a claim of this server now. `presumed`: also counts the votes of servers that
-   * fencing would remove, to know whether fencing is worth it.
+   * Returns the votes that would agree to a claim of this server now. With `assumeFenced`, it also counts the votes
+   * that this server would gain by fencing other servers, to know whether fencing is worth it.
    */
   agreement(group: string, presumed = false): Agreement {
     const votes: string[] = [];
@@ -92,8 +93,8 @@ export class Votes {
     for (const server of this.local.others) {
       const report = this.peers.groupReport(server, group);
       if (!this.peers.isMutuallyReachable(server) || this.peers.left(server) || !report) continue;
-      // If the peer's record shows that this server has released the group, only `open` counts. It is then true, unless
-      // the peer has lost its state and abstains.
+      // A peer agrees if it would grant the group to any server (`open`), or if its vote is still promised to this one.
+      // After a release only `open` counts, because the peer may have lost its state and abstain.
       const { holder, released } = effectiveVoteRecord(report);
       if (!report.open && (holder !== this.local.me || released)) continue;
       agreeing.add(server);

@@ -1,6 +1,6 @@
 /**
- * Keeps a group's holder (its last active server) from blocking a takeover once it has fenced the group and has no
- * quorum.
+ * Keeps a group's holder (its last active server) from blocking a takeover once it has no quorum and has fenced the
+ * group, that is, paused or killed its processes.
  *
  * The holder can't release the group, which is paused or not yet cleaned up. Nor can it distinguish a total outage from
  * a link that is cut in one direction, where its heartbeats would keep the voters waiting forever. So its heartbeats
@@ -31,7 +31,7 @@ import type { Votes } from "./votes.ts";
 /** The length of such a gap, in detection times. It must be finite, or two such holders would never reconnect. */
 const GAP_DETECTION_TIMES = 3;
 
-/** The waivers of one server. */
+/** The lease waivers of one server. */
 export class Waivers {
   constructor(
     private readonly local: Local,
@@ -43,8 +43,8 @@ export class Waivers {
 
   /** Sets whether the group's lease is waived. Runs in every step, before anything is sent. */
   updateWaiver(run: GroupRun): void {
-    // A waiver lets another server start before the deadline at which an ineffective pause becomes a kill. So the
-    // fencing must be confirmed first.
+    // Waive only once the fencing is confirmed. If a pause has not taken effect, the processes are killed at a
+    // deadline, and a waiver would let another server start before that.
     if (!run.isFenceConfirmed && !run.waives) return;
     const hasQuorum = this.votes.whyNoQuorum(run.name) === undefined ||
       (this.#hasPeerWithoutWaivers() && this.#isMajorityReachable());

@@ -33,9 +33,9 @@
  * A deleted record has lost its promises. Only an active server with a lease, or a server that can reach all the
  * others, may create it again. An operator's confirmation that a server is off counts as reaching it: its groups are
  * down, and when it returns it needs a majority, which shares a vote with the new holder's. It may have won epochs that
- * only it and the deleted record knew, so the new holder skips far more epochs than that. The new holder's mirrored
- * data is then in doubt (`replicas/replica_fitness.ts`). If no record shows a later configuration, only the operator can
- * know of one.
+ * only it and the deleted record knew, so the new holder skips far more epochs than it could have won. The new holder's
+ * mirrored data is then in doubt (`replicas/replica_fitness.ts`). If no record shows a later configuration, Baton can't
+ * detect one, and relies on the operator to know of it.
  *
  * ## Stamps
  *
@@ -95,7 +95,7 @@ export interface RecordView {
   record: WitnessRecord | null;
   /** The servers that an operator has confirmed to be off while there is no record, and an epoch beyond theirs. */
   vouched?: { servers: string[]; epoch: number };
-  /** A record that has only a stamp counts as missing. */
+  /** The record's stamp. If a record has nothing else, it counts as missing, and `record` is null. */
   stamp: Stamp | null;
   /** When the first response with this version arrived. */
   sinceMs: number;
@@ -191,7 +191,7 @@ export class Witness {
     return this.voter.awaitedServers().length === 0 && [...this.state.pages.values()].some(isEmpty);
   }
 
-  /** True if the witness has nothing for a group that has run. */
+  /** True if the witness has neither a record nor a stamp for a group that has run. */
   get hasLostRecord(): boolean {
     return [...this.state.pages].some(([group, cached]) =>
       isEmpty(cached) && cached.stamp === null && this.voter.voteRecord(group).epoch > 0
@@ -203,20 +203,24 @@ export class Witness {
     for (const [group, cached] of this.state.pages) {
       if (!isEmpty(cached)) continue;
       const { servers = [], epoch = this.voter.voteRecord(group).epoch + SKIPPED_EPOCHS } = cached.vouched ?? {};
-      // The record may have said that only that server has the latest data.
+      // The missing record may have said that only that server has the latest data, so the local replica may be
+      // outdated.
       this.local.data.doubt(group);
       cached.vouched = { servers: [...new Set([...servers, server])], epoch };
     }
   }
 
-  /** A later configuration may have given the resources of a group without a record to another group. */
+  /**
+   * Returns whether this server's configuration may be outdated: a record is still unread, or has a later stamp. A
+   * later configuration may have moved the resources of a group without a record to another group.
+   */
   #mayHaveOldConfig(): boolean {
     return [...this.state.pages.values()].some(({ version, stamp }) =>
       version === undefined || this.revisions.forbids(stamp)
     );
   }
 
-  /** Cancels such a confirmation, because a heartbeat from `server` has arrived. */
+  /** Cancels an operator's confirmation that `server` is off, because a heartbeat from it has arrived. */
   cancelConfirmedOff(server: string): void {
     for (const cached of this.state.pages.values()) if (cached.vouched?.servers.includes(server)) delete cached.vouched;
   }
@@ -255,11 +259,13 @@ export class Witness {
   supports(group: string): boolean {
     const refusal = this.refusal(group);
     if (refusal?.kind === "witness-waits" || refusal?.kind === "witness-forgot") {
-      // The holder's release ends either wait. A holder creates a missing record, and the next read finds it.
+      // Both waits would end when the holder leaves, because it releases the group. If the record is missing, the
+      // holder creates it, and the next read finds it.
       const { holder, epoch } = refusal.kind === "witness-waits" ? refusal : this.voter.voteRecord(group);
       return holder !== null && this.peers.isReachable(holder) && this.#ownRecord(holder, group, epoch)?.won === true;
     }
-    // A frozen group needs no vote from the witness, but its holder needs its own vote to thaw it.
+    // A refusal because the group is frozen counts as support. A frozen group needs no vote from the witness, and a
+    // holder that leaves should keep its own vote, which it needs for the thaw.
     return refusal === undefined || refusal.kind === "frozen";
   }
 
@@ -308,7 +314,10 @@ export class Witness {
       : "waits";
   }
 
-  /** Only a server that reaches all the others creates a missing record, and it receives the revision from them. */
+  /**
+   * Returns whether a missing record can do without a stamp. Only a server that reaches all the others creates such a
+   * record, and it receives the configuration revision from them.
+   */
   #needsNoStamp({ version }: RecordView): boolean {
     return version === null && !this.revisions.proposal?.strict;
   }
@@ -445,18 +454,19 @@ export class Witness {
     const { lease } = run;
     const { me } = this.local;
     const mine = record?.holder === me && !record.released;
-    // This includes a stop or a startup cleanup: a server that is confirmed may stay on (`stopping/last_resort.ts`).
+    // This is also true during a stop or a startup cleanup, because a confirmed server may stay on if that fails
+    // (`stopping/last_resort.ts`).
     const serves = lease && isPromisedTo(this.voter.voteRecord(run.name), me, lease.epoch);
     // A claim must not be published before it is on this server's own disk.
     if (serves && !isPromisedTo(this.disk.voteRecord(run.name), me, lease.epoch)) return undefined;
     if (!serves) {
-      // Without stored state, this may be a new machine, and the holder an old one with the same name that is still
-      // active.
+      // Release the record once the group is down here. A server without stored state must not: it may be a new
+      // machine, and the holder an old one with the same name that is still active.
       const isOver = mine && run.phase === "offline" && this.voter.awaitedServers().length === 0;
       return isOver ? { ...record, released: true } : undefined;
     }
     if (run.waives) return undefined;
-    // A deleted record may have named the next holder.
+    // Don't recreate a deleted record after the lease has ended, because it may have named the next holder.
     if (lease.endedMs !== null && record === null) return undefined;
     // Most startup cleanups finish at once, and need no write.
     if (run.phase === "sweeping" && this.local.nowMs - run.bornMs < this.local.spec.timing.intervalMs) return undefined;
@@ -479,7 +489,8 @@ export class Witness {
     if (!isWon(lease)) return false;
     const { intervalMs } = this.local.spec.timing;
     if (this.local.nowMs - this.leases.confirmedMs(lease, WITNESS_VOTE) < intervalMs) return false;
-    // A restarted server confirms a lease, but that is not enough to resume a paused group (`stopping/pauses.ts`).
+    // A paused group always needs the witness. A restarted server's confirmation renews the lease, but is not enough to
+    // resume the group (`stopping/pauses.ts`).
     if (isPaused) return true;
     const servers = this.leases.majority(lease, WITNESS_VOTE);
     return this.local.nowMs - servers.confirmedMs > 2 * intervalMs + ROUND_TRIP_MS;
@@ -543,6 +554,7 @@ export class Witness {
     cached.stale = false;
   }
 
+  /** Counts an accepted write as a confirmation of the lease, if the record promises a long enough wait. */
   #confirm({ record, sentMs }: Pick<WitnessWrite, "record" | "sentMs">, lease: Lease | null): void {
     if (record.holder !== this.local.me || record.detectionMs < (lease ? neededWaitMs(lease.timing) : 0)) return;
     if (lease && !record.released && lease.epoch === record.epoch) confirm(lease, WITNESS_VOTE, sentMs);

@@ -24,16 +24,16 @@ export interface Written {
   data?: DataRecord;
 }
 
-/** The votes that have written something. */
+/** The votes that have persisted a fact. */
 export interface WrittenBy {
   votes: string[];
-  /** The servers that have written it, without this one. */
+  /** The servers that have persisted it, without this one. */
   servers: Set<string>;
   /** True if it is only on the disk of this server, and would be lost with it. */
   alone: boolean;
 }
 
-/** The records that all voters have written. */
+/** Counts the votes that have persisted a fact about a group. */
 export class WrittenVotes {
   constructor(
     private readonly local: Local,
