@@ -5,8 +5,8 @@
  */
 
 /**
- * Whether Baton can track the processes of a service: `seen`, or one of the tracking gaps of `process_tracking.ts`. Baton can't
- * kill processes that it does not track.
+ * Whether Baton can track the processes of a service: `seen`, or one of the tracking gaps of `process_tracking.ts`.
+ * Baton can't kill processes that it does not track.
  */
 export const TRACKING_STATES = ["seen", "no-member", "no-cgroup", "client", "escaped", "login"] as const;
 
@@ -14,7 +14,8 @@ export const TRACKING_STATES = ["seen", "no-member", "no-cgroup", "client", "esc
 export type TrackingState = typeof TRACKING_STATES[number];
 
 /**
- * How long operations on a simulated machine's resources take, and how often they fail. Both are random per command.
+ * How long operations on a simulated machine's resources take, and how often they fail. Both are random per command: a
+ * pair is the range of a duration, and `activateFails` and `deactivateFails` are probabilities.
  */
 export interface WorkConditions {
   activateMs: [number, number];

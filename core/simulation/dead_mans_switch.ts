@@ -13,7 +13,7 @@ import type { Server, WorldView } from "./world_view.ts";
 
 /** The machine is off after this share of the time allowed for the last resort (a reboot or shutdown). */
 const POWER_SHARE = 0.95;
-/** Stop commands that no slow service delays finish within this share of the time until the deadline. */
+/** Unless the service is slow, the stop commands finish within this share of the time until the deadline. */
 const WORK_SHARE = 0.95;
 /** The shortest time between two checks of the deadline, and between two runs, in milliseconds. */
 const STEP_MS = 1;
@@ -33,7 +33,7 @@ export class DeadMansSwitch {
   state: "calm" | "hurried" | "fenced" = "calm";
   /** True from a confirmed pause until the group resumes. The agent may then stall for one more lease time. */
   toleratesLongerStall = false;
-  /** When the last resort begins, in true time. */
+  /** When the last resort begins, in true time (the simulation's global time, not the machine's clock). */
   #deadlineMs = -Infinity;
   #firing: Firing | null = null;
 
@@ -91,7 +91,8 @@ export class DeadMansSwitch {
       nowMs: () => world.nowMs,
       after: (ms, then) => this.#after(ms, then),
       run,
-      // No stop of a simulated resource fails unless the service above it still runs.
+      // There is nothing to clean up here: a simulated stop fails only while the service that depends on the resource
+      // still runs.
       cleanUp: (_budgetMs, done) => machine.after(STEP_MS, done),
       lastResort: mayPowerOff ? () => this.#powerOff(offMs) : undefined,
     };

@@ -14,12 +14,15 @@ export interface FenceConditions {
   /** The time from the engine's command until the request leaves the server, and from then until the target is off. */
   sendMs: [number, number];
   stopMs: [number, number];
-  /** Share of requests that are refused. */
+  /** The probability that a request is refused. */
   fails: number;
-  /** Share of requests that stop the target only after the sender has given up, and how long after the command. */
+  /**
+   * The probability that a request stops the target only after the sender has given up, and how long after the command
+   * it does.
+   */
   slow: number;
   slowMs: [number, number];
-  /** Share of requests whose answer is lost after the target was stopped. */
+  /** The probability that the answer is lost after the target was stopped. */
   answerLost: number;
   /** The time from the stop of the target until the sender gets the answer. By then the target may run again. */
   answerMs: [number, number];

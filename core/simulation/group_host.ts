@@ -2,10 +2,11 @@
  * Simulates one group on one machine for the real executor of stop plans (`core/cluster/stopping/executor.ts`): which
  * resources are up, which can still act, and how long each step takes. It makes no decisions.
  *
- * Processes that outlive a stop count as able to act, with the exceptions that `docs/safety.md` names. If Baton can't
- * track a service's processes, a running agent has to trust the stop command. After a stop by the dead man's switch,
- * such a service has to exit by itself within the time that the other servers wait. And a paused service that an
- * outsider unfreezes runs until that is noticed.
+ * Here "freeze" and "thaw" refer to the cgroup freezer, and "members" are a resource's processes. *True time* is the
+ * simulation's global time. Processes that outlive a stop count as able to act, except in the three cases that
+ * `docs/safety.md` names as limits. First, if Baton can't track a service's processes, a running agent has to trust the
+ * stop command. Second, after a stop by the dead man's switch, such a service has to exit by itself within the time
+ * that the other servers wait. Third, a paused service that an outsider unfreezes runs until that is noticed.
  *
  * @module
  */
@@ -33,7 +34,7 @@ const PROCESSES_BY_TRACKING: Readonly<Record<TrackingState, Processes>> = {
   "no-cgroup": { ...ALL_TRACKED, outside: undefined },
   client: { ...ALL_TRACKED, clients: ALL_TRACKED.all },
   escaped: { ...ALL_TRACKED, outside: ALL_TRACKED.all },
-  // A session that has lost its tag.
+  // A process of a login session, which has lost the tag by which Baton recognizes the group's processes.
   login: { ...ALL_TRACKED, outside: ALL_TRACKED.all },
 };
 
@@ -85,7 +86,8 @@ export class GroupHost {
   /** The resources for which a pause was requested, whether or not it has taken effect. */
   readonly #freezing = new Set<string>();
   /**
-   * When a slow service that was asked to stop will be down, and until when it outlives its stop command; in true time.
+   * In true time: when a slow service that was asked to stop will be down, and until when its processes keep running
+   * after its stop command has returned.
    */
   #downMs: number | undefined;
   #lingersMs = -Infinity;

@@ -79,7 +79,7 @@ export class HeartbeatDelivery {
   }
 }
 
-/** Returns a heartbeat as the receiver's release reads it, without the fields that it does not know. */
+/** Returns a heartbeat as the receiver's version of Baton reads it, without the fields that it does not know. */
 function readBy({ supportedVersion }: Server, heartbeat: Heartbeat): Heartbeat {
   if (supportedVersion > FIRST_VERSION) return heartbeat;
   const { version: _, groups, ...known } = heartbeat;

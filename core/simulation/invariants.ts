@@ -1,9 +1,10 @@
 /**
  * The simulator's safety invariants, which must hold at every moment. They are checked from outside the engines, with a
- * view of the whole simulated cluster. Most methods are hooks that the simulated machines call.
+ * view of the whole simulated cluster. Most methods are hooks that the simulated machines call. A *history* is one
+ * simulated run with its faults.
  *
- * A *pin* is the voters' record that a group is frozen on a server (`pins.ts`). A *block* pins a group whose new
- * resource fails to stop (`blocks.ts`).
+ * A *pin* is the voters' record that a group is frozen (in maintenance mode) on a server (`pins.ts`). A *block* pins a
+ * group whose new resource fails to stop (`blocks.ts`).
  *
  * @module
  */
@@ -60,16 +61,17 @@ export class Invariants {
   /** Server -> the newest cluster version that any of its agents has supported. */
   readonly #supportedVersions = new Map<string, number>();
   /**
-   * The servers whose disk shows that they have run in a cluster of the first version. Tracked until the version rises.
+   * The servers whose disk shows that they have run at the first cluster version, so that an operator could still
+   * downgrade them. Tracked until the cluster version rises.
    */
   readonly #firstVersionServers = new Set<string>();
-  /** The writes that make a server one of those, unless a power loss keeps them from reaching its disk. */
+  /** The writes that add a server to `#firstVersionServers`, unless a power loss keeps them from reaching its disk. */
   readonly #firstVersionWrites = new WeakSet<object>();
   #hasVersionRisen = false;
   #isUpgradeRequested = false;
   /**
-   * The servers whose removal an operator has begun. The stamps that a removal writes to the witness raise the version,
-   * even if the removal then fails.
+   * The servers whose removal an operator has begun. A removal notes its configuration in the witness's records, which
+   * raises the cluster version even if the removal then fails.
    */
   readonly #beingRemoved = new Set<string>();
 
@@ -84,7 +86,8 @@ export class Invariants {
         name !== holder && this.world.spec.servers.includes(name)
       );
       const known = others.some(({ disk }) => isFreeze(disk?.pins[group]?.[holder] ?? NO_PIN));
-      // Without a witness, a freeze that no other server knows must never have been confirmed.
+      // With a witness, a freeze that no other server knows is now known only there. Without one, such a freeze must
+      // never have been confirmed, so it is not excused.
       if (holder === server && !known && this.world.spec.witness) this.#forgotten.add(group);
     }
     this.forgetEpochs();
@@ -114,7 +117,9 @@ export class Invariants {
     if (untilMs <= machine.clockMs) this.#violate(`${machine.name} activates ${group} without a lease`);
   }
 
-  /** Checks that an address skips its probe and its route change only on the machine that activated it last. */
+  /**
+   * Checks that an address skips its probe and its route change (`isKept`) only on the machine that activated it last.
+   */
   checkAddressActivation(machine: Server, address: string, isKept: boolean): void {
     if (isKept && this.#opened.get(address) !== machine && !machine.spec.tieBreaker) {
       this.#violate(`${machine.name} takes ${address} for its own, but has not had it last`);
@@ -207,7 +212,8 @@ export class Invariants {
   }
 
   /**
-   * Checks that a downgrade stays possible until an operator rules it out and all servers have run the newer release.
+   * Checks that the cluster version rises, which rules out a downgrade, only after an operator has allowed that and all
+   * servers have run a version of Baton that supports it.
    */
   checkVersions(machine: Server, { persist }: Pick<Output, "persist">): void {
     const { name, supportedVersion, spec: { servers } } = machine;

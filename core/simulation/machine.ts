@@ -56,17 +56,19 @@ export class Machine implements Server {
   as: string;
   /** True if its agent is started with `--no-power`. */
   noPower = false;
-  /** The newest cluster version that the installed release supports, and that the running one supports. */
+  /**
+   * The newest cluster version (protocol level) that the installed Baton supports, and that the running one supports.
+   */
   installedVersion = NEWEST_VERSION;
   supportedVersion = NEWEST_VERSION;
-  /** Whether release 0.2.0 is installed, and whether it is the one that runs. */
+  /** Whether Baton 0.2.0 is installed, and whether it is the version that runs (`previous_release.ts`). */
   hasPrevious = false;
   isPrevious = false;
   /** True if it has been removed permanently. */
   retired = false;
   /** The monitors that the engine has started. */
   readonly monitors = new Set<string>();
-  /** The committed configuration, which its agent reads when it starts. */
+  /** The committed configuration (its `cluster.yaml`), which its agent reads when it starts. */
   file: ClusterSpec;
   /** The configuration that its agent runs with. */
   spec: ClusterSpec;
@@ -234,7 +236,7 @@ export class Machine implements Server {
     this.spec = this.file;
     this.place = this.applied.place;
     this.key = this.keyFile;
-    // A release refuses state from a newer version, in which case the operator reinstalls the newer release.
+    // Baton refuses state from a newer version, in which case the operator reinstalls the newer one.
     this.supportedVersion = Math.max(this.installedVersion, versionOf(this.disk ?? emptyDurableState()));
     this.#runId += 1;
     this.#waiting = [];
@@ -433,7 +435,8 @@ export class Machine implements Server {
   }
 
   /**
-   * A start adopts the preexisting service on this machine. No other server with a running agent may still have one.
+   * Records that a start adopts the service that was running on this machine before Baton was installed. Checks that no
+   * other server with a running agent still has such a service.
    */
   #takeOver(group: string): void {
     this.preexisting.delete(group);

@@ -3,7 +3,7 @@
  * time. The model tracks which writes were acknowledged, and checks at each promotion that none of them is missing.
  *
  * - A write is acknowledged when all connected replicas have it. If a replica is lost, the primary notices nothing at
- *   first, and its writes block. Then it holds them until the engine allows it to continue alone.
+ *   first, and its writes block. Then it holds them back (`held`) until the engine allows it to continue alone.
  * - Each replica has a generation, which changes whenever its server continues alone. When the replicas reconnect, the
  *   generations determine the direction of the resync.
  *
@@ -31,7 +31,7 @@ export class Mirror {
   #volumes = 0;
   #connected = true;
   #primary: string | null = null;
-  /** A fenced server that is still primary, and that its successor has disconnected from. */
+  /** A self-fenced server that is still primary, and from which the new active server has disconnected. */
   #deposed: string | null = null;
   #promotion: Promotion | null = null;
   /** When the pending connect or disconnect takes effect; null if there is none. */
@@ -240,6 +240,7 @@ export class Mirror {
 
   #step(): void {
     this.#demote();
+    // Excuse the writes whose loss no server could detect any more (`writesOnLostVolume`).
     for (const [server, { writesOnLostVolume }] of this.#disks) {
       const durable = writesOnLostVolume.length > 0 ? this.#machine(server)?.disk : undefined;
       if (!durable?.forgot[this.group] || durable.lacking[this.group]) continue;
@@ -381,7 +382,8 @@ export class Mirror {
   }
 
   /**
-   * Begins a new generation, because the other replica lacks writes. Does nothing unless the current one is `beyond`.
+   * Begins a new generation, because the other replica lacks writes. Does nothing unless the disk's present generation
+   * is `expected`.
    */
   #newGeneration(disk: MirroredDisk, beyond = disk.generation): void {
     if (disk.generation !== beyond) return;
@@ -436,9 +438,10 @@ interface MirroredDisk {
    */
   wasInconsistent: boolean;
   /**
-   * Writes that this disk missed while it had failed, and that existed only on a volume which no data record (the
-   * voters' list of current replicas) named and which is gone. If its server also loses its record of the failure, they
-   * no longer count as acknowledged: nothing else could reveal them.
+   * Writes that this disk missed while it had failed, and that were stored only on the other server's volume, which has
+   * since been replaced. No data record (the voters' list of current replicas) listed that volume. So only this
+   * server's note of its disk failure shows that writes are missing. If it loses that note too, nothing could reveal
+   * the loss, and the writes no longer count as acknowledged.
    */
   writesOnLostVolume: number[];
 }

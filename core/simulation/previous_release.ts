@@ -1,7 +1,7 @@
 /**
- * Simulates servers that run 0.2.0, the last release that can't pause groups. They run that release's own engine if the
- * world has loaded it, and otherwise the current engine. These functions strip newer features from the engine's input
- * and output.
+ * Simulates servers that run Baton 0.2.0, the last version that can't pause groups. They run that version's own engine
+ * if the world has loaded it, and otherwise the current engine. These functions strip newer features from the engine's
+ * input and output.
  *
  * @module
  */
@@ -9,7 +9,9 @@ import type { Event } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 
-/** Returns the configuration as 0.2.0 reads it. That release gives a mirrored group no long lease. */
+/**
+ * Returns the configuration as 0.2.0 reads it. That version gives a mirrored group no extended lease (`endsAtOnce`).
+ */
 export function previousSpec(spec: ClusterSpec): ClusterSpec {
   const groups = spec.groups.map(({ maxPauseMs: _, endsAtOnce, ...group }) =>
     endsAtOnce && !group.mirrored ? { ...group, endsAtOnce } : group

@@ -41,7 +41,7 @@ export class Services {
   failingStarts = 0;
   /** The range of the time until a monitor of a server gives its first verdict, in milliseconds. */
   firstVerdictMs: readonly [number, number] = [0, 0];
-  /** Group -> until when every other check of its service fails, wherever it runs; in true time. */
+  /** Group -> until when every second check of its service fails, wherever it runs; in the simulation's global time. */
   readonly flapsUntilMs = new Map<string, number>();
   /** If set, decides the result of each check. Monitors then only check until they have passed. */
   verdicts: ((machine: Server, monitor: string) => EngineVerdict["status"]) | null = null;

@@ -78,7 +78,8 @@ export class SlowProcessor {
   }
 
   /**
-   * Dequeues the batch for one step: the leading events that can wait, heartbeats last, and the first one that can't.
+   * Dequeues the events for one step: all batchable events at the head of the queue (heartbeats last), followed by the
+   * first event that is not batchable.
    */
   #takeBatch(): Event[] {
     const end = this.#queue.findIndex((event) => !canWait(event));

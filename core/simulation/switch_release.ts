@@ -1,7 +1,10 @@
 /**
- * Simulates the early release by a dead man's switch: once it has stopped the group of a dead agent, it notifies the
- * other servers, so that they need not wait for the detection time. As in the real agent, a switch may send a release
- * only while its group is up, with no command in flight and no unconfirmed change in the cloud.
+ * Simulates early releases. A dead man's switch is the process that stops a group after the agent has died. Once it has
+ * done so, it sends the other servers a *release*: a message that gives the group up, so that they can take over
+ * without waiting for the detection time.
+ *
+ * As in the real agent, the switch is allowed to send a release only if, when the agent died, the group was completely
+ * up, no command for it was in flight, and no cloud call (a route change) could still take effect.
  *
  * @module
  */
@@ -9,44 +12,51 @@ import type { SwitchRelease } from "../cluster/protocol/message.ts";
 import type { Network } from "./network.ts";
 import type { Server, WorldView } from "./world_view.ts";
 
-/** The shares of releases that are not sent, that are sent late, and that an attacker records and replays. */
+/** The probabilities of the faults that affect releases. */
 export interface ReleaseFaults {
+  /** The probability that a release is not sent. */
   fails: number;
+  /** The probability that it is sent late. */
   late: number;
+  /** The probability that an attacker records it and replays it later. */
   recorded: number;
-  /** The share of switches that fire although their agent is running. Default: none. */
+  /** The probability that a switch fires although its agent is running. Default: 0. */
   fires?: number;
 }
 
-/** The world as a switch sees it. */
+/** The part of the simulated world that early releases need. */
 export interface ReleaseWorld extends WorldView {
   readonly network: Network;
-  /** Null: no switch releases its group. */
+  /** Null if early releases are turned off. */
   readonly releases: ReleaseFaults | null;
 }
 
 /**
  * A late release is delayed by up to `MAX_DELAY_DETECTIONS` detection times. A recorded one is replayed `REPLAYS` times
- * within `WINDOW_DETECTIONS` detection times.
+ * within `FAULT_WINDOW_DETECTIONS` detection times, and a spurious firing comes within the same window.
  */
 const MAX_DELAY_DETECTIONS = 2;
 const WINDOW_DETECTIONS = 10;
 const REPLAYS = 20;
 
-/** The releases on one machine. */
+/** The early releases of the dead man's switches on one machine. */
 export class SwitchReleases {
+  /** Group -> the release that its switch may send. A group without an entry may not be released early. */
   readonly #settled = new Map<string, SwitchRelease>();
-  /** Group -> the true times at which its cloud changes were sent that have not succeeded yet. */
+  /** Group -> its cloud calls that have not succeeded yet, each with the simulation time at which it was sent. */
   readonly #unconfirmedChanges = new Map<string, Set<{ sentMs: number }>>();
 
-  /** `takeDown` runs the commands of a group's switch. */
+  /** `takeDown` makes the dead man's switch of a group stop that group. */
   constructor(
     private readonly machine: Server,
     private readonly world: ReleaseWorld,
     private readonly takeDown: (group: string) => void,
   ) {}
 
-  /** Records that all resources of the group are up, so that its switch may send a release. */
+  /**
+   * Allows the group's switch to send a release, now that all resources are up. May also schedule a fault in which the
+   * switch fires although the agent is running.
+   */
   settle(group: string): void {
     const release = this.world.releases && this.machine.engine?.switchRelease(group);
     if (!release) return;
@@ -60,7 +70,7 @@ export class SwitchReleases {
     );
   }
 
-  /** Fires a delayed switch although its agent is running. It sends no release, and notifies the agent. */
+  /** Fires a switch although its agent is running. Such a switch sends no release, and notifies the agent. */
   #fireSpuriously(release: SwitchRelease): void {
     const { machine, world } = this;
     const { group } = release;
@@ -72,17 +82,17 @@ export class SwitchReleases {
     machine.deliver({ type: "switch-fired", group });
   }
 
-  /** Withdraws the release, because a command for the group begins or its switch is gone. */
+  /** Withdraws the permission to release, because a command for the group begins or its switch is gone. */
   unsettle(group: string): void {
     this.#settled.delete(group);
   }
 
-  /** Records that the machine is off. */
+  /** Withdraws all permissions, because the machine is off. */
   clear(): void {
     this.#settled.clear();
   }
 
-  /** Records that a change is sent to the cloud. Returns the function to call when it has succeeded. */
+  /** Records that a cloud call is sent. Returns the function to call when it has succeeded. */
   sent(group: string): () => void {
     const [call, open] = [
       { sentMs: this.world.nowMs },
@@ -92,7 +102,10 @@ export class SwitchReleases {
     return () => void open.delete(call);
   }
 
-  /** Records that the agent has died. Returns the function that the switch calls when the group is down. */
+  /**
+   * Records that the agent has died. Returns the function that the switch calls when the group is down. That function
+   * sends the release if it was allowed, and no cloud call from the last detection time is unconfirmed.
+   */
   died(group: string): () => void {
     const release = this.#settled.get(group);
     this.unsettle(group);

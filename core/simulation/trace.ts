@@ -6,7 +6,7 @@
 import type { Reason } from "../cluster/reasons.ts";
 import { messageOf } from "../messages/journal.ts";
 
-/** A line of the trace: a reason of an engine, or something that happened to its machine. */
+/** A line of the trace: a journal entry of an engine, or something that happened to its machine. */
 export interface Line {
   /** The time since the simulation began. */
   ms: number;

@@ -2,7 +2,8 @@
  * Simulates the operations on the resources of one machine. It tracks which resources are really up, and executes the
  * engine's commands. The machine's `conditions` determine how long an operation takes and whether it fails. For each
  * group only the latest command counts. All stops run the real executor (`group_host.ts`). Each group has a dead man's
- * switch, which stops it if the agent dies or hangs.
+ * switch, which stops it if the agent dies or hangs; the engine's commands call it `guard`. They call the startup
+ * cleanup `sweep`. A *frozen* group is in maintenance mode, and has its switch disarmed.
  *
  * @module
  */
@@ -103,7 +104,10 @@ export class Work {
   readonly #sweeps = new Map<string, number>();
   /** The groups whose switches this agent has armed. */
   readonly #armed = new Set<string>();
-  /** Group -> its switch that waits for the next agent. The times are on the clock of the machine. */
+  /**
+   * Group -> its switch that waits for the next agent during an agent restart. `canInherit`: no agent has taken the
+   * group over yet. The times are on the clock of the machine.
+   */
   readonly #waiting = new Map<string, { spec: unknown; fencedMs: number; isNoted: boolean }>();
   /** Address -> its preactivation: the route change that runs while the resources ahead of it start. */
   readonly #preactivations = new Map<string, { group: string; isDone: boolean }>();
@@ -279,7 +283,10 @@ export class Work {
     this.#armed.add(group);
   }
 
-  /** Removes what an earlier process may have left of the group. It lets the switch of a slow service finish first. */
+  /**
+   * Removes what an earlier agent may have left of the group. If the service is slow, this first waits until the dead
+   * man's switch has finished.
+   */
   startupCleanup(group: string): void {
     const { runId, conditions: { startupCleanupMs = 0 } } = this.machine;
     if (this.#waiting.has(group)) {
@@ -291,7 +298,8 @@ export class Work {
     const { host, guard } = this.#of(group);
     const commandId = ++this.#commandCount;
     this.#sweeps.set(group, commandId);
-    // A stop command waits for its service, even if an earlier configuration ran that service in another group.
+    // A stop command waits until its service is down, even if an earlier configuration ran that service in another
+    // group.
     const { resources = [] } = this.machine.spec.groups.find(({ name }) => name === group) ?? {};
     const formerMs = [...this.#hosted.values()].map((other) =>
       other.host === host ? 0 : other.host.untrackedForMs(resources)
@@ -382,7 +390,8 @@ export class Work {
   fireAllSwitches(): void {
     for (const [group, { host }] of this.#hosted) {
       const release = this.#releases.died(group);
-      // Baton may lose track of the service's processes during the stop.
+      // The switch releases the group only if all of the service's processes are tracked. That is checked again after
+      // the stop, because Baton may lose track of them meanwhile.
       this.fireSwitch(group, 0, host.seemsFullyTracked ? () => host.seemsFullyTracked && release?.() : undefined);
     }
   }
@@ -500,7 +509,10 @@ export class Work {
     return leftMs;
   }
 
-  /** Checks the lease right before the request is sent. A process that does not run sends nothing. */
+  /**
+   * Checks the lease right before a request is sent, and calls `send` or `refuse`. A stalled agent sends nothing, so
+   * the check waits until the stall is over.
+   */
   #whenPermitted(group: string, current: () => boolean, send: () => void, refuse: () => void): void {
     if (!current()) return;
     const { machine } = this;

@@ -47,7 +47,7 @@ export class World implements MachineWorld {
   services: Services | null = null;
   readonly invariants: Invariants;
   readonly fenceInvariants: FenceInvariants = new FenceInvariants(this);
-  /** The engine of the servers that run 0.2.0 (`previous_release.ts`). */
+  /** The engine of the servers that run Baton 0.2.0 (`previous_release.ts`). */
   previousEngine: typeof Engine = Engine;
   /** The ongoing service faults. Removing an entry ends the fault. */
   readonly serviceFaults = new Set<ServiceFault>();
@@ -56,7 +56,7 @@ export class World implements MachineWorld {
   /** The share of the losses of power that EC2 reports as terminations. */
   terminated = 0;
   unfinishedStarts = 0;
-  /** Null: no dead man's switch releases its group. */
+  /** The faults of the messages with which a dead man's switch releases its group early. Null: it sends none. */
   releases: ReleaseFaults | null = null;
   /** The time for which a machine that went down stays down. Null: until somebody starts it. */
   downMs: [number, number] | null = null;
@@ -137,8 +137,8 @@ export class World implements MachineWorld {
   }
 
   /**
-   * True if queued events share one engine step. Real agents vary between both extremes, so each gets half of the
-   * seeds.
+   * True if queued events share one engine step, and false if each has its own. Real agents vary between these
+   * extremes, so each gets half of the seeds.
    */
   get batchesEvents(): boolean {
     return seedOf(this.seed, "queue") % 2 === 1;

@@ -18,7 +18,9 @@ export interface Server {
   /** The groups whose service was already running here before Baton was installed. */
   readonly preexisting: Map<string, Preexisting>;
   readonly name: string;
-  /** The server name that its agent uses. */
+  /**
+   * The server name that its agent uses. It differs from `name` if the machine replaces or impersonates another server.
+   */
   readonly as: string;
   /** True if it uses the name of another server without replacing it. */
   readonly isImpostor: boolean;
@@ -43,7 +45,7 @@ export interface Server {
   readonly clockMs: number;
   /** The configuration that its agent runs with. */
   readonly spec: ClusterSpec;
-  /** The configuration that it has committed. */
+  /** The configuration that it has committed (its `cluster.yaml`). */
   readonly file: ClusterSpec;
   readonly conditions: WorkConditions;
   /** Monitors that the engine has started. */
@@ -54,10 +56,10 @@ export interface Server {
   readonly asleep: boolean;
   /** True if its agent is started with `--no-power`. */
   readonly noPower: boolean;
-  /** True if its agent is release 0.2.0, the last one that can't pause groups. */
+  /** True if its agent is Baton 0.2.0, the last version that can't pause groups. */
   readonly isPrevious: boolean;
   readonly boots: number;
-  /** The true time for which the machine has not slept. */
+  /** The total true time for which the machine has been awake. */
   readonly uptimeMs: number;
   /** Returns whether something of the group is up here, fenced or not. */
   active(group: string): boolean;
@@ -73,7 +75,7 @@ export interface Server {
   hasQueuedEvent(type: Event["type"]): boolean;
   /** Returns whether the resource is up here. */
   isResourceUp(group: string, resource: string): boolean;
-  /** Returns whether the group has a dead man's switch, if it is up. */
+  /** Returns whether the group's dead man's switch is armed whenever the group is up. */
   guarded(group: string): boolean;
   /** The state of its agent on the disk; null if there is nothing, or if it was lost. */
   readonly disk: DurableState | null;
