@@ -4,9 +4,10 @@
  *
  * The engine has no clock and does no I/O. A driver (the agent or the simulator) passes it events with the time at
  * which they happened. The driver executes the {@linkcode Output} of each step at once: it begins to write `persist`,
- * sends the heartbeat and runs the commands. Whatever must wait for that write waits inside the engine (`disk.ts`). For
- * each group, only the latest `activate`, `deactivate` or `fence` counts: a new one cancels the previous one, and only
- * the latest is answered. The driver sends `tick` no later than `wakeMs`; an earlier tick does no harm.
+ * sends the heartbeat and runs the commands. Whatever must wait for that write waits inside the engine
+ * (`votes/disk.ts`). For each group, only the latest `activate`, `deactivate` or `fence` counts: a new one cancels the
+ * previous one, and only the latest is answered. The driver sends `tick` no later than `wakeMs`; an earlier tick does
+ * no harm.
  *
  * Every step, whatever the event, first checks whether a lease has expired since the previous step.
  *
@@ -52,7 +53,12 @@ function provesFenced(event: Event, { name, epoch }: GroupRun): boolean {
   return isFenced && event.group === name && event.epoch === epoch;
 }
 
-/** The engine of one server. */
+/**
+ * The engine of one server. Its work is done by components (`parts.ts`), and each `run` is the state machine of one
+ * group on this server (`GroupRun`). Events, phases and stored fields keep older names, which `events.ts` lists: `file`
+ * is the configuration, `edition` its revision, `copy` a replica, `sweep` the startup cleanup, and `emergency-stop`
+ * self-fencing.
+ */
 export class Engine {
   readonly #state: EngineState;
   /** The components that operate on the state. They are recreated when the configuration changes. */
@@ -130,7 +136,7 @@ export class Engine {
     this.#updateConfiguration();
     // 4. Settle which votes count, and for how long they are promised.
     this.#updateMembership();
-    // 5. Give up all groups if a server that can't see this one may start them.
+    // 5. Give up all groups if a peer that can't read this server's heartbeats may start them.
     this.#yieldToBlindServer();
     // 6. Update what depends only on the passage of time.
     this.#updateTimers();
@@ -138,7 +144,7 @@ export class Engine {
     this.#settleClaims();
     // 8. Resume or give up the groups that have self-fenced.
     this.#advanceFencedGroups();
-    // 9. Advance operators' requests: restarts, freezes, the shutdown and resets.
+    // 9. Advance operators' requests: restarts, freezes (maintenance mode), the shutdown and resets.
     this.#advanceOperatorRequests();
     // 10. Decide for each group whether it starts, stays, moves or stops here.
     this.#placeGroups();
@@ -164,7 +170,8 @@ export class Engine {
   }
 
   /**
-   * Returns the release that a group's dead man's switch may send for an early takeover; null if peers would ignore it.
+   * Returns the message with which a group's dead man's switch may release the group after stopping it, so that another
+   * server takes over early; null if peers would ignore that message.
    */
   switchRelease(group: string): SwitchRelease | null {
     const { groupByName, local: { spec, me, incarnation } } = this.#parts;
@@ -312,7 +319,8 @@ export class Engine {
       case "leave":
         return leave.begin({ kind: "asked-to-leave", by: request.by }, request.keep);
       case "confirm-stopped": {
-        // A server that holds this server's vote may return with a majority, so a new witness record would not help.
+        // If the witness has lost its record, this confirmation allows a new one. That does not help while another
+        // server holds this server's vote, because that server may return with a majority.
         const away = this.#parts.voteTransfer.explain();
         const holder = away?.kind === "vote-given" ? away.to : undefined;
         const isAwaited = replacements.isReplacementWaiting(request.server) || (witness.lacksRecord && !holder);
@@ -379,7 +387,7 @@ export class Engine {
         return;
       }
       case "switch-fired":
-        // The switch takes the group down anyway. Nothing may start again under this epoch.
+        // The dead man's switch takes the group down anyway. Nothing may start again under this epoch.
         if (run.isPastResuming || !run.leased) return;
         this.#parts.local.log(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
         return run.selfFence({ kind: "switch-fired" });
@@ -432,7 +440,7 @@ export class Engine {
     this.#parts.replacements.receive(heartbeat);
     fencing.markAlive(heartbeat.from);
     this.#parts.witness.cancelConfirmedOff(heartbeat.from);
-    // A transferred vote comes with the pins (freeze records) of the server that gave it.
+    // A transferred vote comes with the pins of the server that gave it: its records of where groups are frozen.
     local.data.doubtFrozen(heartbeat, local.pins);
     local.pins.receive(heartbeat);
     // The voter's answer also depends on the sender's data records, so merge those first.
@@ -493,7 +501,8 @@ export class Engine {
   }
 
   /**
-   * A server whose acknowledgements arrive late would pause repeatedly, so it yields to an eligible standby instead.
+   * Returns whether a group that has lost its lease is paused instead of stopped. A server whose acknowledgements
+   * arrive late would pause repeatedly, so it yields to an eligible standby instead.
    */
   #shouldPause(run: GroupRun): boolean {
     const { leave, lateness, alternatives } = this.#parts;
@@ -519,7 +528,7 @@ export class Engine {
   }
 
   /**
-   * Stops all groups, even frozen ones, before a server that can't read this one's heartbeats starts them
+   * Stops all groups, even frozen ones, before a "blind" peer starts them: one that can't read this server's heartbeats
    * (`presence.ts`).
    */
   #yieldToBlindServer(): void {
@@ -569,7 +578,8 @@ export class Engine {
 
   #placeGroups(): void {
     const { groups, voter, leave, adoption, blocks, finalActions, draining, decisions } = this.#parts;
-    // After a disk loss, peers may still record an earlier incarnation of this server as the holder. It no longer runs.
+    // After a disk loss, peers may still record an earlier incarnation of this server as a group's holder. That
+    // incarnation no longer runs, so the group is released.
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
     for (const run of groups) {
       if (run.phase === "sweeping" && run.spec.removed) this.#awaitRemovedGroup(run);
@@ -621,7 +631,7 @@ export class Engine {
     if (
       (local.urgent || local.nowMs >= heartbeats.nextMs) && !resumeCheck.withholdsHeartbeats && !disk.holdsHeartbeat
     ) {
-      // Until the first write, this server has not persisted its detection time, so a heartbeat could count for
+      // The first heartbeat waits until this server has persisted its detection time. Before that, it could confirm
       // nothing.
       if (disk.written.detectionMs >= timing.detectionMs || heartbeats.sequence > 0) {
         if (!this.#parts.waivers.keepsSilent) output.heartbeat = this.#heartbeat();

@@ -3,7 +3,8 @@
  *
  * Some types and fields keep older names, because they appear in JSON output and tests, or are shared with plugins and
  * scripts: `file` is the configuration, `edition` its revision, `copy` a replica, `sweep` the startup cleanup,
- * `emergency-stop` self-fencing, and `verdict` the result of a check.
+ * `emergency-stop` self-fencing, and `verdict` the result of a check. `guard` concerns a group's dead man's switch, and
+ * `unclear` is an unusable packet.
  *
  * @module
  */
@@ -88,11 +89,14 @@ export interface WitnessRecord extends VoteRecord {
   /** The incarnation that wrote the record, and its write counter. Together they make each write unique. */
   writer: string;
   write: number;
-  /** The pins, which record where the group is frozen (`freeze/pins.ts`). Absent if it was never frozen. */
+  /**
+   * The pins, which record on which server the group is frozen, that is, in maintenance mode (`freeze/pins.ts`). Absent
+   * if it was never frozen.
+   */
   pins?: GroupPins;
   /** The list of the group's current replicas (`replicas/replicas.ts`). Absent if the group is not mirrored. */
   data?: DataRecord;
-  /** The generation of the configuration (`reconfiguration/revisions.ts`). Absent if none was ever applied. */
+  /** The note of the configuration's generation (`reconfiguration/revisions.ts`). Absent if none was ever applied. */
   stamp?: Stamp;
 }
 
@@ -175,7 +179,7 @@ export type Event =
   | { type: "swept"; group: string; failure?: Failure; seen?: true; resources?: readonly string[] }
   /** All resources that have never been online and have the default final action (`groups/blocks.ts`). */
   | { type: "new-resources"; resources: readonly string[] }
-  /** Everything that would keep this server from taking a group over. */
+  /** Everything that would keep this server from taking a group over, as the agent's preflight tests have found it. */
   | { type: "obstacles"; obstacles: readonly Obstacle[] }
   /**
    * The agent has checked whether a frozen group that an earlier agent left is still running. `failure`: a resource is
@@ -188,7 +192,9 @@ export type Event =
   | { type: "inherited"; group: string; extension: LeaseExtension }
   /** The answer to `guard` with `armed`. */
   | { type: "guarded"; group: string; failure?: Failure }
-  /** `unfinished`: the service listens, and its start job still runs. `start-finished` follows unless a stop is ordered. */
+  /**
+   * `unfinished`: the service listens, and its start job still runs. `start-finished` follows unless a stop is ordered.
+   */
   | { type: "activated"; group: string; resource: string; epoch: number; failure?: Failure; unfinished?: true }
   | { type: "start-finished"; group: string; resource: string; epoch: number; failure?: Failure }
   | { type: "deactivated"; group: string; resource: string; epoch: number; failure?: Failure }
@@ -208,7 +214,10 @@ export type Event =
    * that the cleanup has used up its normal timeouts.
    */
   | { type: "emergency-stopped"; group: string; epoch: number; failure?: Failure }
-  /** The answer to the latest `witness-read` or `witness-write` of the group. `strained`: a slow write of an overloaded server. */
+  /**
+   * The answer to the latest `witness-read` or `witness-write` of the group. `strained`: a slow write of an overloaded
+   * server.
+   */
   | { type: "witness"; group: string; request: number; outcome: WitnessOutcome; strained?: true }
   /** The answer to `fence`: whether the server is confirmed off. */
   | { type: "fenced"; server: string; request: number; stopped: boolean } & ReportedFailure
@@ -233,9 +242,9 @@ export type Event =
   | { type: "power-actions"; count: number }
   | { type: "operator"; request: OperatorRequest }
   /**
-   * A new configuration is reloaded (`reconfiguration/reload.ts`). `tieBreakers`: the tie-breakers have changed. `rebuilt`:
-   * further groups whose state is reset, because their resources have other types. `redefined`: groups with changed
-   * options, whose earlier failures no longer count.
+   * A new configuration is reloaded (`reconfiguration/reload.ts`). `tieBreakers`: the tie-breakers have changed.
+   * `rebuilt`: further groups whose state is reset, because their resources have other types. `redefined`: groups with
+   * changed options, whose earlier failures no longer count.
    */
   | { type: "file"; spec: ClusterSpec; tieBreakers?: true; rebuilt?: readonly string[]; redefined?: readonly string[] }
   /**
@@ -253,7 +262,8 @@ export type Event =
     commits?: true;
   }
   /**
-   * This server is about to commit a configuration, and must first stamp the witness's records. Null: it has given up.
+   * This server is about to commit a configuration, and must first note its generation in the witness's records
+   * ("stamp" them). Null: it has given up.
    */
   | { type: "proposal"; proposal: Proposal | null }
   /** These groups stop here, and stay down until the next `file` or `vacate`. */
@@ -364,7 +374,9 @@ export type Command =
   | { do: "sweep"; group: string }
   /** Replaces the dead man's switch by one with the group's current timing. The answer is `retimed`. */
   | { do: "retime"; group: string; request: number }
-  /** The mirror may resume writes without the replicas that it has lost. `held` is the number from the event `copy`. */
+  /**
+   * The mirror may resume writes without the replicas that it has lost. `held` identifies that loss (`Replica.held`).
+   */
   | { do: "resume-writes"; group: string; held: number }
   /** The local replica is stale. The mirror marks it as outdated, so that it can't be used. */
   | { do: "outdate"; group: string }

@@ -17,7 +17,7 @@ import type { ClusterSpec } from "./spec.ts";
 export interface LocalState {
   me: string;
   incarnation: string;
-  /** False if the agent started without durable state: at a first start, or after a disk loss. */
+  /** True if the agent has read its durable state at its start. False at a first start, or after a disk loss. */
   remembers: boolean;
   /** True if Baton only reports shutdowns, reboots and fencing instead of executing them (`baton run --no-power`). */
   noPower: boolean;
@@ -70,7 +70,7 @@ export function newLocal(
 export class Local {
   /** The other servers. */
   readonly others: readonly string[];
-  /** The known pins: the records of which groups are frozen on which server. */
+  /** The known pins: the records of which groups are frozen (in maintenance mode) on which server. */
   readonly pins: Pins;
   /** The known data records: the lists of each mirrored group's current replicas. */
   readonly data: DataRecords;

@@ -1,6 +1,7 @@
 /**
  * Read-only queries for single facts about an engine, for frequent callers. Building the whole view (`view.ts`) costs
- * as much as several steps of the engine.
+ * as much as several steps of the engine. The method names are shared with earlier versions of Baton, whose engines the
+ * simulator also drives.
  *
  * @module
  */
@@ -48,12 +49,12 @@ export class Queries {
     return this.groups.find(({ name }) => name === group)?.status;
   }
 
-  /** Returns whether a frozen group that an earlier agent left may still be running here. */
+  /** Returns whether a frozen group (one in maintenance mode) that an earlier agent left may still be running here. */
   adopts(group: string): boolean {
     return this.groups.some(({ name, phase }) => name === group && phase === "adopting");
   }
 
-  /** Returns whether the engine waits for the group's startup cleanup. */
+  /** Returns whether the engine waits for the group's startup cleanup ("sweep"). */
   sweeps(group: string): boolean {
     return this.groups.some(({ name, phase }) => name === group && phase === "sweeping");
   }

@@ -1,7 +1,16 @@
 /**
- * The engine's journal entries (`Reason`) as structured data: a `kind` and its fields, a level, and a code for `baton
- * explain`. The journal, the command line, the status endpoint, the rules of `baton simulate` and the tests all read
- * the same data. `core/messages` formats it as messages.
+ * Creates the engine's journal entries. An entry (`Reason`) is structured data: a `kind` and its fields, a level, and a
+ * code. The journal, the command line, the status endpoint, the rules of `baton simulate` and the tests all read the
+ * same data.
+ *
+ * - The **kind** says exactly what happened. `reasons/journal_events.ts` and the files next to it declare and describe
+ *   each kind, and `core/messages/journal.ts` has its message.
+ * - The **code** is the category that an operator looks up with `baton explain`. `core/explain/reasons.ts` explains
+ *   each code.
+ *
+ * Kinds and codes are public names that journals store, so some keep older words. For example, `file` is the
+ * configuration, `memory` the state that the previous agent has saved, `copies` the replicas of mirrored data,
+ * `emergency-stop` self-fencing, and `safeguard` the watchdog or a dead man's switch.
  *
  * @module
  */
@@ -33,7 +42,7 @@ export type Reason = JournalEvent & {
   resource?: string;
 };
 
-/** The code of each kind that is not a code itself. */
+/** Maps each kind to its code. A kind that is not listed is its own code, or is handled in `codeOf`. */
 const CODES: Readonly<Record<Exclude<JournalEvent["kind"], ReasonCode | OperatorKind | "not-prepared">, ReasonCode>> = {
   "peer-understood": "peer-heard",
   "peer-impossible": "peer-unclear",

@@ -75,7 +75,10 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
   resources: readonly ResourceSpec[];
   /** True if the group has data with a replica on each of its servers (`replicas/replicas.ts`). */
   mirrored?: true;
-  /** A resource for which Baton can't determine whether it is up, so that the group can't be frozen. */
+  /**
+   * The name of a resource for which Baton can't determine whether it is up. A group with one can't be frozen (put in
+   * maintenance mode).
+   */
   unseen?: string;
   /**
    * The time that its stop commands get during self-fencing, in milliseconds. Default: their share of `timing.stop`.
@@ -89,7 +92,10 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
    * The longest pause after its lease has expired, in milliseconds (`stopping/pauses.ts`). If absent, it never pauses.
    */
   maxPauseMs?: number;
-  /** True if the group is no longer configured. The engine only confirms that it is down (`reconfiguration/regrouping.ts`). */
+  /**
+   * True if the group is no longer configured. The engine only confirms that it is down
+   * (`reconfiguration/regrouping.ts`).
+   */
   removed?: true;
 }
 

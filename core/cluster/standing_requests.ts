@@ -6,7 +6,9 @@
  * shorter of two values wins. The persisted value is up to a minute old. So time during which no agent runs does not
  * count, and a restart never ends a suspension too soon.
  *
- * Resources share monitors. A shared monitor stays suspended until the last suspension that includes it has ended.
+ * An operator may suspend a monitor by its own name, or by that of a resource or group. Resources share monitors, so a
+ * request lists in `via` the names under which its monitor is suspended. The monitor stays suspended until the last of
+ * these suspensions has ended.
  *
  * @module
  */
@@ -139,7 +141,7 @@ export class StandingRequests {
       const { target } = spec.recovery;
       return { ...spec, group: "group" in target ? target.group : null };
     });
-    // One request for each monitor, because earlier releases ignore other names.
+    // Make one request for each monitor, because earlier versions of Baton ignore the names of resources and groups.
     const meant = monitorsMatching(monitors, request.monitor);
     if (meant.length === 0) return this.#applyChange(request);
     const changes = meant.map((monitor) => this.#changeOf(monitor, request));
@@ -172,7 +174,10 @@ export class StandingRequests {
     };
   }
 
-  /** Returns an upper bound of the time left of the suspension under a name: none of its monitors resumes sooner. */
+  /**
+   * Returns an upper bound of the time left of the suspension that was requested under `name`: the shortest time left
+   * of its monitors, because none of them resumes before that suspension ends.
+   */
   #leftViaMs(name: string): number {
     const requests = Object.entries(this.local.durable.standing?.suspend ?? {})
       .filter(([monitor, { on, via = [monitor] }]) => on && via.includes(name));

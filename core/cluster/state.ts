@@ -210,8 +210,8 @@ export function forkOf(state: EngineState): EngineState {
 }
 
 /**
- * Updates the state to the groups and monitors of a reloaded `spec` (`reconfiguration/reload.ts`). `resetGroups` get a fresh
- * state.
+ * Updates the state to the groups and monitors of a reloaded `spec` (`reconfiguration/reload.ts`). `resetGroups` get a
+ * fresh state.
  */
 export function reconfigureState(state: EngineState, spec: ClusterSpec, resetGroups: readonly string[]): void {
   forgetUnknown(state.durable, spec);

@@ -39,7 +39,10 @@ const DURATION_FIELDS: ReadonlySet<string> = new Set([
   "tookMs",
 ]);
 
-/** The fields that hold messages for people. No decision depends on their content, at most on their presence. */
+/**
+ * The fields of the state tree that hold messages for people. No decision depends on their content, at most on their
+ * presence.
+ */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "crowded",
   "message",

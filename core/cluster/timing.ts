@@ -2,11 +2,11 @@
  * All times on which the safety of the cluster depends, derived from one setting, and the two inequalities between
  * them.
  *
- * A holder may serve until `leaseMs` after the *send* time of the latest heartbeat that a majority of votes confirmed.
- * It notices the expiry after at most `pauseMs` (the tolerated stall), and has stopped everything after another
- * `stopMs`. A voter gives the group to another server only when the holder has been silent for `detectionMs` on the
- * voter's own clock. Clock rates differ from true time by at most `drift`. So the holder has stopped everything by then
- * if
+ * A group's holder (its active server) may serve until `leaseMs` after the *send* time of the latest heartbeat that a
+ * majority of votes confirmed. It notices the expiry after at most `pauseMs` (the tolerated stall), and has stopped
+ * everything after another `stopMs`. A voter gives the group to another server only when the holder has been silent for
+ * `detectionMs` on the voter's own clock. Clock rates differ from true time by at most `drift`. So the holder has
+ * stopped everything by then if
  *
  *     (leaseMs + pauseMs + stopMs) * (1 + drift) / (1 - drift) <= detectionMs                              (safety)
  *
@@ -50,7 +50,8 @@ export interface GroupTiming extends Timing {
   /** True if the usual shares are too short for a graceful stop: without a `stopTime`, the kill comes first. */
   killsFirst: boolean;
   /**
-   * A longer wait that voters must promise while the lease changes its timing (`reconfiguration/retiming.ts`). Otherwise absent.
+   * A longer wait that voters must promise while the lease changes its timing (`reconfiguration/retiming.ts`).
+   * Otherwise absent.
    */
   owedMs?: number;
 }
@@ -105,7 +106,10 @@ export type TimingProblem =
   & Union<{
     /** The value is not a positive number. */
     "not-positive": { value: number };
-    /** The lease is too long for the detection time, which would have to be `neededMs`. */
+    /**
+     * The lease is too long for the detection time, so two servers could be active at once. The detection time would
+     * have to be `neededMs`.
+     */
     "two-carriers": { timing: Timing; neededMs: number };
     /** Between two confirmations `worstMs` may pass. An interval of `enoughMs` or less would do. */
     "lease-too-short": { timing: Timing; worstMs: number; enoughMs: number };

@@ -1,7 +1,8 @@
 /**
  * Builds the view: the whole cluster as one server sees it, as plain data for the status endpoint and the command line.
- * It is printed as JSON, so some fields keep older names: `carrier` is the active server, and `files` the
- * configuration.
+ * It is printed as JSON, so some fields keep older names: `carrier` is the active server, `files` a configuration
+ * change, `unclear` a server's unusable packets, and `speaks` the newest cluster version that it supports. A *frozen*
+ * group is in maintenance mode, and a *pin* is the voters' record of that.
  *
  * @module
  */
@@ -525,6 +526,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   const pinned = local.pins.holder(run.name) ?? restarting?.server;
   const away = activeServer === null ? [pinned ?? local.me].filter((one) => isAbsent(parts, one)) : [];
   const waiting = decisions.waitReason(run.name) ?? parts.freeze.waitsFor(run) ?? null;
+  // The group's location is known if no server is absent, or if a majority rules out that an absent one runs it.
   const seesAll = parts.votes.reachable().length >= local.majority && witnessedActiveServer(waiting) === null;
   const known = away.length === 0 && (absent.length === 0 || (seesAll && !mayIgnoreStop(parts, run, absent)));
   const frozen = frozenView(parts, run);
@@ -575,7 +577,8 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
 }
 
 /**
- * Returns whether the silent holder of a stopped group may still be running it. No claim is made that would find out.
+ * Returns whether a group that an operator has stopped may still be running on its silent holder. No server claims a
+ * stopped group, so no claim would find that out.
  */
 function mayIgnoreStop(
   { intents, voter, peers, waits, witness }: Parts,
@@ -631,7 +634,8 @@ function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun
       other === local.me ? (written?.number ?? 0) < number : peers.isReachable(other) &&
         (peers.groupReport(other, name)?.pins?.[server]?.number ?? 0) < number
     );
-  // Only a persisted confirmation counts: a holder that forgets it would not leave the group running.
+  // A freeze is confirmed when its pin has a boot ID. Only a persisted confirmation counts, because a holder that
+  // forgets it would not leave the group running.
   const confirmed = written?.number === number && written.boot !== undefined;
   return { server, confirmed, ending: !wanted, missing, leftMs };
 }

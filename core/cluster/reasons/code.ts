@@ -1,6 +1,10 @@
 /**
  * The codes that categorize journal entries, and that `baton explain` takes. Several kinds of entry may share a code;
- * the `kind` says exactly what happened.
+ * the `kind` says exactly what happened. `core/explain/reasons.ts` explains each code.
+ *
+ * The codes are public names, so some keep older words: `file` is the configuration, `memory` the state that the
+ * previous agent has saved, `copies` the replicas of mirrored data, `swept` the startup cleanup, `emergency-stopped`
+ * self-fencing, `dual-active` split brain, and `peer-unclear` a peer whose packets are unusable.
  *
  * @module
  */

@@ -1,7 +1,8 @@
 /**
  * The reasons why an agent does not run the configuration on its disk yet, and why a new configuration is refused. They
  * are declared in the engine because the journal, the status and the problems contain them; the engine's decisions
- * don't depend on them. In the kinds, "file" means the configuration (`cluster.yaml`).
+ * don't depend on them. `core/messages/config.ts` has the message of each kind. Kinds and fields are public names, in
+ * which "file" means the configuration (`cluster.yaml`), "unheard" unreachable, and "copy" a replica.
  *
  * @module
  */
@@ -19,8 +20,8 @@ import type { Union } from "./kinds.ts";
 export type DownWhy = "removed" | "timing" | "witness" | "regrouped" | "no-witness";
 
 /**
- * Why a change can't be undone. `servers`: it alters servers, votes or the witness. `storage`: changed storage has been
- * started.
+ * The reason that rules out undoing a change. `servers`: it alters servers, votes or the witness. `storage`: changed
+ * storage has been started.
  */
 export type UndoBar = "servers" | "storage";
 
@@ -69,7 +70,7 @@ export type StartFailure = Union<{
 
 /** The kinds of {@linkcode ReloadWait}, and their fields. */
 export interface ReloadWaits {
-  /** `server` restarts before this one. */
+  /** `server` has to restart before this one. `is`: its condition. */
   "comes-before": { server: string; is: "unheard" | "behind" | "without-vote" };
   "no-majority": unknown;
   /** Groups are online here, and the operator did not allow moving them. */
@@ -125,7 +126,7 @@ export interface ReloadedChanges {
 export interface ApplyObstacles {
   "unheard": { server: string };
   "frozen": { group: string };
-  /** `old`: the servers whose release is the reason. */
+  /** These groups are up, and must be down first. `old`: the servers whose older version of Baton is the reason. */
   "up": { groups: readonly string[]; why: DownWhy; old?: readonly string[] };
   /** The configuration removes `server`, which is still running. */
   "still-runs": { server: string };
@@ -137,19 +138,22 @@ export interface ApplyObstacles {
   "returns-with-old-file": { absent: readonly string[]; why: DownWhy };
   /** The server that received the request does not have the latest configuration. */
   "file-behind": { generation: number };
-  /** These servers may have a later configuration, of which the witness has a stamp (`reconfiguration/revisions.ts`). */
+  /**
+   * These servers may have a later configuration, whose generation is noted in a record of the witness (a *stamp*,
+   * `reconfiguration/revisions.ts`).
+   */
   "later-file": { generation: number; servers: readonly string[] };
   /** These groups may still be running under the votes of an earlier configuration. */
   "not-seen-down": { groups: readonly string[] };
   "still-retimes": { servers: readonly string[] };
-  /** These servers of release 0.1.0 don't run the previous change yet. */
+  /** These servers have Baton 0.1.0, and don't run the previous change yet. */
   "still-applies": { servers: readonly string[] };
   "witness-needed": unknown;
   /** These absent servers may not know the new server that removes another one. */
   "unacquainted": { servers: readonly string[] };
   /** The witness has lost a record, and with it any stamp of these absent servers. */
   "record-lost": { servers: readonly string[] };
-  /** The change is safe only at this cluster version. `old`: the servers whose release does not support it. */
+  /** The change is safe only at this cluster version. `old`: the servers whose version of Baton does not support it. */
   "needs-version": { version: number; old: readonly string[] };
   /** `server` gets new addresses, and its peers could not distinguish its new machine from the old one. */
   "machine-unknown": { server: string };

@@ -25,7 +25,9 @@ export interface FailedStopJournalEvents<Why> {
   "evacuating": { groups: readonly string[]; action: string; withinMs: number };
   /** An earlier agent ordered a power action at `at` (ISO 8601). */
   "power-action": { me: string; action: string; at: string; why: Why };
-  /** The same for the dead man's switch of a group. */
+  /**
+   * The dead man's switch of a group ordered a power action at `at`, because the commands in `failed` did not fence it.
+   */
   "switch-power-action": { me: string; action: string; at: string; group: string; failed: readonly FailedCommand[] };
 }
 

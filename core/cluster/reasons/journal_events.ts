@@ -1,7 +1,8 @@
 /**
  * The events that the engine and the agent write to the journal, as interfaces that map each `kind` to its fields.
- * Kinds and fields are stored, so some keep older names: `file` is the configuration, `carrier` the active server,
- * `swept` the startup cleanup, `emergency-stop` self-fencing, and `dual-active` split brain.
+ * `core/messages/journal.ts` has the message of each kind. Kinds and fields are stored, so some keep older names:
+ * `file` is the configuration, `carrier` the active server, `swept` the startup cleanup, `heard` reachable, `unclear` a
+ * peer whose packets are unusable, `emergency-stop` self-fencing, and `dual-active` split brain.
  *
  * Every journal line already has `server` (its author), `time` and `text` (the message), so no event may use these
  * field names. `me` is the server that writes, and `peer` is another server.
@@ -116,7 +117,10 @@ interface GroupJournalEvents {
   "deactivated": OfResource;
   "deactivation-failed": OfResource & Failed & { again: boolean };
   "released": OfGroup;
-  /** This server gives up the group, because a server that can't read its heartbeats may start it. */
+  /**
+   * This server gives up the group, because a server that can't read its heartbeats may start it. `is`: this server's
+   * condition.
+   */
   "group-yielded": { group: string; epoch: number; me: string; is: Condition };
   "emergency-stop-relaxed": { group: string; epoch: number };
   "emergency-stop-resumed": { group: string; epoch: number; why: Why };
@@ -168,7 +172,7 @@ interface FreezeJournalEvents {
   "operator-thaws": { group: string; by: string };
   /** The active server can't freeze the group. */
   "freeze-refused": { group: string; why: Why };
-  /** The group needs no lease and no agent from now on. */
+  /** The group is in maintenance mode: it needs no lease and no agent from now on. */
   "frozen": OfGroup & { me: string };
   /** The agent has taken control of a frozen group that it found running. */
   "adopted": OfGroup;
@@ -181,7 +185,10 @@ interface FreezeJournalEvents {
   /** The group's definition could not be saved, so the next agent would not notice a change in `cluster.yaml`. */
   "freeze-not-noted": { group: string; message: string };
   "thawed": { group: string; me: string };
-  /** Operator `by` has confirmed that `peer`, on which the group was frozen, is off. */
+  /**
+   * Operator `by` has confirmed that `peer` is off, which ends the group's pin: the voters' record that it is frozen
+   * there.
+   */
   "pin-ended": { group: string; peer: string; by: string };
 }
 

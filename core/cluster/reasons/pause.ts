@@ -26,6 +26,9 @@ export interface PauseWhys {
   "resume-failed": { failure: ReportedFailure };
   "claimed-elsewhere": { epoch: number };
   "cleanup-failed": { group: string; failure: ReportedFailure };
-  /** The holder has a head start (`groups/head_start.ts`). */
+  /**
+   * `server` has paused the group, and gets another `leftMs` to resume it before others claim it
+   * (`groups/head_start.ts`).
+   */
   "may-resume": { server: string; leftMs: number };
 }

@@ -4,7 +4,9 @@
  * @module
  */
 
-/** Why a restart stops the groups after all. */
+/**
+ * Why a restart of the agent stops the groups after all. `earlier-release`: an earlier version of Baton is involved.
+ */
 export type RestartObstacle = "earlier-release" | "unconfirmed" | "watchdog" | "configuration";
 
 /** The journal events. */

@@ -2,7 +2,8 @@ import type { TrackingGap } from "../stopping/process_tracking.ts";
 
 /**
  * The journal events about dead man's switches (the processes that stop a group if its agent dies or hangs), and about
- * processes that must exit with their group.
+ * processes that must exit with their group. Kinds and fields are stored names, in which "members" are a resource's
+ * processes, and "blindness" is a gap in their tracking.
  */
 export interface SwitchJournalEvents {
   /** The agent of `peer` has died, and its switch has stopped and released the group. */
@@ -13,8 +14,8 @@ export interface SwitchJournalEvents {
   "switch-tied": { group: string; message: string };
   "switch-lost": { group: string; message: string };
   /**
-   * If the agent dies, the switch releases the group. With `switch-blind` it can't, because it can't verify a
-   * resource's stop.
+   * `switch-sees`: if the agent dies, the switch stops the group and then releases it, so that another server takes
+   * over early. `switch-blind`: it can't release the group, because it can't verify that `resource` has stopped.
    */
   "switch-sees": { group: string };
   "switch-blind": { group: string; resource: string; blindness: TrackingGap };

@@ -1,9 +1,10 @@
 /**
  * The reasons (`Why`) why a group is where it is, what it waits for, and why a request was refused. Each interface maps
- * a `kind` to its fields.
+ * a `kind` to its fields. `core/messages/why.ts` has the message of each kind.
  *
  * Kinds and fields are stored and sent, so some keep older names: `file` is the configuration, `copy` a replica,
- * `carrier` the active server, `sweep` the startup cleanup, and `dual-active` split brain.
+ * `carrier` the active server, `sweep` the startup cleanup, `unheard` unreachable, and `dual-active` split brain. A
+ * field `is` holds the {@linkcode Condition} of a server.
  *
  * @module
  */
@@ -64,7 +65,10 @@ export interface Conditions {
   "unfit": { obstacle: Obstacle };
   "has-errors": { count: number };
   "not-ready": unknown;
-  /** The server `to` runs a release that can't read this one's heartbeats, and would run the group at the same time. */
+  /**
+   * The server `to` runs a version of Baton that can't read this one's heartbeats, and would run the group at the same
+   * time.
+   */
   "yields": { to: string };
   /** The server lacks this generation of the configuration, or does not run it yet. */
   "old-file": { generation: number };
@@ -173,7 +177,7 @@ interface GroupWhys {
   "dual-active": { carriers: readonly ActiveServer[] };
 }
 
-/** The reasons that have to do with a freeze. */
+/** The reasons that have to do with a freeze, the maintenance mode of a group. */
 interface FreezeWhys {
   /** The group is frozen on `server`, so no other server gets it. */
   "frozen": { group: string; server: string };
@@ -207,7 +211,7 @@ interface ClaimWhys {
 
 /** The reasons for which a server does not claim a group. */
 interface WaitWhys {
-  /** A resource of the group may still run in one of these. */
+  /** A resource that a configuration change has moved to this group may still run in one of these groups. */
   "awaits-givers": { groups: readonly string[] };
   /** These servers may still use the former witness. */
   "other-witness": { servers: readonly string[] };
@@ -240,9 +244,9 @@ interface WaitWhys {
   /** The agent has just started, and its heartbeats are confirmed late. */
   "cluster-busy": { server: string; leftMs: number };
   "fencing": { servers: readonly FenceWait[] };
-  /** Of a drained server: `group` went first, and is not online elsewhere yet. */
+  /** On a drained server: `group` was moved away first, and is not online elsewhere yet. */
   "drains-after": { group: string };
-  /** Of a drained server: `before` are the other servers of the group. */
+  /** On a drained server: no other server can take the group. `before` lists them with their conditions. */
   "no-other-able": { before: readonly PassedOver[] };
 }
 

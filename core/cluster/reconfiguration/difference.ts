@@ -34,7 +34,10 @@ export interface ConfigOutline {
   groups: readonly GroupOutline[];
 }
 
-/** The difference between two configurations. The lists contain group names, except for `replaced`. */
+/**
+ * The difference between two configurations. The lists contain group names, except for `replaced`. The simulator also
+ * passes it to the engines of earlier versions, so the field names stay.
+ */
 export interface Difference {
   /** True if the set of votes changes. A different witness counts as a change. */
   votes: boolean;
@@ -53,7 +56,10 @@ export interface Difference {
   /** Groups that lose a resource, and groups that gain one. */
   losers: string[];
   gainers: string[];
-  /** The losers that a resource may have moved from, and the gainers that it may have moved to. */
+  /**
+   * The groups between which a resource may have moved: the `losers` that it may have left (`givers`), and the
+   * `gainers` that may have received it (`heirs`).
+   */
   givers: string[];
   heirs: string[];
 }
@@ -106,7 +112,9 @@ function missingIn(other: ReadonlyMap<string, GroupOutline>, config: ConfigOutli
 }
 
 /**
- * Two resources are certainly different only if both declare what they occupy. Even then, a program may start any unit.
+ * Returns whether two resources may be the same thing. They are certainly different only if both declare what they
+ * occupy, and nothing of that is shared. Even then, resources of different types may be the same unless one is an
+ * address, because a program may start any unit.
  */
 function mayBeSame(a: ResourceOutline, b: ResourceOutline): boolean {
   if (a.claims.length === 0 || b.claims.length === 0 || a.claims.some((claim) => b.claims.includes(claim))) return true;

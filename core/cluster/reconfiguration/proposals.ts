@@ -1,6 +1,10 @@
 /**
- * Decides whether this server may apply a new configuration to the cluster now, and with which revision. Both `baton
- * apply` and its dry run use this. `revisions.ts` explains revisions, and their stamps in the witness.
+ * Decides whether this server may apply a new configuration to the cluster now, and with which revision (`revision.ts`;
+ * `edition` is its stored name). Both `baton apply` and its dry run use this.
+ *
+ * Before a change is committed, its generation is noted in the witness's records. Such a note is a *stamp*, and
+ * `revisions.ts` explains how stamps stop servers that have missed the change. Revisions need cluster version
+ * `REVISIONS_VERSION`, the protocol level that all servers agree on.
  *
  * @module
  */
@@ -32,7 +36,8 @@ export interface RequestedConfig {
   /** True if a group has a `stopTime`. */
   hasStopTime?: boolean;
   /**
-   * True if all servers were started with this configuration instead of `baton apply`. No operator sees a plan then.
+   * True if the configuration comes from an edited file with which all agents were restarted, and not from `baton
+   * apply`. No operator sees a plan then.
    */
   presented?: boolean;
 }
@@ -52,7 +57,10 @@ export interface ProposalDecision {
 /** The progress of stamping a proposal. `overtaken`: another server has stamped a record for a competing change. */
 export type Stamping = "done" | "waits" | "overtaken";
 
-/** More generations than an absent server can have committed unnoticed (`revisions.ts`). */
+/**
+ * The generation jumps by this much if an absent server may have committed changes unnoticed. It can't have committed
+ * that many, so all of them count as outdated (`revisions.ts`).
+ */
 const SKIPPED_GENERATIONS = 1_000;
 
 /** Evaluates configuration changes on the server that coordinates them. */
@@ -75,12 +83,14 @@ export class Proposals {
     const asked = [this.local.me, ...this.local.others.filter((server) => !absent.includes(server))];
     const isNeeded = this.#needsRevision(wanted);
     const staying = this.local.spec.servers.filter((server) => asked.includes(server) || servers.includes(server));
+    // These servers keep the cluster from raising its version for a change that needs a revision.
     const old = !isNeeded || this.version.uses >= REVISIONS_VERSION
       ? []
       : staying.filter((server) =>
         !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < REVISIONS_VERSION
       );
     const usesRevision = this.version.uses >= REVISIONS_VERSION || (isNeeded && old.length === 0);
+    // The new generation must be later than every one that may have been committed or stamped.
     const latest = Math.max(wanted.generation, record.edition.generation, this.revisions.abandoned, ...stamped);
     const generation = latest + 1 + (usesRevision && this.#mayMissCommits(wanted) ? SKIPPED_GENERATIONS : 0);
     const revision = nextRevision(record, difference, { generation, digest: wanted.digest, servers });
@@ -94,7 +104,7 @@ export class Proposals {
     if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {
       obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old });
     }
-    // Release 0.1.0 does not notice that a new resource is one that it still runs in another group.
+    // Baton 0.1.0 does not notice that a new resource is one that it still runs in another group.
     const behind = (wanted.behind ?? []).filter((server) => (this.version.speaks(server) ?? 0) < REVISIONS_VERSION);
     if (!usesRevision && difference.gainers.length > 0 && behind.length > 0) {
       obstacles.push({ kind: "still-applies", servers: behind });
@@ -104,7 +114,8 @@ export class Proposals {
   }
 
   /**
-   * Returns what the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
+   * Returns what the witness shows about the prepared configuration: that it is committed (`counts`), or that it never
+   * will be (`superseded`).
    */
   get preparedOutcome(): ConfigRevisions["preparedOutcome"] {
     return this.revisions.preparedOutcome;
@@ -124,8 +135,8 @@ export class Proposals {
   }
 
   /**
-   * A group that has meanwhile been frozen on an absent server which the proposal removes. The others would ignore that
-   * freeze, so the proposal must be given up.
+   * A group that has meanwhile been frozen (put in maintenance mode) on an absent server which the proposal removes.
+   * The others would ignore that freeze, so the proposal must be given up.
    */
   get frozenMeanwhile(): string | undefined {
     const { proposal } = this.revisions, { spec, pins } = this.local;
@@ -179,7 +190,8 @@ export class Proposals {
     for (const server of spec.witness ? [] : unproven) {
       if (!servers.includes(server)) found.push({ kind: "may-return", server });
     }
-    // An absent server fetches the configuration only from a server that its own configuration lists.
+    // An absent server fetches the configuration only from a server that its own configuration lists, and it may not
+    // list this one if this one is new. A server is new until `voteTransfer.closed` has an entry for it.
     const { me, durable } = this.local, absentButKept = absent.filter((server) => servers.includes(server));
     const removes = spec.servers.some((server) => !servers.includes(server));
     if (removes && absentButKept.length > 0 && durable.voteTransfer.closed[me] === undefined) {

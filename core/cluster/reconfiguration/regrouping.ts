@@ -1,13 +1,15 @@
 /**
  * Confirms that a group no longer runs under an earlier configuration. That is needed if one of its resources may have
- * moved to another group, if the group was removed, or if the set of votes has changed.
+ * moved to another group, if the group was removed, or if the set of votes has changed. The facts come from the
+ * configuration revision (`revision.ts`), whose stored name is `edition`.
  *
  * ## Why a resource never runs twice
  *
- * Generation n *closes* such a group P: a server that knows the revision claims P only if it runs n (`revisions.ts`). If
- * resources of P may have moved, P is a *giver*, and the groups that may have received them are its *heirs*. No server
- * claims an heir before P is **cleared**. P is cleared when a server S that runs n has a lease for P from a majority of
- * votes that have all persisted the revision.
+ * Generation n of the configuration *closes* such a group P, that is, it retires P's old definition: a server that
+ * knows the revision claims P only if it runs n (`revisions.ts`). If resources of P may have moved, P is a *giver*, and
+ * the groups that may have received them are its *heirs*. No server claims an heir before P is **cleared**, that is,
+ * confirmed down under its old definition. P is cleared when a server S that runs n has a lease for P from a majority
+ * of votes that have all persisted the revision.
  *
  * 1. S runs no part of the old P. A running agent reloads a configuration only while the changed groups are down, and a
  *    starting agent has waited for its predecessor's dead man's switch.
@@ -123,14 +125,15 @@ export class Regrouping {
   }
 
   /**
-   * Returns whether a majority confirms the lease with votes that will refuse the group to generations before `closed`.
+   * Returns whether a majority confirms the lease with votes that know the revision, and so will refuse the group to
+   * any server that runs a generation before `closedGeneration`.
    */
   #isConfirmed({ name, epoch, lease }: GroupRun, closed: number): boolean {
     const { me, others, majority, spec } = this.local;
     const knows = (server: string) => this.revisions.persistedGenerationOf(server) >= closed;
     const stamped = this.witness.stampOf(name) >= closed;
-    // A server that is later left out of a change must not find an unstamped record, unless it knows the revision
-    // itself.
+    // A server that is later left out of a change must not find a witness record without a stamp (the note of the
+    // revision), unless that server knows the revision itself.
     if (lease === null || !knows(me) || (spec.witness && !stamped && !others.every(knows))) return false;
     const informedVotes = [TIE_BREAKER_VOTE, ...stamped ? [WITNESS_VOTE] : [], ...this.voteTransfer.votes];
     for (const server of others) {

@@ -41,7 +41,8 @@ export function groupsToRebuild(before: ClusterSpec, after: ClusterSpec): string
 
 /**
  * Returns the configuration as the engine uses it now: with the timing of the current stage (`retiming.ts`), and with
- * placeholders for the removed groups that are not yet confirmed down.
+ * placeholders for the removed groups that are not yet confirmed down. The configuration revision (`record.edition`)
+ * lists those.
  */
 export function specInUse(config: ClusterSpec, record: ConfigRevisionRecord): ClusterSpec {
   const { killStopMs: _, ...rest } = config;

@@ -10,10 +10,11 @@ import type { View } from "../view.ts";
 import { voterSetOf } from "../votes/voter_set.ts";
 
 /**
- * Returns a wait while a group from which a resource moves to another group (one of `givers`) may still run elsewhere.
- * This applies to a change without a revision (`revision.ts`). The groups were stopped when the change was prepared, but
- * the stop may outlast a killed agent, and an operator may have started one again. `behind`: the servers that still run
- * the previous configuration.
+ * Returns what to wait for while a group that loses a resource to another group (one of `givers`) may still run on
+ * another server; undefined if none may. `behind`: the servers that still run the previous configuration.
+ *
+ * This applies to a change without a revision (`revision.ts`). Those groups were stopped when the change was prepared,
+ * but the stop may outlast a killed agent, and an operator may have started one again.
  */
 export function waitsForGivers(
   view: View,
@@ -31,11 +32,12 @@ export function waitsForGivers(
 }
 
 /**
- * Returns a wait while switching to the new list of servers would stop a group. Safety does not depend on this.
- * `reachable`: the new servers whose heartbeats arrive.
+ * Returns what to wait for while switching to the new list of servers would stop a group; undefined if it would not.
+ * Safety does not depend on this. `reachable`: the new servers whose heartbeats arrive.
  */
 export function waitsForServers(view: View, config: ClusterSpec, reachable: readonly string[]): ReloadWait | undefined {
-  // No server would confirm the stop on a server that is no longer configured.
+  // A server that is being removed must stop its groups first: once it is no longer configured, no server would confirm
+  // that stop.
   for (const { name, status } of view.groups.flatMap(({ servers }) => servers)) {
     const leaves = !config.servers.includes(name);
     if (leaves && status !== "unknown" && mayBeActive(status)) return { kind: "leaver-carries", server: name };

@@ -8,8 +8,8 @@
  * So every server records the machine on which each peer runs, and ignores heartbeats from any other machine with that
  * name until the old one is **proven gone**: EC2 has terminated it, it was fenced, or an operator has declared it gone.
  * Silence is no proof. A server without state does nothing until all others accept its heartbeats
- * (`votes/lost_state.ts`), so one peer that knows the old machine is enough. A machine no longer counts as gone once its
- * heartbeats arrive again.
+ * (`votes/lost_state.ts`), so one peer that knows the old machine is enough. A machine no longer counts as gone once
+ * its heartbeats arrive again.
  *
  * @module
  */
@@ -60,7 +60,10 @@ export class Replacements {
       (this.fencing.targets.get(server)?.stoppedMs ?? -Infinity) !== -Infinity;
   }
 
-  /** Returns whether a heartbeat may be processed: false if it comes from a replacement that must still wait. */
+  /**
+   * Returns whether a heartbeat may be processed: false if it comes from a replacement that must still wait. A server
+   * without its own entry in `voteTransfer.closed` has started without state.
+   */
   admits({ from, machine = [], machines, voteTransfer }: Heartbeat): boolean {
     const { me, durable } = this.local;
     const mine = machines?.[me];

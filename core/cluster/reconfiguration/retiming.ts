@@ -1,5 +1,6 @@
 /**
- * Changes the cluster's timing (`timing.ts`) while its groups keep running.
+ * Changes the cluster's timing (`timing.ts`) while its groups keep running. The configuration revision (stored as
+ * `edition`, see `revision.ts`) holds the previous timing until the change is complete.
  *
  * ## Changing the timing of one lease
  *
@@ -66,7 +67,7 @@ export class Retiming {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** The servers for which the next stage waits; empty if the timing does not change. */
+  /** The servers that must catch up before the next stage can begin; empty if the timing does not change. */
   get awaited(): string[] {
     const { edition: { times }, stage } = this.revisions.record;
     if (times === undefined || stage === FINAL_RETIMING_STAGE) return [];

@@ -3,15 +3,25 @@
  * configuration learns what it may no longer do. Each `baton apply` increments the *generation*, and derives the next
  * revision from the previous one. `revisions.ts` and `regrouping.ts` have the rules.
  *
- * Some changes *close* a group: its old definition may still run somewhere, and must be confirmed down. After that, the
- * group is *cleared*. A *stamp* is the note of a revision in a record of the witness.
+ * The revision also keeps a resource from running twice. If an address moves from group A to group B, a server with the
+ * old configuration may still run it in A, so B must wait until the old A is confirmed down everywhere.
+ *
+ * These types are stored and sent in heartbeats, so their field names are fixed. They use these terms:
+ *
+ * - `edition` is the revision.
+ * - A change **closes** a group if the group's old definition must be confirmed down, as for A above. That applies to a
+ *   group that may have passed a resource on, to a removed group, and to all groups if the set of votes changes.
+ * - A closed group is **cleared** once it has been confirmed down. Until then it is *uncleared*.
+ * - A **giver** is a group that a resource may have moved from (A), and an **heir** one that it may have moved to (B).
+ * - A **stamp** is a note of the revision in a group's record in the witness. It stops a server that missed the change
+ *   but still reaches the witness.
  *
  * @module
  */
 import type { ClusterTimes } from "../timing.ts";
 import type { Difference } from "./difference.ts";
 
-/** A generation for each group: its own entry in `of`, or `all` if that is later. */
+/** A generation for each group: its own entry in `of`, or the common value `all` if that is later. */
 export interface GroupGenerations {
   all: number;
   of: Record<string, number>;
@@ -24,11 +34,14 @@ export interface ConfigRevision {
   /** The digest of the latest configuration. */
   digest: string;
   servers: readonly string[];
-  /** A server needs a configuration of at least this generation on its disk to claim the group. */
+  /** The latest generation that changed each group. A server needs at least that one on its disk to claim the group. */
   changed: GroupGenerations;
-  /** A server must also run at least this generation, and the group must be confirmed down under all earlier ones. */
+  /**
+   * The latest generation that closed each group. A server must also *run* at least that one to claim the group, and
+   * the group must be confirmed down under all earlier ones.
+   */
   closed: GroupGenerations;
-  /** Groups that have lost a resource which no other group has gained so far. */
+  /** Groups that have lost a resource which no other group has gained so far. A later change may make them givers. */
   losers: readonly string[];
   /**
    * Resources may have moved from the `givers` to the `heirs`, so the heirs wait until the givers are confirmed down.
@@ -38,7 +51,8 @@ export interface ConfigRevision {
   /** Groups that are no longer configured, and are not yet confirmed down. */
   removed: readonly string[];
   /**
-   * The generation that replaced the witness or changed several votes. Absent if there is none, or all servers run it.
+   * The generation that replaced the witness or changed several votes, so that old and new majorities need not overlap.
+   * Absent if there is none, or if all servers run it.
    */
   witness?: number;
   /**
@@ -50,9 +64,9 @@ export interface ConfigRevision {
 /** A revision and the cluster's progress with it. Servers pass this on in their heartbeats. */
 export interface ConfigRevisionRecord {
   edition: ConfigRevision;
-  /** The group is confirmed down under all generations before this one. */
+  /** For each group, a generation such that the group is confirmed down under all earlier ones. */
   cleared: GroupGenerations;
-  /** All servers have reported that they run at least this generation. */
+  /** The latest generation that all servers have reported running. */
   met: number;
   /** The keys (`stampKey`) of the stamps whose configuration was never committed. */
   voided: readonly string[];
@@ -119,7 +133,7 @@ export function mergeGenerations(a: GroupGenerations, b: GroupGenerations): Grou
   return { all, of: Object.fromEntries(marks.filter(([, generation]) => generation > all)) };
 }
 
-/** Returns `marks` with `generation` for these groups. */
+/** Returns `generations` with the entries of these groups raised to `generation`. */
 export function withGeneration(
   marks: GroupGenerations,
   groups: readonly string[] | "all",
@@ -129,17 +143,20 @@ export function withGeneration(
   return mergeGenerations(marks, { all: 0, of: Object.fromEntries(groups.map((group) => [group, generation])) });
 }
 
-/** Returns whether the group may still run somewhere under an earlier configuration. */
+/** Returns whether the group is closed but not cleared yet, and so may still run under an earlier configuration. */
 export function isUncleared({ edition: revision, cleared }: ConfigRevisionRecord, group: string): boolean {
   return generationOf(cleared, group) < generationOf(revision.closed, group);
 }
 
-/** Returns the key that identifies a stamp: its generation, followed by its coordinator. */
+/** Returns the key that identifies a stamp: its generation, followed by the server that coordinated the change. */
 export function stampKey({ generation, asked }: Pick<Stamp, "generation" | "asked">): string {
   return `${generation} ${asked[0]}`;
 }
 
-/** Returns the revision that follows the one in `record`, for a change with the given difference. */
+/**
+ * Returns the revision that follows the one in `record`, for a change with the given difference. It combines the
+ * effects of this change with whatever earlier changes have left unfinished.
+ */
 export function nextRevision(
   record: ConfigRevisionRecord,
   difference: Difference,
@@ -148,19 +165,25 @@ export function nextRevision(
   const { edition: revision } = record;
   const { votes, added, removed, gainers } = difference;
   const uncleared = (groups: readonly string[]) => groups.filter((group) => isUncleared(record, group));
+  // Givers of earlier changes stay givers until they are confirmed down.
   const waiting = uncleared(revision.givers);
-  // The revision does not record which resources earlier changes removed, so any new resource may be one of them.
+  // A resource may also move in two changes: one removes it, and a later one adds it to another group. The revision
+  // does not record which resources earlier changes removed, so any new resource may be one of them.
   const earlier = gainers.length === 0 ? [] : [...revision.losers, ...uncleared(revision.removed)];
   const givers = unionOf(difference.givers, earlier);
   const closing = unionOf(givers, removed);
+  // With other votes, a replaced server or other timing, an outdated server may claim no group at all.
   const everything = votes || difference.replaced.length > 0 || difference.times !== undefined;
+  // A change after which old and new majorities need not overlap stays on record until all servers run it.
   const witness = difference.disjoint
     ? generation
     : record.met < (revision.witness ?? 0)
     ? revision.witness
     : undefined;
   const unfinished = record.stage < FINAL_RETIMING_STAGE ? revision.times : undefined;
-  // A configuration that has not run here has given no lease more than the bridge to its timing (`retiming.ts`).
+  // If an earlier change of the timing is unfinished, this one starts from the timing before that change.
+  // `proposals.ts` allows this only while the earlier change has not run here. So no lease has its timing yet: at most,
+  // one is in the interim state that is safe under both timings (the "bridge" in `retiming.ts`).
   const before = unfinished?.before ?? difference.times;
   const times = difference.times && before ? { generation, before } : unfinished;
   return {
@@ -177,7 +200,9 @@ export function nextRevision(
     givers: unionOf(givers, waiting),
     heirs: unionOf(
       difference.heirs,
+      // Any group that gains a resource may have got it from the giver of an earlier change.
       earlier.length + waiting.length > 0 ? gainers : [],
+      // Earlier heirs keep waiting for as long as any earlier giver is uncleared.
       waiting.length > 0 ? revision.heirs : [],
     ),
     removed: unionOf(uncleared(revision.removed), removed).filter((group) => !added.includes(group)),

@@ -2,7 +2,8 @@
  * Keeps a server with an outdated configuration from acquiring a group that has changed. This component holds the
  * latest configuration revision that this server knows (`revision.ts`), and manages the *stamps*: the notes of a
  * revision in the witness's per-group records. The *coordinator* of a change is the server that runs `baton apply`; the
- * others first *prepare* the configuration, and then commit it.
+ * others first *prepare* the configuration, and then commit it. In stored and sent fields, the revision is called
+ * `edition`, and the participants of a change `asked`; a `strict` change is one that leaves some server out.
  *
  * ## Why a server with an old configuration wins no claim
  *
@@ -13,7 +14,7 @@
  * 2. A voter that knows the revision grants its vote only to a candidate whose heartbeats show that revision. So 1
  *    applies to that candidate.
  * 3. G's record in the witness has a stamp with n. A server that knows no such revision does not replace that record,
- *    and release 0.1.0 can't read it. Every write preserves the stamp, so the compare-and-swap covers it too.
+ *    and Baton 0.1.0 can't read it. Every write preserves the stamp, so the compare-and-swap covers it too.
  * 4. If X does not take part in `baton apply`, the configuration is committed only after *all* records are stamped, and
  *    the participants form a majority together with the witness. So every majority that X could find includes a vote
  *    that knows the revision.
@@ -27,12 +28,12 @@
  * never overwrites a stamp whose revision it does not know, and a coordinator gives up when it receives a revision with
  * the generation of its own proposal. So at most one side stamps all records, unless somebody deletes stamped records
  * during the partition. A stamp is identified by its generation and coordinator, so a coordinator never reuses a
- * generation that it may have stamped. A server that finds no record for a group that has run leaves no server out of a
- * change.
+ * generation that it may have stamped. If a server finds that the record of a group that has run is missing, it applies
+ * a change only with all servers.
  *
  * A configuration is committed without a stamp if there is no witness, or if all servers take part and the witness is
  * unreachable. In that case the coordinator commits first, after a majority has prepared the configuration. Every
- * majority includes one of those servers, and none of them lets a different configuration through:
+ * majority includes one of those servers, and each of them prevents a different configuration from being committed:
  *
  * - While the coordinator is unreachable, they are *in doubt*. They prepare no other configuration, unless an operator
  *   declares that the coordinator will never return, and they fetch no earlier one.
@@ -58,9 +59,10 @@
  * A stamp is *void* if it is revoked, or if all servers, and all participants of its change, report for the detection
  * time that they run the same configuration, lack the stamp's revision, and are not applying one. A server that could
  * still commit a prepared configuration reports that it is applying one, with its generation. That configuration has
- * replaced all earlier ones, so it keeps no earlier stamp valid. The same rule unblocks a cluster that was rebuilt with
- * empty disks. If the stamped records were deleted before the prepared server read them, it never commits. The others
- * then forget the stamp, as they would at a restart.
+ * replaced all that the server had prepared before, so the report does not keep the stamp of an earlier generation from
+ * becoming void. The same rule unblocks a cluster that was rebuilt with empty disks. If the stamped records were
+ * deleted before the prepared server read them, it never commits. The others then forget the stamp, as they would at a
+ * restart.
  *
  * @module
  */
@@ -87,7 +89,7 @@ import {
 
 /** The state that is lost when the agent restarts. The revision itself is in the durable state. */
 export interface ConfigRevisionsState {
-  /** The generation of the configuration on the disk, and of the running one. */
+  /** The generation of the configuration on the disk (`has`), and of the running one (`runs`). */
   has: number;
   runs: number;
   /** The digest of the running configuration, as it appears in heartbeats; null until the agent reports it. */
@@ -172,7 +174,8 @@ export class ConfigRevisions {
   }
 
   /**
-   * Returns what the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
+   * Returns what the witness shows about the prepared configuration: that it is committed (`counts`), that it never
+   * will be (`superseded`), or neither (undefined).
    */
   get preparedOutcome(): "counts" | "superseded" | undefined {
     const { prepared } = this.state;
@@ -244,7 +247,8 @@ export class ConfigRevisions {
   ): void {
     Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
     if (prepared?.asked[0] === this.local.me) this.state.abandoned = prepared.generation;
-    // Only this server's commit could have decided the change, and the agent that proposed it has exited or given up.
+    // In a change that leaves a server out, only the coordinator's commit decides. If this server coordinated it, and
+    // the agent that proposed it has exited or given up, that commit will never happen, so its stamps are revoked.
     const isGivenUp = prepared?.strict && prepared.asked[0] === this.local.me && prepared.generation > has && !commits;
     if (isGivenUp && this.local.remembers && this.local.spec.witness) this.#void(stampKey(prepared));
     if (commits) this.state.commits = true;
@@ -334,7 +338,10 @@ export class ConfigRevisions {
       stampKey(stamp) === stampKey({ ...proposal.edition, asked: proposal.asked });
   }
 
-  /** Returns whether the stamp belongs to another server's competing change. */
+  /**
+   * Returns whether the stamp belongs to another server's competing change, which this server's proposal may not
+   * overwrite.
+   */
   isOvertakenBy(stamp: Stamp | null): boolean {
     return stamp !== null && this.#isUnknown(stamp) && !this.state.proposal?.over.includes(stampKey(stamp));
   }
@@ -357,11 +364,14 @@ export class ConfigRevisions {
   }
 
   /**
-   * Voids the stamps whose configuration was never committed. `isShown` returns whether any record still has a stamp.
+   * Voids the stamps whose configuration was never committed. `isInWitness` returns whether any record still has a
+   * stamp.
    */
   voidAbandonedStamps(isShown: (key: string) => boolean): void {
     const { me, nowMs, spec: { timing, servers } } = this.local;
     for (const [key, { stamp, sinceMs }] of this.state.unknown) {
+      // A peer denies the stamp if it has been in contact for the detection time since the stamp was read, supports
+      // revisions, and runs the same configuration as this server.
       const denies = (server: string) =>
         server === me
           ? !mayCommit(this.#applying, stamp)
@@ -391,10 +401,14 @@ export class ConfigRevisions {
   }
 
   /**
-   * Returns whether a stamp proves nothing about the prepared configuration. A server that has committed that
-   * configuration stamps the remaining records, but no longer knows the participants, and lists all servers. A
-   * competing change that the first server coordinates has an identical stamp. That is the only explanation left once
-   * all participants have sent heartbeats without the revision.
+   * Returns whether a stamp with the generation of the prepared configuration could have either of two origins, and so
+   * proves nothing about that configuration:
+   *
+   * - A server that has committed the prepared configuration stamps the remaining records. It no longer knows the
+   *   participants, so it lists all servers.
+   * - A competing change with all servers, coordinated by the first of them, writes an identical stamp.
+   *
+   * Only the second origin is left once all participants have sent heartbeats without the revision.
    */
   #isAmbiguous(stamp: Stamp): boolean {
     const { generation, asked, servers } = stamp;

@@ -9,11 +9,11 @@
  *   new.
  * - **Nothing is undone once the group has served.** A server stops watching a group in the step in which the group
  *   serves there, before any heartbeat can release it, and so does each server that receives that heartbeat. A server
- *   that fetched the change, crashed or runs an earlier release watches nothing, which ends the watch everywhere. An
- *   undo requires heartbeats with the change's generation from all servers that took part in it. These may be stale, so
- *   each of those servers also refuses to prepare the undo unless it still watches the group.
- * - **Changed storage that has started may hold new data.** Its server blocks the undo in the same way (`bar`). No undo
- *   begins while a server could still start that storage.
+ *   that fetched the change, crashed or runs an earlier version of Baton watches nothing, which ends the watch
+ *   everywhere. An undo requires heartbeats with the change's generation from all servers that took part in it. These
+ *   may be stale, so each of those servers also refuses to prepare the undo unless it still watches the group.
+ * - **Changed storage that has started may hold new data.** Its server blocks the undo in the same way, through the
+ *   field `bar` of its heartbeats. No undo begins while a server could still start that storage.
  *
  * The undo itself is an ordinary change that names the generation it follows, so it never replaces a later one.
  *
@@ -57,6 +57,7 @@ const MAX_MESSAGE = 400;
 /** Returns the watch after a step of the server `me`, which runs the changed configuration. */
 export function afterStep(watch: Watch, me: string, state: Observed): Watch {
   const stateOf = (group: string): GroupState | undefined => state.groups.find(({ name }) => name === group);
+  // Storage has started if a later resource has begun to start, or if its own start command has succeeded.
   const hasStarted = watch.storage.some(({ group, index }) => {
     const { raised = 0, phase, awaited } = stateOf(group) ?? {};
     return raised > index + 1 || (raised > index && (phase === "online" || Boolean(awaited)));
@@ -82,7 +83,10 @@ export function forHeartbeat({ groups, bar, failure }: Watch): HeartbeatConfigWa
   return { groups: groups.map(({ group }) => group), ...bar && { bar }, ...failure && { failure } };
 }
 
-/** A committed change. `order`: the servers that took part. `back`: it is a rollback itself. */
+/**
+ * A committed change, with its stored field names. `order`: the servers that took part. `back`: it is a rollback
+ * itself.
+ */
 interface Change {
   generation: number;
   order: readonly string[];

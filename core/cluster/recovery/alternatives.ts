@@ -39,7 +39,7 @@ export class Alternatives {
     return stranded.length === 0 ? undefined : { kind: "no-other-could", groups: stranded.map(({ name }) => name) };
   }
 
-  /** Returns the confirmations and the standbys of a group whose lease has ended (`last_resort.ts`). */
+  /** Returns both facts for a group whose lease has ended (`last_resort.ts`). */
   backing(run: GroupRun): Backing {
     return {
       confirmedUntilMs: this.leases.renewedUntilMs(run.lease),
@@ -48,7 +48,7 @@ export class Alternatives {
   }
 
   /**
-   * Like `backing`, but a server that last reported itself ready counts as ready until the detection time has passed,
+   * Like `statusOf`, but a server that last reported itself ready counts as ready until the detection time has passed,
    * because a slow server receives its heartbeats late.
    */
   lenientBacking(run: GroupRun): Backing {

@@ -26,7 +26,7 @@ export interface RecoveryActions {
   hasStarted(resource: { group: string; resource: string }): boolean;
   /** Returns whether the target is paused here. Its checks would then fail without meaning anything. */
   targetPaused(target: RecoveryTarget): boolean;
-  /** Returns a group of the target that is frozen here. Then nothing is recovered. */
+  /** Returns a group of the target that is frozen (in maintenance mode) here. Then nothing is recovered. */
   frozen(target: RecoveryTarget): string | undefined;
   /** Returns whether the target is starting or stopping. Then recovery waits. */
   targetInTransition(target: RecoveryTarget): boolean;
@@ -146,8 +146,8 @@ export class Escalation {
   }
 
   /**
-   * Like `clear`, for a service that answers but refuses the check. That runs the script, which must not repeat
-   * forever.
+   * Like `clear`, but keeps the count of script runs. This is for a service that answers but refuses the check. Each
+   * refusal would run the recovery script, which must not repeat forever.
    */
   clearExceptScripts(): void {
     const { scripts, toldSkipped } = this.state;

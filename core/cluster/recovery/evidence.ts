@@ -6,7 +6,7 @@
  */
 import type { EngineVerdict } from "../events.ts";
 
-/** A check result, or the monitor state that it has left. */
+/** A check result, or the state of a monitor, which keeps these fields of its latest result. */
 export type Symptomatic = { symptom?: string | undefined; stopped?: boolean };
 
 const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
@@ -32,7 +32,10 @@ export function isConclusive({ symptom, stopped }: Symptomatic): boolean {
   return stopped === true || CONCLUSIVE.has(symptom);
 }
 
-/** Returns whether the service works. A unit that is starting or stopping is a warning too, but proves nothing. */
+/**
+ * Returns whether the service works. A warning counts as a pass, except for a systemd unit that is starting or stopping
+ * (`service-down`), which proves nothing.
+ */
 export function isPass({ status, symptom }: EngineVerdict): boolean {
   return status === "normal" || (status === "warning" && symptom !== "service-down");
 }
@@ -50,7 +53,10 @@ export function isRefusal({ symptom }: Symptomatic): boolean {
   return symptom === "login-refused" || symptom === "certificate-invalid" || symptom === "role-unknown";
 }
 
-/** Returns whether stalled I/O could explain the failure. A script with its own timeout may report any symptom. */
+/**
+ * Returns whether stalled I/O could explain the failure. Only a few symptoms rule that out, because a script with its
+ * own timeout may report any symptom.
+ */
 export function mayBeStall(verdict: Symptomatic): boolean {
   return !isConclusive(verdict) && !isRefusal(verdict) && verdict.symptom !== "connection-refused";
 }
@@ -66,7 +72,8 @@ export function isOverloaded({ symptom, timedOut, activity }: EngineVerdict): bo
 }
 
 /**
- * Returns whether a crash recovery could explain the failure. A wrong answer can't be explained so: that service is up.
+ * Returns whether the failure could mean that the service is still recovering from a crash. A wrong answer rules that
+ * out, because a service that answers is up.
  */
 export function mayBeCrashRecovery({ symptom, stopped }: Symptomatic): boolean {
   return !stopped && (symptom === undefined || symptom === "program-failed" || symptom === "connection-refused");

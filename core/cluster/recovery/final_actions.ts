@@ -6,8 +6,9 @@
  * - The number of shutdowns and reboots per hour is limited (`maxPowerActions`), so that a fault that a reboot does not
  *   fix can't reboot a server forever.
  * - If no other server could run the groups, a shutdown becomes a reboot.
- * - While a group is frozen here, the machine stays on.
- * - A resource that has never been online only blocks its group (`groups/blocks.ts`).
+ * - While a group is frozen (in maintenance mode) here, the machine stays on.
+ * - A resource that has never been online causes no power action if it fails to stop. It only *blocks* its group, which
+ *   then stays reserved for this server (`groups/blocks.ts`). Such a resource is called *new*.
  *
  * The action after failed self-fencing can't be suppressed, because another server relies on it. `last_resort.ts`
  * decides whether it is really necessary.
@@ -104,7 +105,8 @@ export class FinalActions implements GroupHooks {
   }
 
   resourceFailed(group: string, action: GroupFinalAction, cause: FinalCause, why: Why): boolean {
-    // A failed cleanup does not identify the resource that failed, and is retried anyway.
+    // A failed cleanup does not identify the resource that failed, so it may be a new one. No final action is taken
+    // then; the cleanup is retried anyway.
     const run = this.groups.find(({ name }) => name === group);
     if (why.kind === "cleanup-failed" && run && this.blocks.hasNew(run)) return false;
     return this.execute(action, cause, why, { group });
@@ -147,6 +149,7 @@ export class FinalActions implements GroupHooks {
   #superviseLeftovers(run: GroupRun, seen: boolean): void {
     const { nowMs, spec: { emergencyStop: selfFencing } } = this.local;
     const holds = run.lease !== null;
+    // The startup cleanup keeps failing. `last_resort.ts` explains when that takes the machine down.
     if (!(holds || seen) || nowMs - run.bornMs < run.timing.leaseMs) return;
     if (this.blocks.avoidsPowerAction(run)) return;
     const isConfirmed = nowMs < this.alternatives.backing(run).confirmedUntilMs;
@@ -174,8 +177,8 @@ export class FinalActions implements GroupHooks {
     }
     this.#logAction(action, taken, why, { group });
     if (taken === "stop-service") return this.leave.force(why, null);
-    // Only a reboot that replaces a shutdown counts towards the limit. Another server may rely on the configured
-    // action.
+    // The configured action is exempt from the limit on power actions, because another server may rely on it. Only a
+    // reboot that replaces a shutdown counts towards the limit.
     const counts = taken !== action;
     if (counts && !this.leave.hasPowerAction) this.state.powerActions += 1;
     this.leave.force(why, { action: taken, counts });

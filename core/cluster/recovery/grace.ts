@@ -62,8 +62,9 @@ export function incidentBudgetMs(usualMs: number): number {
 }
 
 /**
- * Returns whether a check has failed after the budget ran out. The budget counts from the latest progress, and a long
- * crash recovery may show none for as long as it has worked so far.
+ * Returns whether a check has failed after the budget ran out. The budget counts from the service's latest progress. A
+ * long crash recovery can have long silent phases, so the budget is at least the time for which the service has made
+ * progress so far.
  */
 export function isBudgetSpent({ sinceMs, progressMs, failedMs, failures }: Grace, budgetMs: number): boolean {
   return failures > 0 && failedMs - progressMs >= Math.max(budgetMs, progressMs - sinceMs);
@@ -100,8 +101,8 @@ export function monitorsAfterStart(spec: ClusterSpec, group: string, started: re
 }
 
 /**
- * Returns the failure of a start whose check has not passed in time. Without a verdict, its message is the check's
- * name.
+ * Returns the failure of a start whose check has not passed in time. If the check has given no result at all, the
+ * message is the check's name.
  */
 export function failedStart(monitor: string, { latest }: Grace): Failure {
   const { code = TIMEOUT_CODE, symptom = "too-slow", message = monitor } = latest ?? {};

@@ -77,7 +77,8 @@ export class IncidentReports {
   }
 
   /**
-   * Returns the servers to which a failover would not help. A monitor that also runs on a standby may recover there.
+   * Returns the servers to which a failover would not help, because the check has failed there. If the monitor also
+   * runs on standbys, a server counts only while it still reports the incident, since the check may pass there again.
    */
   futileServers(monitor: MonitorSpec, { failedOn, revisits }: Incident): readonly string[] {
     if (revisits) return [];
@@ -87,7 +88,10 @@ export class IncidentReports {
     );
   }
 
-  /** Returns whether a peer's release reports incidents. That is so if it sets the heartbeat flag `waivers`. */
+  /**
+   * Returns whether a peer's version of Baton reports incidents. The versions that do are those that set the heartbeat
+   * flag `waivers`.
+   */
   #reportsIncidents(server: string): boolean {
     return this.peers.heartbeat(server)?.waivers === true;
   }
@@ -98,8 +102,9 @@ function reportIn(news: HeartbeatGroup | undefined, { name }: MonitorSpec): Hear
 }
 
 /**
- * For a peer with an earlier release, infers this from its request for a failover, or from a failed start during an
- * incident.
+ * Returns whether a peer that reports no incidents (an earlier version of Baton) has given up on the check. That is
+ * inferred from a failed start during an incident, or from a failover that this monitor has requested there and that no
+ * server has carried out yet (`version > served`).
  */
 function hasGivenUp(server: string, news: HeartbeatGroup, { name }: MonitorSpec, { failedOn }: Incident): boolean {
   const { intent: { by, version }, served, status } = news;

@@ -1,7 +1,9 @@
 /**
- * Withholds failed checks while an administrator restarts or upgrades a service, so that no recovery interferes. The
- * agent passes on the reports of the service manager (systemd or Windows). A service is tracked only between the end of
- * Baton's start and the beginning of its stop, so any job in that time was started by someone else.
+ * Withholds failed checks while an administrator restarts or upgrades a service, so that no recovery interferes. This
+ * is detected automatically, and is unrelated to `baton freeze`. The agent passes on the reports of the service manager
+ * (systemd or Windows). A *job* is a start, stop or restart that the manager is executing, or a package upgrade. A
+ * service is tracked only between the end of Baton's start and the beginning of its stop, so any job in that time was
+ * started by someone else.
  *
  * A failure is withheld while the job lasts, and afterwards until the monitor passes once. That also covers a check
  * that failed just before the job ended, and a restart that was too quick to be seen. One wait lasts at most
@@ -68,10 +70,15 @@ export interface ServiceQuery {
   /** The resources whose service manager the agent queries. */
   resources: readonly string[];
   /**
-   * `nothing`: the verdict is judged at once. `order`: it must merely not overtake earlier ones. In both cases the
-   * agent then queries in the background, because an unnoticed restart would excuse the next failure. `recent`: the
-   * verdict waits for a report, which may be a cached one. `fresh`: only a report from after the check can rule out a
-   * job.
+   * How long the verdict (the check result) has to wait:
+   *
+   * - `nothing`: it is judged at once.
+   * - `order`: it only waits for earlier verdicts, so that it does not overtake them.
+   * - `recent`: it waits for a report of the service manager, which may be a cached one.
+   * - `fresh`: it waits for a report from after the check, because only that can rule out a job.
+   *
+   * In the first two cases the agent still queries the manager in the background, because an unnoticed restart would
+   * excuse the next failure.
    */
   needs: "nothing" | "order" | "recent" | "fresh";
 }
@@ -226,8 +233,9 @@ class Service {
     if (report.work !== undefined) tracking.jobSeenMs = nowMs;
     else if (hasCrashed) tracking.jobSeenMs = -Infinity;
     else if (isNewRun && (before.state !== "changing" || before.work !== undefined)) {
-      // A check may have passed between the start and this report. After the machine has slept, the start time is far
-      // too early.
+      // The service was restarted. A check may have passed between that start and this report, so the job counts as
+      // having ended at the start time. After the machine has slept, that time is far too early, and the present time
+      // is used.
       const previousMs = nowMs - (ages.previousMs ?? Infinity);
       const isPlausible = startedMs > previousMs - REPORT_MAX_AGE_MS - 2 * START_TIME_ERROR_MS;
       const latestMs = isPlausible ? Math.max(tracking.jobSeenMs, startedMs + START_TIME_ERROR_MS) : Infinity;
@@ -305,7 +313,7 @@ class Service {
   }
 }
 
-/** A refused login shows that the service is back. */
+/** Returns whether the service has answered. Even a refused login shows that it is back. */
 function isAnswer(verdict: EngineVerdict): boolean {
   return isPass(verdict) || isRefusal(verdict);
 }

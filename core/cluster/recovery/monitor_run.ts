@@ -6,7 +6,8 @@
  *
  * Steps that can't help are skipped: while the service waits for its mirror, is overloaded, recovers by itself or
  * reports that it is starting, when only the check's credentials were refused, or when the same step has already failed
- * in this incident (`incident.ts`). A service that is left running although its check fails is called *kept*.
+ * in this incident (`incident.ts`). A service that is left running although its check fails is called *kept*. State
+ * fields that begin with `said` or `told` hold what was last logged.
  *
  * @module
  */
@@ -265,7 +266,10 @@ export class MonitorRun {
       !this.actions.isUnfit(this.spec);
   }
 
-  /** Returns whether the service stays up: a failover has not helped, or a start has not and there is no standby. */
+  /**
+   * Returns whether the service stays up although its check fails. It does if the check has already failed on some
+   * server in this incident, or if a start or restart has not helped and no failover is possible.
+   */
   #shouldKeep(verdict: EngineVerdict): boolean {
     const { name, checks, recovery: { target } } = this.spec;
     const { incident, hasAnswered, escalation: { finished } } = this.state;
@@ -277,8 +281,8 @@ export class MonitorRun {
   }
 
   /**
-   * Returns whether a failure is a harmless refusal of the check. For a monitor listed under `healthy` it is not
-   * harmless, because the check then can't confirm this server's role.
+   * Returns whether the service has merely refused the check's credentials, which is harmless. It is not harmless for a
+   * monitor listed under `healthy`, because the check then can't confirm this server's role.
    */
   #isOnlyRefused(verdict: EngineVerdict): boolean {
     const { name, recovery: { onUnknown } } = this.spec;
@@ -298,7 +302,8 @@ export class MonitorRun {
 
   #recordPass(): void {
     const { grace, startTookMs } = this.state;
-    // A restart of a part of the group says nothing about the whole.
+    // Don't take the first measurement from a restart: it may have covered only a part of the group, which says nothing
+    // about the start time of the whole.
     const isPartial = grace?.isRestart && startTookMs === null && this.spec.recovery.target.kind === "group";
     if (grace && this.spec.adaptive && !isPartial) {
       this.state.startTookMs = usualStartMs(startTookMs, grace, this.local.nowMs);
@@ -334,7 +339,8 @@ export class MonitorRun {
       status: "error",
       message: `${this.state.forcedBy} forced this failure; the actual check result is: ${found.status}`,
     };
-    // An unconfirmed role does not take an address down, but must not let one come up.
+    // The check can't determine the service's role (such as primary or replica). That is no reason to take a running
+    // address down, but during a start it counts as a failure, so that no address comes up.
     if (verdict.symptom === "role-unknown" && this.spec.checks && this.state.grace) {
       const { message, symptom, code } = verdict;
       Object.assign(this.state, { message, symptom, code: shownCode("error", code) });
@@ -350,8 +356,9 @@ export class MonitorRun {
     this.state.message = verdict.message;
     this.state.symptom = status === "normal" ? undefined : verdict.symptom;
     this.state.stopped = verdict.stopped === true;
-    // Except for a resource's `check`, a timeout that only `onTimeout` turns into a failure keeps the code of an
-    // unknown result.
+    // The displayed code is that of the check's own result, so a timeout that only `onTimeout` turns into a failure
+    // keeps the code of an unknown result. For a resource's `check`, or with `onUnknown: recover`, it is the code of an
+    // error.
     this.state.code = shownCode(this.spec.checks || onUnknown === "recover" ? status : verdict.status, verdict.code);
     switch (status) {
       case "normal":
@@ -379,7 +386,7 @@ export class MonitorRun {
 
   #handleRefusal(verdict: EngineVerdict): void {
     const { name: monitor, retries } = this.spec;
-    // No start waits for the retries, and the group must not look healthy meanwhile.
+    // The refusal ends the start's wait, and the group must not look healthy while retries are counted, so skip them.
     if (this.state.grace) this.state.failures = retries;
     this.#recordAnswer();
     if (this.#hasRecovered) this.escalation.clearExceptScripts();
@@ -391,7 +398,7 @@ export class MonitorRun {
   /** Returns whether the mirror held writes during the check. */
   #overlapsMirrorWait(verdict: EngineVerdict): boolean {
     const { nowMs, spec: { timing } } = this.local;
-    // The wait may have lasted until the step after the one that saw it.
+    // The mirror may have held writes until the step after the one that last saw it do so, hence the extra interval.
     return mayBeStall(verdict) && nowMs - (verdict.took?.ms ?? 0) <= this.state.mirrorWaitedMs + timing.intervalMs;
   }
 
@@ -439,7 +446,7 @@ export class MonitorRun {
 
   #handleFailure(verdict: EngineVerdict): void {
     const { name: monitor, adaptive, retries } = this.spec;
-    // Refusals have not used up the retries of a real failure.
+    // Earlier refusals were counted as failures. Start again, so that a real failure gets all of its retries.
     if (this.state.kept === "refused" && this.state.failures > retries) this.state.failures = 0;
     if (this.#hasRecovered) this.state.failures = 0;
     this.state.answers = 0;
@@ -457,7 +464,8 @@ export class MonitorRun {
   }
 
   /**
-   * Returns whether the service seems to be in crash recovery. It may show no I/O for as long as it has worked so far.
+   * Returns whether the service seems to be in crash recovery. Such a recovery can have silent phases, so the service
+   * may go without I/O for as long as it has been busy so far.
    */
   #isRecovering(verdict: EngineVerdict): boolean {
     if (!mayBeCrashRecovery(verdict) || this.state.forcedBy !== null) return false;
@@ -495,9 +503,11 @@ export class MonitorRun {
     const { incident, escalation: { reactivations } } = this.state;
     if (!isRetryDue(incident, this.local.nowMs)) return undefined;
     const isUnconfirmed = incident.failedOn.length === 1 && reactivations < maxReactivations && !showsProgress(verdict);
-    // An explicit count limits the restarts by a monitor, but not the attempts of a start.
+    // If no process runs, a restart is allowed. An explicitly configured number of restarts forbids that for an
+    // ordinary monitor, but not for a resource's `check`, because it does not limit the attempts of a start.
     const isGone = verdict.activity === "absent" && (adaptive?.oneRestart || checks !== undefined);
-    // The first server had only a short restart. If nothing even listens here, it gets one start with the full timeout.
+    // The server on which the check failed first had only a short restart. If nothing even listens here, the group may
+    // go back there once, for a start with the full timeout.
     const isDown = verdict.activity === "absent" ||
       (verdict.symptom === "connection-refused" && !showsProgress(verdict));
     incident.revisits = isDown && this.state.startTookMs !== null && incident.retries + reactivations === 0;

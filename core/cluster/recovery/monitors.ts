@@ -141,8 +141,9 @@ export class Monitors implements RecoveryActions {
   }
 
   /**
-   * Notes when the mirror holds writes. They stall as soon as the other replica is unreachable, seconds before the
-   * mirror reports it.
+   * Notes the time if the group's mirror is holding back writes, which excuses failed checks. The mirror reports that
+   * as `held`. But writes already stall seconds earlier, as soon as a connected replica (one in `together`) is
+   * unreachable.
    */
   #noteMirrorWait({ spec, state }: MonitorRun): void {
     const replica = state.running ? this.replicas.seen.get(groupOf(spec) ?? "") : undefined;
@@ -162,7 +163,10 @@ export class Monitors implements RecoveryActions {
     }
   }
 
-  /** Begins and ends the waits of starts for monitors (`grace.ts`). */
+  /**
+   * Begins and ends the waits of starts for monitors (`grace.ts`). A group's `awaited` describes such a wait, and
+   * `awaited.told` is true once its monitors have been restarted for it.
+   */
   #advanceStarts(): void {
     for (const run of this.groups) {
       // The end of one wait may begin the next.
@@ -175,14 +179,16 @@ export class Monitors implements RecoveryActions {
     if (!awaited) return;
     const monitors = this.monitors.filter(({ spec }) => awaited.monitors.includes(spec.name));
     if (!awaited.told) {
-      // Without a `check`, the service has been starting while the later resources came up.
+      // The wait of the whole group counts from the beginning of its start, because a service without a `check` has
+      // been starting while the later resources came up.
       const beganMs = awaited.resource === null ? awaited.beganMs : this.local.nowMs;
       for (const monitor of monitors) monitor.restartAfterStart({ group: run.name, beganMs, isRestart: run.isRestart });
     }
     let failure: Failure | undefined;
     for (const monitor of monitors) {
       monitor.startOrStop();
-      // A start job has its own timeout, and uses up no budget.
+      // While the service manager's start job still runs, its own timeout applies. That time counts as progress, so it
+      // uses up no budget.
       const { grace } = monitor.state;
       if (grace && run.isUnfinished(awaited.resource)) grace.progressMs = this.local.nowMs;
       failure ??= monitor.expireGrace(this.starts.isLate);
@@ -274,7 +280,8 @@ export class Monitors implements RecoveryActions {
   #futileServers(run: GroupRun, monitor: string): readonly string[] {
     const { spec, state } = this.find(monitor)!;
     const futile = this.#reports(run).futileServers(spec, state.incident);
-    // A service that is certainly down loses nothing by another try, if no better server is left.
+    // A service that is left running (`kept`) never moves to such a server. One that is certainly down loses nothing by
+    // another try there, if no better server is left.
     return state.kept || this.decisions.failoverTarget(run, "stable", futile) ? futile : [];
   }
 

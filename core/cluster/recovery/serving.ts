@@ -3,9 +3,10 @@
  * the other servers and the history all use this decision. It starts no recovery.
  *
  * A group does not serve while a check of its service is in error, or when all such checks have long gone unanswered. A
- * check that Baton can't run says nothing about the service: if that lasts, it is critical too, but load balancers are
- * not instructed to drop the group. Three things never count against the service: errors or timeouts of AWS, a monitor
- * that only reports, and a failing monitor in spite of which the engine keeps the service up.
+ * check that Baton can't run says nothing about the service: if that lasts, the status reports a critical problem too,
+ * but load balancers are not instructed to drop the group. Three things never count against the service: errors or
+ * timeouts of AWS, a monitor that only reports, and a failing monitor whose service the engine deliberately leaves
+ * running (it is *kept*, see `monitor_run.ts`).
  *
  * @module
  */
@@ -159,7 +160,10 @@ export class Serving {
     this.local.log(info({ kind: "service-answers", group, epoch, monitor, agoMs, again: true, ...kept }));
   }
 
-  /** A service that reports that it is starting stays up, but does not serve. */
+  /**
+   * Returns whether the service is left running despite this monitor, and counts as serving. One that reports that it
+   * is starting is left running too, but does not serve.
+   */
   #isKept(name: string): boolean {
     const { kept, symptom } = this.#monitor(name) ?? {};
     return Boolean(kept) && symptom !== "starting";

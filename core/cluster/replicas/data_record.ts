@@ -30,7 +30,8 @@ export interface OwnReplica {
   /** Identifies its volume. */
   volume: string;
   /**
-   * How often the replica has failed. Sent only while it is up to date again and no record counts all these failures.
+   * How often the replica's disk has failed. Sent only after the replica is up to date again, until a data record
+   * includes this count.
    */
   failures?: number;
   /** The latest record that an operator has overridden by discarding writes, so that this server can run the group. */

@@ -1,6 +1,8 @@
 /**
  * Stores the data records that this server knows, as a voter and as a candidate, and merges in those of its peers. A
- * data record lists the current replicas of a mirrored group. `replicas.ts` has the rules and their proof.
+ * data record lists the current replicas of a mirrored group. `replicas.ts` has the rules and their proof. Two stored
+ * flags qualify the records: `forgot` means that this server may have lost a record of the group, and `lacking` that
+ * its own replica has failed and may lack writes.
  *
  * @module
  */
@@ -12,7 +14,7 @@ import type { ClusterSpec } from "../spec.ts";
 import type { DurableState } from "../votes/durable.ts";
 import { type DataRecord, isLater, latest, type OwnReplica } from "./data_record.ts";
 
-/** The part of `Local` that `DataRecords` needs. */
+/** The part of `LocalContext` that `DataRecords` needs. */
 export interface DataOwner {
   readonly spec: Pick<ClusterSpec, "groups">;
   readonly me: string;
@@ -58,8 +60,8 @@ export class DataRecords {
   }
 
   /**
-   * If the sender has lost its state, doubts the records of the groups that are frozen there. Only the sender could
-   * have known whether it continued alone (`replicas.ts`).
+   * If the sender has lost its state, doubts the records of the groups that are frozen (in maintenance mode) there,
+   * according to `pins`. Only the sender could have known whether it continued alone (`replicas.ts`).
    */
   doubtFrozen({ from, groups }: AdmittedHeartbeat, pins: Pins): void {
     for (const { name, mirrored } of this.local.spec.groups) {

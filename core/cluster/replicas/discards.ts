@@ -1,14 +1,15 @@
 /**
  * Handles an operator's request to discard the writes that only a lost server's replica has, so that this server can
- * run a mirrored group. The request applies to one claim. It expires with any later data record (`replicas.ts`), and when
- * a server with a current replica becomes reachable.
+ * run a mirrored group. The request applies to one claim. It expires with any later data record (`replicas.ts`), and
+ * when a server with a current replica becomes reachable.
  *
- * The operator discards what the other server has now, but no write that it acknowledges later. This server must
- * therefore be able to win the group, which rules out that the other server runs it, even as a frozen group. The
- * request expires once this has not been true for one lease time, because the other server needs longer than that to
- * continue alone. Expiry on a later record would not suffice: a tie-breaker keeps no records, and an active server that
- * is already alone creates none. Where fencing decides between the servers, an active server continues until it is off,
- * so the other server must be reachable or confirmed off.
+ * The operator agrees to lose the writes that the other server has now, but none that it might acknowledge later. So
+ * the request is valid only while this server has enough votes to win the group. That rules out that the other server
+ * runs it, even in maintenance mode (frozen). The request expires after one lease time without these votes, which is
+ * less than the other server needs to continue alone. It would not suffice to let the request expire with a later
+ * record: a tie-breaker keeps no records, and an active server that is already alone creates none. If both sides of a
+ * partition may get enough votes, so that fencing decides (`fencing.contested`), an active server continues until it is
+ * off. Then the other server must be reachable or confirmed off.
  *
  * @module
  */

@@ -22,11 +22,11 @@ export interface Replica {
   /** Identifies the volume. The value changes when the volume is replaced or restored from a snapshot. */
   volume: string;
   state: ReplicaState;
-  /** The other servers whose replicas were connected and up to date at the time of the report. */
+  /** The other servers whose replicas were connected to this one, and up to date, at the time of the report. */
   together: readonly string[];
   /**
-   * Present if the mirror has lost another replica and holds writes. It acknowledges none until it gets the command
-   * `resume-writes` with this number. Each loss has a higher number.
+   * Present if the mirror has lost another replica and is holding back writes. The number identifies that loss, and is
+   * higher for each one. The mirror acknowledges no write until it gets the command `resume-writes` with this number.
    */
   held?: number;
   /** The date and time of that loss, for display only. */

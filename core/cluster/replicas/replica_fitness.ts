@@ -1,7 +1,8 @@
 /**
  * Decides whether this server's replica of mirrored data is current enough to run the group. The proof in `replicas.ts`
  * needs a vote that has kept the data record, the list of current replicas. This file covers the cases in which there
- * may be no such vote.
+ * may be no such vote. In heartbeats and in the kinds of conditions, a replica is called `copy`. Its field `together`
+ * lists the servers whose replicas are connected to it.
  *
  * ## Votes that have lost their records
  *
@@ -97,8 +98,8 @@ export class ReplicaFitness {
     const replica = this.state.seen.get(name);
     if (replica === undefined) return undefined;
     if (replica.state === "diskless") return { kind: "copy", state: replica.state };
-    // If the mirror holds writes, the local disk has failed and returned without the writes that the others have by
-    // now. The mirror does not resynchronize data that is in use.
+    // The replica may be behind while the mirror holds back writes (`held`): the local disk has then failed, and
+    // returned without the writes that the others have by now. The mirror does not resynchronize data that is in use.
     if (replica.held === undefined && !this.#isDataLost(name)) return undefined;
     const lacks = this.local.data.isLacking(name) ? { kind: "copy-lacks" } as const : undefined;
     return this.local.data.whyBehind(name, this.local.me, replica) ?? lacks;
@@ -146,7 +147,7 @@ export class ReplicaFitness {
     if (this.peers.isMutuallyReachable(server) && !this.peers.left(server)) return false;
     const lastContactMs = Math.max(this.peers.confirmedMs(server), this.state.carriedMs.get(group) ?? -Infinity);
     if (lastContactMs === -Infinity) return true;
-    // With a fence, the other server would have fenced this one first.
+    // If fencing decides between the servers, the other one would have fenced this one before it continued alone.
     return mayMissRecord && !this.fencing.contested && !this.tieBreaker.isReachedSince(lastContactMs);
   }
 

@@ -4,7 +4,8 @@
  *
  * Votes alone are not enough for mirrored data: a server that was off while another continued alone would win the votes
  * and serve stale data. The voters therefore also persist a *data record* (`data_record.ts`), which lists the
- * **current** replicas.
+ * **current** replicas. In events and heartbeats, a replica is called `copy`, and its field `together` lists the
+ * servers whose replicas are connected to it and up to date.
  *
  * ## The rules
  *
@@ -36,9 +37,9 @@
  * failure (`DataRecord.failures`). A record that is merely later is not enough, because a record from before the
  * failure may arrive after it.
  *
- * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the server's
- * replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection proves
- * that.
+ * Step 2 requires votes that keep their records. `replica_fitness.ts` covers the cases in which they may not: the
+ * server's replica must then have been synchronized with the others, and `connected_replicas.ts` says when a connection
+ * proves that.
  *
  * @module
  */
@@ -116,7 +117,8 @@ export class Replicas {
     const record = this.local.data.of(group);
     // A mirror that is starting has no disk yet, which is not a failure.
     if (replica.state === "up-to-date" || replica.state === "unknown" || before?.state !== "up-to-date") return;
-    // A record that lists this replica may still be in flight. Only a failed disk can return looking up to date.
+    // A replica that the known record does not list needs no note of its failure, unless its disk has failed: a record
+    // that lists it may still be in flight, and only a failed disk can return looking up to date.
     if (record?.current[me] !== replica.volume && replica.state !== "diskless") return;
     // If this is the only replica, no other server can have acknowledged writes meanwhile.
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
@@ -178,8 +180,8 @@ export class Replicas {
   }
 
   /**
-   * Returns whether another server may have run the group alone since the lease ended, and then lost its state. That
-   * server would confirm the old epoch, and a tie-breaker keeps no state that contradicts it.
+   * Returns whether another server may have run the group alone since this server's lease ended, and then lost its
+   * state (`forgot`). That server would confirm the old epoch, and a tie-breaker keeps no state that contradicts it.
    */
   #mayBeOvertaken({ name, lease, frozen }: GroupRun): boolean {
     const { spec, others } = this.local;
@@ -188,7 +190,7 @@ export class Replicas {
   }
 
   /**
-   * Clears the local replica's `lacking` mark once the mirror has synchronized it with a complete replica. If the
+   * Clears the local replica's `lacking` flag once the mirror has synchronized it with a complete replica. If the
    * record lists other replicas, one of them is complete. Otherwise the missing writes went to the replicas that were
    * connected when this one failed, and these prove nothing if their volume has been replaced.
    */
@@ -323,8 +325,8 @@ export class Replicas {
     const off = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
     const all = new Set(this.fencing.countsVotes ? [...votes, ...off] : votes);
     if (this.local.spec.tieBreaker && this.#isTieBroken(servers, off)) all.add(TIE_BREAKER_VOTE);
-    // No other server gets a frozen group unless this server is confirmed off, and that server then doubts its own
-    // data.
+    // A frozen group (one in maintenance mode) needs only one vote. No other server gets it unless this server is
+    // confirmed off, and that server then doubts its own data.
     if (all.size < (run.frozen ? 1 : this.local.majority)) return;
     this.state.resumed.set(group, replica.held);
     this.local.order({ do: "resume-writes", group, held: replica.held });

@@ -1,8 +1,9 @@
 /**
  * Decides what follows when a group has self-fenced, but the cleanup of its resources has failed.
  *
- * No part of the group can act, so safety requires nothing, and the cleanup is retried. But the group is not released
- * meanwhile. The deactivation's final action follows only if that keeps the group from a standby that is ready.
+ * No part of the group can act, so safety requires nothing, and the cleanup is retried. But no other server can take
+ * the group meanwhile, because it is not released. The final action for a failed deactivation (such as a reboot)
+ * follows only if a standby is ready and is kept waiting.
  *
  * @module
  */
@@ -41,7 +42,8 @@ export class Cleanups {
       cleanup.isEscalated = true;
       this.finalActions.resourceFailed(run.name, finalActionOf(run), "deactivation", run.why);
     }
-    // The agent's shutdown would wait forever. The dead man's switch, or the machine's shutdown, does the rest.
+    // If only failed cleanups are left, the agent's shutdown would wait forever, so give up on them. The dead man's
+    // switch, or the machine's shutdown, does the rest.
     if (this.leave.leaving && this.groups.every((other) => !other.leased || other.failedCleanup !== null)) {
       run.giveUpCleanup();
       this.leave.force(run.why, null);

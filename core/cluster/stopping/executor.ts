@@ -26,7 +26,10 @@
 import { selfFencingBudget, type StopTiming } from "./stop_budget.ts";
 import { isFencedByOthers, isLocalAddress, isPausable, type PlannedResource } from "./stop_plan.ts";
 
-/** The phases of each mode. */
+/**
+ * The phases of each mode. Each is a method of `StopRun`: `ask` runs the stop commands, `kill` kills what is left,
+ * `confirm` runs the stops that fencing still needs, and `cleanUp` stops the rest once the group is fenced.
+ */
 const MODES = {
   /** A stop, move or restart under a lease. */
   planned: ["stop"],
@@ -247,7 +250,8 @@ class StopRun {
         this.#fenced.add(resource);
       } else this.#removals.set(resource, this.#stopBy(resource, isFencedByOthers(resource) ? Infinity : untilMs));
     }
-    // An address whose removal needs an API call must not keep a service alive that clients still reach through it.
+    // Wait only until `addressesUntilMs`. An address whose removal needs an API call may take longer, and must not
+    // delay the stop of a service that clients still reach through it.
     if (mode === "graceful") yield* this.#wait([...this.#removals.values()], addressesUntilMs);
   }
 
@@ -279,7 +283,8 @@ class StopRun {
       if (failure) this.#failures.set(undefined, failure);
       else this.#processesCanAct = false;
     })];
-    // The stop of a resource may wait for processes that wait for storage below it.
+    // Also run the kill commands of storage, because the stop of a resource may wait for processes that wait for
+    // storage below it.
     const unfenced = this.#unfenced().filter((resource) => this.#removals.get(resource)?.isDone !== false);
     for (const resource of this.#notDown()) {
       if (!unfenced.includes(resource) && !(resource.storage && unfenced.length > 0)) continue;
@@ -369,7 +374,10 @@ class StopRun {
     this.port.report({ kind: "fenced" });
   }
 
-  /** Returns when the first of `count` stops must end, so that each other one keeps its share, up to `shareMs`. */
+  /**
+   * Divides the time until `untilMs` among `count` consecutive stops, and returns when the first must end. Each of the
+   * others keeps an equal share, but at most `shareMs`.
+   */
   #turnEndsMs(untilMs: number, count: number, shareMs: number): number {
     return untilMs - (count - 1) * Math.min((untilMs - this.port.nowMs()) / count, shareMs);
   }

@@ -1,5 +1,5 @@
 /**
- * The state that `fencing.ts` keeps for each server that must be confirmed off.
+ * The state that `fencing.ts` keeps for each server that must be confirmed off (powered off by external fencing).
  *
  * @module
  */
@@ -21,7 +21,10 @@ export interface FenceTarget {
   failures: number;
   /** The earliest time of the next attempt. */
   nextMs: number;
-  /** When fencing was last requested. After a gap, a head start that was not used up begins again. */
+  /**
+   * When this server last needed the target to be fenced. After a gap, the wait before the first attempt (the other
+   * servers' head start, see `fencing.ts`) begins again.
+   */
   wantedMs: number;
 }
 

@@ -20,8 +20,8 @@
  * have won, it sees this server as present too, so neither fences the other. Otherwise a wrong cluster key would power
  * off both machines.
  *
- * A server on which a group is frozen is not fenced, because its agent may be down while the group runs. After a thaw,
- * it has two more minutes to come back.
+ * A server on which a group is frozen (in maintenance mode, as the voters' *pins* record) is not fenced, because its
+ * agent may be down while the group runs. After the freeze has ended (a thaw), it has two more minutes to come back.
  *
  * With `--no-power`, no server is fenced. Baton only logs the attempt, and counts it as failed. Groups that need the
  * confirmation wait until an operator gives it.
@@ -171,7 +171,8 @@ export class Fencing {
    */
   ensureOff(server: string, group: string): Why | undefined {
     if (this.#isRecentlyConfirmedOff(server)) return undefined;
-    // A blocked group is no reason to fence a server whose agent was stopped gracefully.
+    // A blocked group (one that stays reserved for a server where it failed to stop) is no reason to fence a server
+    // whose agent was stopped gracefully.
     const isBlocked = isBlock(this.local.pins.of(group, server));
     if (isBlocked && this.peers.left(server)) return { kind: "blocked", group, server };
     const kept = this.local.pins.frozenGroupOn(server);
@@ -242,6 +243,7 @@ export class Fencing {
 
   /**
    * Handles an operator's confirmation that a server is off. Returns why it is rejected; undefined if it is accepted.
+   * `isNeededElsewhere`: another component waits for this confirmation.
    */
   confirm(server: string, by: string, isAwaited = false): Why | undefined {
     if (!this.local.others.includes(server)) return { kind: "no-server", server, servers: this.local.others };

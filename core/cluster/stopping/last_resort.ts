@@ -1,7 +1,7 @@
 /**
- * Decides what happens to a group that could not be fenced after its lease expired, or after its agent died: it gets
- * more time, or the machine shuts down or reboots (the *last resort*). None of this applies to a group that is fenced
- * (`cleanups.ts`), or is being paused (`pauses.ts`).
+ * Decides what happens to a group that could not self-fence (be paused, killed or stopped by its own server) after its
+ * lease expired, or after its agent died: it gets more time, or the machine shuts down or reboots (the *last resort*).
+ * None of this applies to a group that is fenced (`cleanups.ts`), or is being paused (`pauses.ts`).
  *
  * ## Why the machine may stay on
  *
@@ -78,7 +78,10 @@ const RELAXABLE_KINDS: readonly Why["kind"][] = [
   "pause-failed",
 ];
 
-/** The confirmations and the standbys of a group that is stopping. */
+/**
+ * The facts that decide how long a stopping group may take: whether this server is still confirmed, and whether a
+ * standby waits.
+ */
 export interface Backing {
   /** Until when a majority confirms that no other server has the group; -Infinity if none has since its lease ended. */
   confirmedUntilMs: number;
@@ -86,7 +89,10 @@ export interface Backing {
   othersReady: boolean;
 }
 
-/** Returns how long a confirmed server may keep a group that does not stop from a ready standby, in milliseconds. */
+/**
+ * Returns how long a server that a majority confirms may keep trying to stop a group while a standby is ready for it,
+ * in milliseconds.
+ */
 export function maxStopDelayMs({ stopTimeMs }: Pick<GroupTiming, "stopTimeMs">): number {
   return Math.max(stopTimeMs, MIN_STOP_DELAY_MS);
 }

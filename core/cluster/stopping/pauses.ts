@@ -31,8 +31,9 @@
  *
  * ## Why a pause does not delay a takeover
  *
- * Without quorum, the server waives its lease (`votes/waivers.ts`). With quorum, it resumes within a round trip, or
- * gives up after a short time. That time accumulates over the whole pause, so a flapping link can't renew it.
+ * Without quorum, the server *waives* its lease: its heartbeats tell the voters that they need not wait for the lease
+ * to expire (`votes/waivers.ts`). With quorum, it resumes within a round trip, or gives up after a short time. That
+ * time accumulates over the whole pause, so a flapping link can't renew it.
  *
  * @module
  */
@@ -93,7 +94,8 @@ export class Pauses {
     }
     const epoch = this.ballot.latestEpoch(run.name);
     if (epoch > knownEpoch || !this.ballot.hasOwnVote(run)) return { kind: "claimed-elsewhere", epoch };
-    // A server whose own disk has failed can continue through the mirror.
+    // A failed local disk (the condition `copy`) is no obstacle: the server can continue with the peer's replica,
+    // through the mirror.
     const is = this.replicas.whyUnusable(run);
     if (is !== undefined && is.kind !== "copy") return { kind: "server", server: me, is };
     // With quorum, a group that is to stop resumes first, so that it stops gracefully.
@@ -106,8 +108,8 @@ export class Pauses {
     const { nowMs, spec: { timing: { leaseMs, intervalMs } } } = this.local;
     const { maxPauseMs = 0 } = run.spec;
     if (nowMs - run.sinceMs >= maxPauseMs) return { kind: "pause-expired", limitMs: maxPauseMs };
-    // A single packet makes a vote visible for one lease time. If no standby is waiting, that alone must not end the
-    // pause.
+    // The server gives up after it has had quorum for `withinMs` without resuming. A single packet makes a vote visible
+    // for one lease time, and that alone must not end the pause unless a standby is waiting.
     const withinMs = this.alternatives.backing(run).othersReady ? leaseMs / 2 : leaseMs + intervalMs;
     return askedForMs >= withinMs ? { kind: "pause-unconfirmed", withinMs } : undefined;
   }

@@ -1,6 +1,7 @@
 /**
- * Decides whether a dead man's switch can verify that a resource is down. Only then does it release the group early
- * (`votes/switch_release.ts`); otherwise the other servers wait for the detection time.
+ * Decides whether a dead man's switch (the process that stops a group whose agent has died) can verify that a resource
+ * is down. Only then does it release the group early (`votes/switch_release.ts`); otherwise the other servers wait for
+ * the detection time.
  *
  * Baton reads the state of addresses and file systems back from the system. A resource that consists of programs, or a
  * systemd unit, merely reports that it has stopped. Baton trusts that report if it tracks all of the resource's
@@ -25,7 +26,7 @@ export type TrackingGap = Union<{
   "client": { process: string };
   /** One of its processes runs outside its cgroup, so others may too. */
   "escaped": { process: string };
-  /** A login began during its start. Only the journals of 0.3.0 and earlier have this. */
+  /** A login session began during its start. This kind occurs only in journals written by Baton 0.3.0 and earlier. */
   "login": { login: string };
   /** Its processes are tracked, but can't be kept paused. This only costs its group the extended lease. */
   "unpausable": { why: string };
@@ -47,7 +48,10 @@ export interface TrackedResource {
   hasCommand: boolean;
 }
 
-/** Returns why a resource's stop can't be verified, whatever processes its start leaves; undefined if it may be. */
+/**
+ * Returns why a resource's stop can't be verified, regardless of the processes that its start leaves; undefined if that
+ * depends on them.
+ */
 export function trackingGapOf({ isDropIn, hasCommand }: TrackedResource): TrackingGap | undefined {
   if (!hasCommand) return { kind: "no-command" };
   return isDropIn ? { kind: "drop-in" } : undefined;

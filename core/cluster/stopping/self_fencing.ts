@@ -3,8 +3,9 @@
  * it is not, and the machine may stay on (`last_resort.ts`), the next attempt gets the same time. Once the group is
  * fenced, there is no deadline.
  *
- * The time is not extended by `pauseMs` (the tolerated stall) if the agent has noticed the expiry of the lease at once.
- * The machine may just as well stall right before the deadline, together with its dead man's switch and its watchdog.
+ * The timing also allows for a stall of `pauseMs`. That allowance is never added to the deadline, even if the agent has
+ * noticed the expiry of the lease at once, because the machine may still stall right before the deadline, together with
+ * its dead man's switch and its watchdog.
  *
  * @module
  */
@@ -60,7 +61,10 @@ const MAX_CLEANUP_RETRY_MS = 15_000;
 
 /** The progress of self-fencing. */
 export interface SelfFencingState {
-  /** Null while part of the group may act. `frozen` (paused) holds only if the kill that ends the pause succeeds. */
+  /**
+   * Whether the group is fenced; null while part of it may act. `frozen`: its processes are paused, which counts only
+   * as long as the kill that ends the pause succeeds. `final`: it was killed or stopped.
+   */
   fence: "frozen" | "final" | null;
   /** True while the heartbeats give up the lease, so that the voters need not wait for it (`votes/waivers.ts`). */
   waives: boolean;

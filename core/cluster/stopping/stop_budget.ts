@@ -15,7 +15,7 @@
  *     grace      1/20   A margin for plugins that notice their timeout late.
  *
  * If the group is not fenced by then, the final action follows, in the rest of the stop time. If the agent can't do
- * this work, the dead man's switch does it, with the same shares of {@linkcode switchMs}.
+ * this work, the dead man's switch ("the switch" below) does it, with the same shares of {@linkcode switchMs}.
  *
  * The final action `stop-service` does not power off the machine: the agent exits, and the switch starts over. So the
  * agent gets half of its usual time, then some time to exit, and the switch gets half of the stop time:
@@ -116,7 +116,8 @@ export function uncutStopMs(timing: GroupTiming, action: SelfFencingAction): num
     agentSelfFenceMs(selfFenceBudgetMs(timing), action, stopTimeMs),
     timing,
   );
-  // A resource that is killed first must still confirm that with its stop. A stop that fits there is as good as a kill.
+  // A stop that fits into `againMs` is not cut off either: a resource that is killed first must still confirm that with
+  // its stop, so such a stop is as good as a kill.
   return addressesMs + Math.max(stopsMs + stopTimeMs, againMs);
 }
 
@@ -157,8 +158,9 @@ export function deadlineMs(leaseLeftMs: number, { pauseMs, stopMs, stopTimeMs }:
 }
 
 /**
- * Returns the same for the switch of an earlier agent. That one may have been armed under a short lease, whose
- * `usualStopMs` gives its last resort more time.
+ * Like {@linkcode deadlineMs}, for a switch that an earlier agent has armed. That switch may have been armed under a
+ * lease that was not extended. Its stop time (`usualStopMs`) then reserves more time for the shutdown or reboot, so the
+ * deadline is earlier.
  */
 export function inheritedDeadlineMs(leaseLeftMs: number, timing: StopTiming, usualStopMs: number): number {
   const longerMs = powerMs(usualStopMs) - powerMs(timing.stopMs, timing.stopTimeMs);

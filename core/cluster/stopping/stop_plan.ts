@@ -61,8 +61,8 @@ export function isPausable({ fencedBy }: StopTraits): boolean {
 }
 
 /**
- * Returns whether a resource is an address or a service. A group of these has the extended lease even if it can't
- * pause.
+ * Returns whether a resource is an address or a service, which Baton can remove or kill at once. A group of only these
+ * needs little stop time, so it gets a longer lease (`groupTiming`) even if it can't pause.
  */
 export function isKilledAtOnce({ address, fencedBy }: Pick<PlannedResource, "address" | "fencedBy">): boolean {
   return address || fencedBy === "processes";

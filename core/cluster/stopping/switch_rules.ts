@@ -2,8 +2,8 @@
  * The rules for a dead man's switch that has fired, that is, for the process that stops a group after its agent has
  * died or hung. They are pure, so the supervisor on Linux, the switch on Windows and the simulator run the same code.
  *
- * 1. The first run of the executor (`executor.ts`) is graceful if there is time for that, and the group's processes
- *    can't be in a pause. Otherwise it kills first.
+ * 1. The first run of the executor (`executor.ts`) kills first if time is short, or if the group's processes may be
+ *    paused. Otherwise it is graceful.
  * 2. If the group is not down, the run is repeated with more time: once or, if there is a last resort (a shutdown or
  *    reboot), until the deadline.
  * 3. The last resort begins if the group is not fenced at the deadline.
@@ -42,11 +42,11 @@ export interface SwitchTimes {
 
 /** The agent's last report on the group. */
 export interface AgentReport {
-  /** The agent had begun to self-fence. */
+  /** True if the agent had begun to self-fence. */
   hurried: boolean;
-  /** It had fenced the group. */
+  /** True if the agent had fenced the group. */
   fenced: boolean;
-  /** On the clock of the port; 0 if there is none. */
+  /** When the last resort has to begin, on the clock of the port; 0 if there is no deadline. */
   deadlineMs: number;
 }
 

@@ -4,8 +4,8 @@
  *
  * ## Why a read is proof here
  *
- * A read from EC2 may be stale. But `markTerminated` is final, so a stale report of it is still true. `stopped` is not
- * final, and is no proof (`plugins/aws-stop/stopping.ts`). It remains to be sure whose instance it was:
+ * A read from EC2 may be stale. But EC2's state `terminated` is final, so a stale report of it is still true. `stopped`
+ * is not final, and is no proof (`plugins/aws-stop/stopping.ts`). It remains to be sure whose instance it was:
  *
  * 1. The server has named the instance itself, in the latest heartbeat that was accepted here. An incarnation runs on
  *    one instance, so that incarnation has ended. The report is ignored once a heartbeat of another incarnation has
@@ -13,9 +13,9 @@
  * 2. A successor on another instance may be running, unreachable from here. But so may a server that somebody starts
  *    after it was fenced, and `fencing.ts` allows for that: the successor runs nothing until it has received this
  *    server's heartbeats, has fenced this server, or has strong votes.
- * 3. With strong votes, a successor may have frozen a group, and the record of that freeze (its pin) may have arrived
- *    here through another vote. So the report is ignored, or withdrawn, as soon as the server has a pin that its own
- *    last heartbeat did not have.
+ * 3. With strong votes, a successor may have frozen a group (put it in maintenance mode), and the record of that freeze
+ *    (its pin) may have arrived here through another vote. So the report is ignored, or withdrawn, as soon as the
+ *    server has a pin that its own last heartbeat did not have.
  * 4. A vote that was transferred here may have confirmed a successor's lease, so its promises last in full
  *    (`voter.ts`).
  *
