@@ -21,7 +21,7 @@ editTest(
   "a server without a committed configuration does not start a renamed group beside the others",
   async (site, active, standby) => {
     await standby.stop();
-    await Deno.remove(join(standby.folder, "state/committed.json"));
+    await Deno.remove(join(standby.directory, "state/committed.json"));
     await site.write(site.file({ group: "shop" }), [standby]);
     standby.start();
     await site.all(
@@ -81,7 +81,7 @@ editTest(
     };
     assert.deepEqual(await reload(), [false, false]);
     const monitor = (interval) => `monitors: { lag: { type: mine, most: 010, interval: ${interval} } }\n`;
-    await Deno.mkdir(join(active.folder, "plugins"));
+    await Deno.mkdir(join(active.directory, "plugins"));
     await site.write('echo "at most $BATON_OPTION_MOST"; echo more\n', [active], "plugins/mine.sh");
     await site.write(site.file({ more: monitor("1s") }), [active]);
     assert.equal((await site.baton(active, "reload")).status, 0);
@@ -98,7 +98,7 @@ editTest(
       "the difference is reported",
       async () => /"drop-ins-differ"/.test((await site.baton(active, "status", "--json")).answer),
     );
-    await Deno.remove(join(standby.folder, "plugins"), { recursive: true });
+    await Deno.remove(join(standby.directory, "plugins"), { recursive: true });
     await site.restart(standby);
     await site.all("the committed script runs", ({ checks }) => checks.lag?.verdict.message === "changed", [standby]);
     assert.deepEqual([site.active, site.starts], [active, 1]);

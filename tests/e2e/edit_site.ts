@@ -22,7 +22,7 @@ class Site {
   }
 
   file({ group = "web", bucket = "votes-one", ports = this.ports, servers = NAMES, more = "" } = {}) {
-    const sh = (line) => JSON.stringify(["sh", "-c", `cd ${this.kit.folder}; ${line}`]);
+    const sh = (line) => JSON.stringify(["sh", "-c", `cd ${this.kit.directory}; ${line}`]);
     return `cluster: edits
 state: state
 timing: standard
@@ -45,11 +45,11 @@ ${more}`;
   }
 
   get active() {
-    return this.machines.find(({ name }) => existsSync(join(this.kit.folder, "up", name)));
+    return this.machines.find(({ name }) => existsSync(join(this.kit.directory, "up", name)));
   }
 
   get starts() {
-    return Deno.readTextFileSync(join(this.kit.folder, "starts")).length;
+    return Deno.readTextFileSync(join(this.kit.directory, "starts")).length;
   }
 
   baton(machine, ...args) {

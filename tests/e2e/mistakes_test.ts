@@ -68,14 +68,14 @@ editTest(
 );
 
 editTest("a script that does not parse is not used, and a good edit is", async (site, active) => {
-  const [script, seen] = [join(active.folder, "plugins/mine.sh"), join(site.kit.folder, "seen")];
+  const [script, seen] = [join(active.directory, "plugins/mine.sh"), join(site.kit.directory, "seen")];
   const save = (word, rest = "") => Deno.writeTextFile(script, `echo ${word} >${seen}.$BATON_SERVER\n${rest}`);
   const ran = async (word) => {
     const path = `${seen}.${active.name}`;
     await Deno.remove(path).catch(() => {});
     await until(`the ${word} version runs`, () => existsSync(path) && Deno.readTextFileSync(path) === `${word}\n`);
   };
-  await Deno.mkdir(join(active.folder, "plugins"), { recursive: true });
+  await Deno.mkdir(join(active.directory, "plugins"), { recursive: true });
   await save("first");
   const more = "monitors: { mine: { type: mine, interval: 1s, retries: 0, recovery: { target: web } } }\n";
   await site.write(site.file({ more }), [active]);
@@ -107,13 +107,13 @@ editTest("a group and a resource restart in place, from any server", async (site
 });
 
 editTest("a server with an empty disk fetches the drop-ins from the cluster", async (site, active, standby) => {
-  await Deno.mkdir(join(active.folder, "plugins"), { recursive: true });
-  await Deno.writeTextFile(join(active.folder, "plugins/mine.sh"), "true\n");
+  await Deno.mkdir(join(active.directory, "plugins"), { recursive: true });
+  await Deno.writeTextFile(join(active.directory, "plugins/mine.sh"), "true\n");
   const text = site.file({ more: "monitors: { mine: { type: mine } }\n" });
   await site.write(text, [active]);
   await succeeds(site.baton(active, "reload"));
   await standby.stop();
-  for (const name of ["state", "plugins"]) await Deno.remove(join(standby.folder, name), { recursive: true });
+  for (const name of ["state", "plugins"]) await Deno.remove(join(standby.directory, name), { recursive: true });
   standby.start();
   await site.runs(text);
   assert.deepEqual([read(standby, "plugins/mine.sh"), site.starts], ["true\n", 1]);

@@ -80,7 +80,7 @@ export const SCENARIOS = [{
   name: "a changed monitor is applied",
   since: "0.1.0",
   async play(site) {
-    const path = join(site.machine("server2").folder, "new.yaml");
+    const path = join(site.machine("server2").directory, "new.yaml");
     await Deno.writeTextFile(path, site.text.replace("interval: 1s", "interval: 2s"));
     return { status: await site.baton("server2", "apply", path), ...await site.outcome("server1") };
   },

@@ -53,7 +53,7 @@ class Site {
   }
 
   flag(server, name) {
-    return join(this.kit.folder, `${server}.${name}`);
+    return join(this.kit.directory, `${server}.${name}`);
   }
 
   has(server, ...flags) {

@@ -50,7 +50,7 @@ class MixedCluster {
     for (const machine of this.machines) {
       await serveHttp(machine);
       // On a busy machine, no monitor may start a recovery.
-      const file = join(machine.folder, "cluster.yaml");
+      const file = join(machine.directory, "cluster.yaml");
       const yaml = await Deno.readTextFile(file);
       await Deno.writeTextFile(file, yaml.replaceAll(/(interval: 2s,?\s+timeout): [12]s/g, "$1: 30s"));
     }
@@ -83,14 +83,14 @@ class MixedCluster {
       async () => this.observer.answering() === machine.name && await online(machine),
     );
     assert.deepEqual(await countRequests(machine)(), { sent: 1, lost: 0 });
-    assert.deepEqual(this.observer.carriers(), [machine.name], this.#evidence());
+    assert.deepEqual(this.observer.activeServers(), [machine.name], this.#evidence());
     assert.equal(this.observer.overlaps, 0, this.#evidence());
   }
 
   /** The directories are removed after a failure, so its message has to say what each server ran and logged. */
   #evidence() {
     return this.machines.map((machine) => {
-      const log = Deno.readTextFileSync(join(machine.folder, "agent.log")).trimEnd().split("\n").slice(-12);
+      const log = Deno.readTextFileSync(join(machine.directory, "agent.log")).trimEnd().split("\n").slice(-12);
       return [`${machine.name}: service ${machine.appRuns()}, addresses [${machine.addresses()}]`, ...log].join("\n  ");
     }).join("\n");
   }
@@ -105,13 +105,13 @@ class MixedCluster {
   async replace(machine, next, meanwhile = () => {}) {
     assert.equal(await machine.stop(), 0);
     await meanwhile();
-    const installed = join(machine.folder, "baton");
+    const installed = join(machine.directory, "baton");
     await Deno.remove(installed);
     await Deno.symlink(next.path, installed);
     this.upgraded[next === today ? "add" : "delete"](machine);
     machine.start();
     await until(`${machine.name} answers or ends`, async () => machine.pid === undefined || await machine.status());
-    assert.ok(machine.pid, await Deno.readTextFile(join(machine.folder, "agent.log")));
+    assert.ok(machine.pid, await Deno.readTextFile(join(machine.directory, "agent.log")));
     assert.equal((await answerOf(machine)).version, next.version);
     await this.settled();
   }

@@ -21,7 +21,7 @@ import { replacementAddresses } from "./joining.ts";
 import { fetchFile } from "./rpcs.ts";
 
 /**
- * How long to wait for a `requestJoin` (a UDP request to accept our TCP connection) to arrive, and the timeout for the
+ * How long to wait for a `knock` (a UDP request to accept our TCP connection) to arrive, and the timeout for the
  * responses.
  */
 const [KNOCK_DELAY_MS, RESPONSE_TIMEOUT_MS] = [100, 3_000];

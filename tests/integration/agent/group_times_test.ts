@@ -197,7 +197,7 @@ timerTest(
         postpone: (_group, pid, ms) => Promise.resolve(deadlines.push([pid, sinceMs() + ms])),
         forget: () => Promise.resolve(),
       };
-      const orders = { sweep: (_signal, mayBeUp) => Promise.resolve(void cleanups.push(mayBeUp)), prepare() {} };
+      const orders = { startupCleanup: (_signal, mayBeUp) => Promise.resolve(void cleanups.push(mayBeUp)), prepare() {} };
       await startUpGroup("g", orders as never, {
         switches,
         timing: () => FORCED,
@@ -223,7 +223,7 @@ timerTest("a new agent without votes leaves an inherited switch the previous age
     runningPid: () => Promise.resolve(performance.now() < endMs ? 7 : undefined),
     waitUntilStopped: (_group, ms) => sleep(ms).then(() => true),
   };
-  const orders = { sweep: () => Promise.resolve(void (cleanedUpMs = performance.now())), prepare() {} };
+  const orders = { startupCleanup: () => Promise.resolve(void (cleanedUpMs = performance.now())), prepare() {} };
   await startUpGroup("g", orders as never, {
     ...{ switches, timing: () => FORCED, stopTimeMs: 20_000, leaseLeftMs: () => -Infinity, holds: () => true },
     ...{ booted: Promise.resolve(false), resources: [], signal, handle() {} },

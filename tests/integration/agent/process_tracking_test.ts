@@ -97,7 +97,7 @@ test("with `leftovers: keep`, daemons survive a stop and the startup cleanup", [
   { name: "cache", start: daemon(), keepsLeftovers: true },
 ], async ({ order, orders, answers, told: reported, left }) => {
   for (const one of [up("base"), up("cache"), down("cache"), down("base")]) await order(one);
-  assert.equal(await orders.sweep(signal), undefined);
+  assert.equal(await orders.startupCleanup(signal), undefined);
   assert.deepEqual([answers.filter(({ failure }) => failure), processEvents(reported)], [[], []]);
   assert.notDeepEqual(await left("cache"), []);
 });
@@ -106,8 +106,8 @@ test("a switch may release a group whose processes are in its cgroup, which is r
   { name: "db", start: daemon(), stop: 'kill $(cat "$1/up")' },
 ], async ({ order, orders, os, told: reported }) => {
   for (const one of [up("db"), down("db"), up("db")]) await order(one);
-  orders.live();
-  assert.equal(os.said.at(-1), "settled");
+  orders.updateSwitch();
+  assert.equal(os.calls.at(-1), "settled");
   assert.deepEqual(reported.filter(({ kind }) => kind.startsWith("switch-")), [{ kind: "switch-sees", group: "g" }]);
 });
 
@@ -146,8 +146,8 @@ for (const [kind, start] of [["no-member", "true"], ["escaped", `sleep 600 >/dev
     [{ name: "db", start }],
     async ({ order, orders, os, told: reported }) => {
       await order(up("db"));
-      orders.live();
-      assert.deepEqual([os.said, reported.map(({ blindness: trackingGap }) => trackingGap.kind)], [["arm"], [kind]]);
+      orders.updateSwitch();
+      assert.deepEqual([os.calls, reported.map(({ blindness: trackingGap }) => trackingGap.kind)], [["arm"], [kind]]);
     },
   );
 }
@@ -162,7 +162,7 @@ test("startup cleanup kills what a failed stop has left, and what an earlier rel
 ], async ({ order, orders, mark, left }) => {
   await order(up("db"));
   await exec(["sh", "-c", "sleep 600 >/dev/null 2>&1 &"], { env: { BATON_MARK: mark }, signal });
-  await eventually("it is swept", async () => await orders.sweep(signal) === undefined);
+  await eventually("it is swept", async () => await orders.startupCleanup(signal) === undefined);
   assert.deepEqual(await left(), []);
 });
 
