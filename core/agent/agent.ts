@@ -321,7 +321,7 @@ export class Agent {
       scripts: this.#scripts,
       witness: this.#arbiters.witness,
       fencing: this.#arbiters.fencing,
-      machineEnd: {
+      powerActions: {
         execute: async (command) => {
           this.#groups.orders.forEach((orders) => this.#background.spawn(orders.notePowerAction(command.action)));
           await this.#sendLastNotifications();
@@ -491,8 +491,8 @@ export class Agent {
     this.#background.spawn(resolver.keepFresh(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
     this.#background.spawn(this.core.state.directory.watch(this.journal.record, signal));
-    const counted = (count: number) => void this.#driver.handle({ type: "power-actions", count });
-    this.#background.spawn(this.core.powerLog.watch(counted, signal));
+    const reportPowerActions = (count: number) => void this.#driver.handle({ type: "power-actions", count });
+    this.#background.spawn(this.core.powerLog.watch(reportPowerActions, signal));
     this.#background.spawn(this.core.powerReasons.report(this.journal.record, signal));
     for (const group of this.#groups.orders.keys()) this.#groups.startUp(group);
   }
@@ -503,10 +503,10 @@ export class Agent {
     if (proposedServers === undefined) return committed;
     const nics = await os.nics(AbortSignal.timeout(LIST_NICS_TIMEOUT_MS));
     const present = nics.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-    const both = interconnectOf({ ...config, servers: withAddressesOf(config.servers, proposedServers) }, server);
+    const combined = interconnectOf({ ...config, servers: withAddressesOf(config.servers, proposedServers) }, server);
     // Bind only the addresses that exist. The machine may have lost its old address, or not have the new one yet.
-    const own = both.own.filter(({ host }) => isLoopback(host) || present.includes(host));
-    return { ...both, own: own.length > 0 ? own : committed.own };
+    const own = combined.own.filter(({ host }) => isLoopback(host) || present.includes(host));
+    return { ...combined, own: own.length > 0 ? own : committed.own };
   }
 
   #reportNewResources(): void {
@@ -567,11 +567,11 @@ export class Agent {
   /** Adds to a heartbeat what only the agent knows. */
   #withAgentFields(heartbeat: Heartbeat): Heartbeat {
     const { reason, forced } = this.engine.state().leave;
-    const asked = reason?.kind === "asked-to-leave" && !forced && this.#fatalErrors.reason === undefined;
+    const wasAskedToLeave = reason?.kind === "asked-to-leave" && !forced && this.#fatalErrors.reason === undefined;
     const completed: Heartbeat = {
       ...heartbeat,
       ...defined({ marks: this.core.marks.forHeartbeat, onlineSince: this.#onlineTimes.forHeartbeat }),
-      ...(asked && { askedToLeave: true }),
+      ...(wasAskedToLeave && { askedToLeave: true }),
     };
     const troubles = this.#troubles();
     return troubles.length > 0 ? { ...completed, troubles: troublesForHeartbeat(troubles) } : completed;
@@ -592,8 +592,8 @@ export class Agent {
   #sendLastNotifications(): Promise<unknown> {
     if (this.#lastNotifications !== undefined) return this.#lastNotifications;
     const ms = notificationWaitMs(this.engine.state().groups.values(), this.#contexts.leaseLeftMs);
-    const farewell = () => Promise.all(this.#extensions.map((one) => one.beforeFinalAction?.()));
-    return this.#lastNotifications = ms > 0 ? atMost(ms, Promise.resolve().then(farewell)) : Promise.resolve();
+    const notifyExtensions = () => Promise.all(this.#extensions.map((one) => one.beforeFinalAction?.()));
+    return this.#lastNotifications = ms > 0 ? atMost(ms, Promise.resolve().then(notifyExtensions)) : Promise.resolve();
   }
 
   #exit({ reason: why, final }: ExitCommand): () => void {
@@ -601,8 +601,8 @@ export class Agent {
     const reason = clause(why);
     const ended = agentExitOf(reason, final === true || this.#retired, this.#shouldRestart, this.#fatalErrors.reason);
     const unguarded = unguardedGroups(this.engine);
-    const isSettled = (group: string) => unguarded.includes(group) || this.engine.queries.kept(group);
-    if ([...this.#groups.orders.keys()].every(isSettled)) return () => this.#finish(ended);
+    const isDownOrHandedOver = (group: string) => unguarded.includes(group) || this.engine.queries.kept(group);
+    if ([...this.#groups.orders.keys()].every(isDownOrHandedOver)) return () => this.#finish(ended);
     // Some group may still be up, and its dead man's switch stops it only once this process has exited. So exit at
     // once, without waiting for the disk.
     this.#finish(
@@ -637,7 +637,7 @@ export class Agent {
    * exit.
    */
   async #stopComponents(): Promise<void> {
-    const out = this.#driver.stop();
+    const lastWrite = this.#driver.stop();
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     const unguarded = unguardedGroups(this.engine);
     this.#scripts.close();
@@ -662,7 +662,7 @@ export class Agent {
       this.core.newResources.saved(),
       ...this.#extensions.map((one) => one.flush?.()),
     ]);
-    await out;
+    await lastWrite;
   }
 }
 
@@ -684,18 +684,18 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
   const { config: { stateDir, cluster }, server, os, version } = parts;
   const state = await StateFile.open(stateDir, { cluster, server }, (dir) => os.facts?.(dir) ?? {}, version);
   try {
-    const recalled = await state.load();
+    const recovered = await state.load();
     await os.prepareSwitches?.(stateDir);
     const powerLog = await PowerLog.open(stateDir);
     const journal = new Journal(stateDir, server, parts.onJournal);
-    recalled.warnings.forEach(journal.warn);
-    const newResources = await NewResources.open(parts.config, recalled.state.voteRecords);
+    recovered.warnings.forEach(journal.warn);
+    const newResources = await NewResources.open(parts.config, recovered.state.voteRecords);
     const clock = new SystemClock();
     const boot = await bootIdOf(parts);
-    const marks = await ClusterMark.open(() => parts.config, () => parts.keys.accepted, recalled.remembers);
-    const preexisting = await findPreexisting(parts.config, server, os, recalled.state.voteRecords);
+    const marks = await ClusterMark.open(() => parts.config, () => parts.keys.accepted, recovered.remembers);
+    const preexisting = await findPreexisting(parts.config, server, os, recovered.state.voteRecords);
     const found = { boot, machine: await machineIdsOf(parts), preexisting };
-    const engine = newEngine(parts, recalled, found, clock.nowMs(), powerLog.count());
+    const engine = newEngine(parts, recovered, found, clock.nowMs(), powerLog.count());
     await new FrozenDefinitions(stateDir, server).check(parts.config, (group) => engine.queries.adopts(group));
     const watchdog = await openWatchdog(parts, {
       nowMs: () => clock.nowMs(),

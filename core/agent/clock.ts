@@ -45,14 +45,14 @@ export class SystemClock implements Clock {
   /** The backward jumps since the last call of {@linkcode SystemClock.suspendedMs}. */
   #lostMs = 0;
   /** The lead of the uptime over the monotonic clock at the latest reading. */
-  #aheadMs: number;
+  #uptimeLeadMs: number;
 
   constructor(
     private readonly monotonicMs: () => number = () => performance.now(),
     private readonly uptime: Uptime = systemUptime(),
   ) {
     this.#latestMs = monotonicMs();
-    this.#aheadMs = this.#ahead() ?? uptime.nowMs() - monotonicMs();
+    this.#uptimeLeadMs = this.#readUptimeLeadMs() ?? uptime.nowMs() - monotonicMs();
   }
 
   nowMs(): number {
@@ -71,16 +71,16 @@ export class SystemClock implements Clock {
     const lostMs = this.#lostMs;
     this.#lostMs = 0;
     this.wentBack = lostMs > 0;
-    return Math.max(this.#behindMs(), lostMs);
+    return Math.max(this.#sleptMs(), lostMs);
   }
 
   /** Returns what the uptime has gained on the monotonic clock since the latest reading, unless that is rounding. */
-  #behindMs(): number {
-    const aheadMs = this.#ahead();
+  #sleptMs(): number {
+    const aheadMs = this.#readUptimeLeadMs();
     if (aheadMs === undefined) return 0;
     // Compare with the latest reading, so that a slow drift between the two clocks never adds up to a false sleep.
-    const gainedMs = aheadMs - this.#aheadMs;
-    this.#aheadMs = aheadMs;
+    const gainedMs = aheadMs - this.#uptimeLeadMs;
+    this.#uptimeLeadMs = aheadMs;
     return gainedMs < this.uptime.noiseMs ? 0 : gainedMs;
   }
 
@@ -88,7 +88,7 @@ export class SystemClock implements Clock {
    * Returns the lead of the uptime over the monotonic clock. Undefined if this process stalled between the readings on
    * every attempt, or if there is no uptime to read.
    */
-  #ahead(): number | undefined {
+  #readUptimeLeadMs(): number | undefined {
     for (let readings = 0; readings < MAX_READINGS; readings++) {
       const beforeMs = this.monotonicMs();
       const upMs = this.uptime.nowMs();

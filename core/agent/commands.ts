@@ -28,7 +28,7 @@ export interface CommandReceivers {
   scripts: Pick<RecoveryScripts, "order" | "selfFence">;
   witness: Pick<WitnessRunner, "submit"> | undefined;
   fencing: Pick<FenceRunner, "fenceServer">;
-  machineEnd: Pick<PowerActions, "execute">;
+  powerActions: Pick<PowerActions, "execute">;
   background: Pick<Background, "spawn">;
   startupCleanup(group: string): void;
   /** Accepts the command to exit. */
@@ -39,7 +39,7 @@ export interface CommandReceivers {
 export class Commands {
   #power: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly to: CommandReceivers) {}
+  constructor(private readonly receivers: CommandReceivers) {}
 
   /** The latest shutdown or reboot that was ordered; resolved if there was none. */
   get power(): Promise<unknown> {
@@ -48,7 +48,7 @@ export class Commands {
 
   /** Accepts a command within the step that issued it. Returns a function that executes it. */
   accept(command: Command): () => void {
-    const { orders, mirrors, monitors, scripts, witness, fencing, machineEnd, background } = this.to;
+    const { orders, mirrors, monitors, scripts, witness, fencing, powerActions, background } = this.receivers;
     switch (command.do) {
       case "activate":
       case "deactivate":
@@ -62,7 +62,7 @@ export class Commands {
       case "guard":
         return () => background.spawn(orders.get(command.group)!.guard(command.armed));
       case "sweep":
-        return () => this.to.startupCleanup(command.group);
+        return () => this.receivers.startupCleanup(command.group);
       case "retime":
         return () => background.spawn(orders.get(command.group)!.retime(command.request));
       case "resume-writes":
@@ -82,9 +82,9 @@ export class Commands {
       case "fence":
         return () => background.spawn(fencing.fenceServer(command.server, command.request));
       case "power":
-        return () => this.#power = background.spawn(machineEnd.execute(command));
+        return () => this.#power = background.spawn(powerActions.execute(command));
       case "exit":
-        return this.to.exit(command);
+        return this.receivers.exit(command);
     }
   }
 }

@@ -22,7 +22,7 @@ import type { Why } from "../cluster/reasons/why.ts";
 import { later, soon } from "../base/callbacks.ts";
 import type { Clock } from "./clock.ts";
 import { Inbox } from "./inbox.ts";
-import { Histogram, type HistogramView, type LateBy, Lateness } from "./lateness.ts";
+import { Histogram, type HistogramView, type LateBy, TimerDelays } from "./lateness.ts";
 
 /** Observes each step with its event and its commands. */
 export interface StepRecorder {
@@ -70,7 +70,7 @@ export class Driver {
    * Measures how late the timed steps run, because another program had the CPU or the agent itself was busy. A delay
    * beyond the tolerated stall (`timing.pause`) costs the agent its leases.
    */
-  readonly lateness: Lateness = new Lateness();
+  readonly lateness: TimerDelays = new TimerDelays();
   /** How long the writes of the state took. */
   readonly writes: Histogram = new Histogram();
   #stopped = false;

@@ -50,12 +50,12 @@ export function notificationWaitMs(
 ): number {
   const allowed = [...groups].map(({ name, phase, lost, frozen }) => {
     if (phase === "offline" || frozen) return Infinity;
-    return !lost && LEASED.includes(phase) ? Math.max(0, leaseLeftMs(name) / 4) : 0;
+    return !lost && LEASED_PHASES.includes(phase) ? Math.max(0, leaseLeftMs(name) / 4) : 0;
   });
   return Math.min(MAX_NOTIFICATION_WAIT_MS, ...allowed);
 }
 
-const LEASED: readonly GroupState["phase"][] = ["activating", "online", "deactivating", "stuck"];
+const LEASED_PHASES: readonly GroupState["phase"][] = ["activating", "online", "deactivating", "stuck"];
 
 /** Returns the time that an agent has to close everything, in milliseconds. */
 export function closeTimeoutMs(ended: AgentExit, stopMs: number): number {

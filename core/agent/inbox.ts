@@ -68,17 +68,17 @@ export class Inbox {
   #overloadedUntilMs = -Infinity;
   #starvedUntilMs = -Infinity;
   /** The number of events that were taken last. */
-  #taken = 0;
+  #lastBatchSize = 0;
   #cancel: (() => void) | undefined;
 
   /**
    * `due` is called when the queued events should be taken. `leaseLeftMs` returns the shortest remaining lease, and
-   * `lags` whether this server's heartbeats are confirmed late.
+   * `isConfirmedLate` whether this server's heartbeats are confirmed late.
    */
   constructor(
-    private readonly due: () => void,
+    private readonly onDue: () => void,
     private readonly leaseLeftMs = (): number => Infinity,
-    private readonly lags = (): boolean => false,
+    private readonly isConfirmedLate = (): boolean => false,
   ) {}
 
   /** Queues an event, at least until all packets that have arrived at the sockets are read. */
@@ -89,7 +89,7 @@ export class Inbox {
       if (same === -1) this.#heartbeats.push(event.heartbeat);
       else if (event.heartbeat.sequence > this.#heartbeats[same]!.sequence) this.#heartbeats[same] = event.heartbeat;
     }
-    if (isFencingProgress(event)) soon("the progress of self-fencing", this.due);
+    if (isFencingProgress(event)) soon("the progress of self-fencing", this.onDue);
     else this.#cancel ??= this.#schedule();
   }
 
@@ -114,7 +114,7 @@ export class Inbox {
       events.push({ type: "heartbeat", heartbeat, ...isUnchanged && { unchanged: true } });
     }
     [this.#results, this.#heartbeats] = [[], []];
-    if (events.length > 0) this.#taken = events.length;
+    if (events.length > 0) this.#lastBatchSize = events.length;
     return events;
   }
 
@@ -126,7 +126,7 @@ export class Inbox {
     this.#withinShareAtMs = Math.min(withinShareAtMs, nowMs + this.intervalMs * MAX_DELAY_PER_INTERVAL);
     if (withinShareAtMs <= nowMs) return;
     this.#overloadedUntilMs = nowMs + OVERLOAD_HOLD_MS;
-    if (this.lags()) this.#starvedUntilMs = nowMs + STARVED_HOLD_MS;
+    if (this.isConfirmedLate()) this.#starvedUntilMs = nowMs + STARVED_HOLD_MS;
   }
 
   /** True if the steps have lately taken more than their share. */
@@ -147,12 +147,12 @@ export class Inbox {
 
   #schedule(): () => void {
     let delayMs = (this.#withinShareAtMs - performance.now()) *
-      Math.min(1, Math.max(0, this.#taken - 1) / FULL_DELAY_BATCH_SIZE);
+      Math.min(1, Math.max(0, this.#lastBatchSize - 1) / FULL_DELAY_BATCH_SIZE);
     if (delayMs >= 1) delayMs = Math.min(delayMs, this.leaseLeftMs() * MAX_DELAY_PER_LEASE);
     if (delayMs >= 1) {
-      const timer = later("events that waited", delayMs, this.due);
+      const timer = later("events that waited", delayMs, this.onDue);
       return () => clearTimeout(timer);
     }
-    return afterIo("events that waited", this.due);
+    return afterIo("events that waited", this.onDue);
   }
 }

@@ -86,7 +86,7 @@ const PROCESS_GAUGES: Gauges = {
 };
 
 /** Records by how much one agent's timed steps run late, in total and by cause. */
-export class Lateness {
+export class TimerDelays {
   readonly all: Histogram = new Histogram();
   readonly #sources = new Map<string, { histogram: Histogram; worstMs: number }>();
   #cpuMs: number;

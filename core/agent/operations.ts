@@ -152,8 +152,8 @@ export class Operations {
     if (refused.kind === "not-online-here" && refused.server !== null && on === undefined) {
       return await this.execute(request, refused.server);
     }
-    const elsewhere = refused.kind === "monitor-not-running" || refused.kind === "monitor-not-forced";
-    if (on === me || !elsewhere) return { on: me, refused };
+    const mayRunElsewhere = refused.kind === "monitor-not-running" || refused.kind === "monitor-not-forced";
+    if (on === me || !mayRunElsewhere) return { on: me, refused };
     // The monitor runs where its target is active.
     const others = servers.filter(({ name, status }) => name !== me && status === "online");
     const answers = await Promise.all(others.map(({ name }) => this.#forward(name, request).catch(() => undefined)));
@@ -204,8 +204,8 @@ export class Operations {
   /** Waits a moment until this server knows of a request too, so that its status does not contradict the response. */
   async #awaitPropagation(request: ForwardableRequest): Promise<void> {
     const signal = AbortSignal.timeout(RPC_TIMEOUT_MS);
-    const isHeard = () => OPERATIONS[request.op]?.isReceived?.(request as Values, this.engine.view()) ?? true;
-    while (!signal.aborted && !isHeard()) await elapsed(POLL_INTERVAL_MS, signal);
+    const hasArrived = () => OPERATIONS[request.op]?.isReceived?.(request as Values, this.engine.view()) ?? true;
+    while (!signal.aborted && !hasArrived()) await elapsed(POLL_INTERVAL_MS, signal);
   }
 
   /**
@@ -214,8 +214,8 @@ export class Operations {
    */
   #split(request: ForwardableRequest): ForwardableRequest[] {
     if (request.op !== "suspend" && request.op !== "resume") return [request];
-    const meant = monitorsMatching(this.engine.view().monitors, request.monitor);
-    return meant.length > 0 ? meant.map(({ name }) => ({ ...request, monitor: name })) : [request];
+    const matching = monitorsMatching(this.engine.view().monitors, request.monitor);
+    return matching.length > 0 ? matching.map(({ name }) => ({ ...request, monitor: name })) : [request];
   }
 
   async #forward(on: string, request: ForwardableRequest): Promise<OperationResult> {

@@ -227,7 +227,7 @@ const obstacles = z.pipe(
  * Why a configuration change can't be undone automatically. A value that only a later version knows is read as
  * `servers`, so it prevents the undo too.
  */
-export const undoBar = z.catch(z.enum(["servers", "storage"]), "servers");
+export const undoBlockerSchema = z.catch(z.enum(["servers", "storage"]), "servers");
 export const failedChange = z.object({ group: name, server: name, name: z.string(), message: z.string() });
 
 /** The header of a heartbeat: the timestamps and acknowledgements, which change each time. */
@@ -322,7 +322,11 @@ export const serverStateSchema = schemaOf<
     presents: z.exactOptional(text(64)),
     dropIns: z.exactOptional(z.record(z.string(), text(64))),
     watch: z.exactOptional(
-      z.object({ groups: z.array(name), bar: z.exactOptional(undoBar), failure: z.exactOptional(failedChange) }),
+      z.object({
+        groups: z.array(name),
+        bar: z.exactOptional(undoBlockerSchema),
+        failure: z.exactOptional(failedChange),
+      }),
     ),
   })),
   instance: z.exactOptional(z.string().check(z.regex(INSTANCE_ID))),

@@ -53,7 +53,7 @@ interface Since {
 export class StatusAges<View extends ObservedState> {
   #verdict: (Since & { is: Verdict }) | null = null;
   #problems = new Map<string, number>();
-  readonly #groups = new Map<string, Since & { place: GroupLocation }>();
+  readonly #groups = new Map<string, Since & { location: GroupLocation }>();
   /** The estimated duration of a poll. It grows slowly, because a single poll may have waited for a CPU. */
   #costMs = 1;
   #changedMs = performance.now();
@@ -99,13 +99,13 @@ export class StatusAges<View extends ObservedState> {
     const view = this.agent.view();
     const nowMs = this.nowMs();
     this.#update(view, nowMs);
-    const lasted = ({ ms, seen }: Since): Age => ({ forMs: Math.round(nowMs - ms), seen });
+    const ageOf = ({ ms, seen }: Since): Age => ({ forMs: Math.round(nowMs - ms), seen });
     return {
       ...view,
       lasting: {
-        verdict: lasted(this.#verdict!),
+        verdict: ageOf(this.#verdict!),
         problems: Object.fromEntries([...this.#problems].map(([key, ms]) => [key, Math.round(nowMs - ms)])),
-        groups: Object.fromEntries([...this.#groups].map(([group, since]) => [group, lasted(since)])),
+        groups: Object.fromEntries([...this.#groups].map(([group, since]) => [group, ageOf(since)])),
       },
     };
   }
@@ -118,9 +118,9 @@ export class StatusAges<View extends ObservedState> {
     for (const group of view.view.groups) this.#updateGroup(group.name, groupLocationOf(group), nowMs);
   }
 
-  #updateGroup(group: string, place: GroupLocation, nowMs: number): void {
+  #updateGroup(group: string, location: GroupLocation, nowMs: number): void {
     const before = this.#groups.get(group);
-    if (before?.place.state === place.state && before.place.servers.join() === place.servers.join()) return;
-    this.#groups.set(group, { place, ms: nowMs, seen: before !== undefined });
+    if (before?.location.state === location.state && before.location.servers.join() === location.servers.join()) return;
+    this.#groups.set(group, { location, ms: nowMs, seen: before !== undefined });
   }
 }

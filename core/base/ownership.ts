@@ -55,7 +55,7 @@ export function trustAccount(account: Account): void {
  * link. Returns undefined if they can't, or if `path` does not exist. Throws the system's error if it can't be
  * inspected.
  */
-export async function exposed(path: string, self: Account = SELF): Promise<Exposed | undefined> {
+export async function findUnsafePermissions(path: string, self: Account = SELF): Promise<Exposed | undefined> {
   const windows = Deno.build.os === "windows";
   if (self.uid === null && !windows) return undefined;
   const waiting = [resolve(path)];

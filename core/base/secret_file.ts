@@ -1,6 +1,6 @@
 /** Reads a secret from a file that only the agent's account can access. */
 import { Fault, type FaultCode } from "./fault.ts";
-import { exposed } from "./ownership.ts";
+import { findUnsafePermissions } from "./ownership.ts";
 import { makePrivateCommand } from "./private_files.ts";
 
 /** Returns the text of the file. Rejects with a `Fault` that has `code`. */
@@ -11,7 +11,7 @@ export async function readSecretFile(path: string, code: FaultCode, signal: Abor
     const problem = error instanceof Deno.errors.NotFound ? "does not exist" : `can't be read (${error.message})`;
     throw unusable(`the secret file ${path} ${problem}`, "copy it to every server");
   });
-  const exposure = await exposed(path);
+  const exposure = await findUnsafePermissions(path);
   if (exposure !== undefined) throw unusable(`the secret file ${exposure.message}`, exposure.remedy);
   const fixCommand = await makePrivateCommand(path);
   if (fixCommand !== undefined) {

@@ -5,7 +5,7 @@
  * @module
  */
 import { FAULT_CODES } from "../base/fault.ts";
-import { type Account, adviceFor, exposed, trustAccount } from "../base/ownership.ts";
+import { type Account, adviceFor, findUnsafePermissions, trustAccount } from "../base/ownership.ts";
 import { exec } from "../os/exec.ts";
 import { PluginError } from "../plugin/loader.ts";
 import type { DropInLoader } from "../plugin/registry.ts";
@@ -20,7 +20,7 @@ const SUDO_TIMEOUT_MS = 10_000;
  * the file names programs to run and the address of an agent. Default: the account of this process.
  */
 export async function trustFile(path: string, account?: Account): Promise<void> {
-  const exposure = await exposed(path, account);
+  const exposure = await findUnsafePermissions(path, account);
   if (exposure !== undefined) throw new UsageError(adviceFor(exposure), FAULT_CODES.fileText);
 }
 
@@ -40,7 +40,7 @@ export async function trustSudoUser(): Promise<void> {
 /** Checks the files of a drop-in in the same way; throws a {@linkcode PluginError}. For `DropIns`. */
 export async function trustDropIn(type: string, files: readonly string[]): Promise<void> {
   for (const file of files) {
-    const exposure = await exposed(file);
+    const exposure = await findUnsafePermissions(file);
     if (exposure !== undefined) throw new PluginError(type, adviceFor(exposure), { file });
   }
 }
@@ -69,7 +69,7 @@ export function restrictedLoader(load: DropInLoader): DropInLoader {
 /** Returns why other users could modify one of the files. A file that can't be inspected counts as modifiable. */
 async function firstExposed(files: readonly string[]): Promise<string | undefined> {
   for (const file of files) {
-    const exposure = await exposed(file).catch((error: Error) => error);
+    const exposure = await findUnsafePermissions(file).catch((error: Error) => error);
     if (exposure !== undefined) return exposure.message;
   }
   return undefined;

@@ -46,10 +46,10 @@ export async function readCompanions(
     if (request && resource.monitorAt === undefined && written.some((monitor) => replaces(monitor, request))) continue;
     wanted.push({ resource, request, name: companionName(resource.config.name) });
   }
-  const yields = ({ request }: { request: CompanionRequest | undefined }) =>
+  const givesWay = ({ request }: { request: CompanionRequest | undefined }) =>
     request === undefined || request.yieldsBy !== undefined;
-  for (const one of [...wanted.filter((one) => !yields(one)), ...wanted.filter(yields)]) {
-    while (yields(one) && context.names.get(one.name)) one.name += "w";
+  for (const one of [...wanted.filter((one) => !givesWay(one)), ...wanted.filter(givesWay)]) {
+    while (givesWay(one) && context.names.get(one.name)) one.name += "w";
     const { place } = one.resource;
     context.names.claim(one.name, "automatic monitor", { ...place, keyPath: `${place.keyPath}.monitor` });
   }
@@ -132,14 +132,14 @@ async function readCompanion(
   // the outage.
   const graceless = request.grace === false || config.address || config.plugin.mirrored !== undefined;
   const hasExplicitTiming = section?.values.interval !== undefined || section?.values.retries !== undefined;
-  const isWatched = !hasExplicitTiming && runsMonitorAction(config) &&
+  const checksEarlyOnCrash = !hasExplicitTiming && runsMonitorAction(config) &&
     !written.some((monitor) => runsSameProgram(monitor, config));
   // If the configuration specifies the first recovery steps, add no in-place repair to them.
   const hasExplicitSteps = ["target", "script", "reactivations", "before"].some((key) =>
     recoveryAt?.get(key) !== undefined
   );
   const symptoms = hasExplicitSteps ? undefined : config.plugin.repair?.symptoms;
-  const tolerated = section?.values.retries ?? 0;
+  const toleratedFailures = section?.values.retries ?? 0;
   return {
     name,
     type: request.type,
@@ -158,9 +158,9 @@ async function readCompanion(
     ...times,
     ...defined({ successes: section?.values.successes, graceless: graceless || undefined }),
     ...runsMonitorAction(config) ? { trustsStart: true } : {},
-    ...isWatched ? { watches: { group: config.group, resource: config.name } } : {},
+    ...checksEarlyOnCrash ? { watches: { group: config.group, resource: config.name } } : {},
     ...(plugin as MonitorPlugin).events && !hasExplicitTiming && !hasExplicitSteps ? { followsEvents: true } : {},
-    ...symptoms && { repairs: { group: config.group, resource: config.name, symptoms, tolerated } },
+    ...symptoms && { repairs: { group: config.group, resource: config.name, symptoms, tolerated: toleratedFailures } },
     timing: request.everywhere ? "always" : "active",
     servers: [...config.options.keys()],
     recovery,

@@ -38,14 +38,18 @@ export function observedBy(
  *   resources never include addresses.
  */
 export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): ResourceConfig[] {
-  const units = observedBy(monitor).subject === "service-manager" ? groups.flatMap(({ resources }) => resources) : [];
-  const named = units.filter((resource) => watchesUnit(monitor, resource));
-  if (named.length > 0) return named;
+  const candidates = observedBy(monitor).subject === "service-manager"
+    ? groups.flatMap(({ resources }) => resources)
+    : [];
+  const sameUnit = candidates.filter((resource) => watchesUnit(monitor, resource));
+  if (sameUnit.length > 0) return sameUnit;
   const { target } = monitor.recovery;
   const resources = groups.find(({ name }) => "group" in target && name === target.group)?.resources ?? [];
-  const own = resources.findIndex(({ name }) => name === resourceOf(monitor));
+  const ownIndex = resources.findIndex(({ name }) => name === owningResourceOf(monitor));
   const coversEarlier = dependsOnService(monitor, { groups });
-  return resources.filter(({ address }, at) => at === own || (coversEarlier && !address && (own < 0 || at < own)));
+  return resources.filter(({ address }, index) =>
+    index === ownIndex || (coversEarlier && !address && (ownIndex < 0 || index < ownIndex))
+  );
 }
 
 /**
@@ -65,16 +69,17 @@ export function dependsOnService(monitor: MonitorConfig, { groups }: Pick<Config
  */
 export function coverageOf(monitor: MonitorConfig, config: Config): Pick<MonitorSpec, "covers" | "suspendedWith"> {
   const covers = coveredBy(monitor, config).map(({ name }) => name);
-  const watched = observedBy(monitor).subject === "service-manager" ? monitor.companionOf : undefined;
+  const companionService = observedBy(monitor).subject === "service-manager" ? monitor.companionOf : undefined;
   const suspendedWith = config.monitors.filter((other) =>
-    watched !== undefined && !other.companion && (resourceOf(other) ?? watched) === watched &&
-    coveredBy(other, config).some(({ name }) => name === watched)
+    companionService !== undefined && !other.companion &&
+    (owningResourceOf(other) ?? companionService) === companionService &&
+    coveredBy(other, config).some(({ name }) => name === companionService)
   ).map(({ name }) => name);
   return { ...covers.length > 0 && { covers }, ...suspendedWith.length > 0 && { suspendedWith } };
 }
 
 /** Returns the resource that a monitor belongs to: as its companion, as its `check`, or by its recovery target. */
-function resourceOf({ companionOf, checks, recovery: { target } }: MonitorConfig): string | undefined {
+function owningResourceOf({ companionOf, checks, recovery: { target } }: MonitorConfig): string | undefined {
   return companionOf ?? checks?.resource ?? (target.kind === "resource" ? target.resource : undefined);
 }
 

@@ -58,12 +58,12 @@ function shapeSchema(shape: Shape, catalogue: Catalogue): JsonSchema {
         additionalProperties: entrySchema(shape.of, catalogue),
       };
     case "word-or-section": {
-      const { description: _, ...word } = valueSchema(shape.word);
-      return { description: shape.description, anyOf: [word, sectionSchema(shape.section, catalogue)] };
+      const { description: _, ...scalar } = valueSchema(shape.word);
+      return { description: shape.description, anyOf: [scalar, sectionSchema(shape.section, catalogue)] };
     }
     case "list": {
-      const { description: _, ...word } = valueSchema(shape.word);
-      const items = [word, sectionSchema(shape.section, catalogue)];
+      const { description: _, ...scalar } = valueSchema(shape.word);
+      const items = [scalar, sectionSchema(shape.section, catalogue)];
       return {
         description: shape.description,
         anyOf: [...items, { type: "array", items: { anyOf: items }, minItems: 1 }],
@@ -86,9 +86,9 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
   const base = { type: "object", description: shape.description, ...(required.length > 0 ? { required } : {}) };
   // `newerKeys` were added in later Baton versions, and an existing drop-in may have an option with the same name. So
   // their values are validated only for built-in types.
-  const later: Record<string, JsonSchema> = {};
+  const newerKeySchemas: Record<string, JsonSchema> = {};
   for (const key of shape.newerKeys ?? []) {
-    later[key] = properties[key]!;
+    newerKeySchemas[key] = properties[key]!;
     properties[key] = { description: shape.keys[key]!.description };
   }
   if (shape.plugin === undefined) return { ...base, properties, additionalProperties: shape.open ?? false };
@@ -106,7 +106,7 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
       })),
       ...shape.newerKeys === undefined ? [] : [{
         if: { properties: { type: { enum: types.map(([type]) => type) } }, required: ["type"] },
-        then: { properties: later },
+        then: { properties: newerKeySchemas },
       }],
     ],
   };
@@ -116,19 +116,19 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
 function optionsSchema(
   options: OptionSpecs,
   commonKeys: readonly string[],
-  filled: readonly string[] = [],
+  defaultedOptions: readonly string[] = [],
 ): JsonSchema {
   const properties: Record<string, unknown> = Object.fromEntries(commonKeys.map((key) => [key, true]));
-  const own: Record<string, JsonSchema> = {};
-  for (const [name, spec] of Object.entries(options)) own[name] = valueSchema(spec);
-  const required = Object.keys(options).filter((name) => options[name]?.required && !filled.includes(name));
+  const optionSchemas: Record<string, JsonSchema> = {};
+  for (const [name, spec] of Object.entries(options)) optionSchemas[name] = valueSchema(spec);
+  const required = Object.keys(options).filter((name) => options[name]?.required && !defaultedOptions.includes(name));
   return {
     properties: {
       ...properties,
-      ...own,
+      ...optionSchemas,
       individually: {
         type: "object",
-        additionalProperties: { type: "object", properties: own, additionalProperties: false },
+        additionalProperties: { type: "object", properties: optionSchemas, additionalProperties: false },
       },
     },
     additionalProperties: false,

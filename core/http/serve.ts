@@ -7,7 +7,7 @@
 import { bounded, elapsed, until } from "../base/deadline.ts";
 import { BindError, type Certificate, type HttpLimits, HttpServer } from "../base/http_server.ts";
 import { isLoopback } from "../base/ip_address.ts";
-import { exposed } from "../base/ownership.ts";
+import { findUnsafePermissions } from "../base/ownership.ts";
 import type { Endpoint } from "../plugin/options.ts";
 import { Access, type CallerOf } from "./access.ts";
 import { exchange, hostNames, type RequestHandler } from "./exchange.ts";
@@ -198,7 +198,7 @@ async function assertKeyProtected(path: string): Promise<void> {
   const refuse = (problem: string, remedy: string) => {
     throw new StatusError(`the TLS private key ${problem}; ${remedy}`);
   };
-  const open = await exposed(path);
+  const open = await findUnsafePermissions(path);
   if (open !== undefined) refuse(`is not protected: ${open.message}`, open.remedy);
   const { mode } = await Deno.stat(path);
   if (((mode ?? 0) & READ_BY_OTHERS) !== 0) refuse(`${path} is world-readable`, `run \`chmod o-r ${path}\``);

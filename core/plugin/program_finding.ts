@@ -6,7 +6,7 @@
 import { delimiter, isAbsolute, join } from "node:path";
 import { FAULT_CODES } from "../base/fault.ts";
 import { type InterpreterProblem, interpreterProblem } from "../base/interpreter.ts";
-import { exposed } from "../base/ownership.ts";
+import { findUnsafePermissions } from "../base/ownership.ts";
 import { errorFinding, type Finding, okFinding, warningFinding } from "./finding.ts";
 import { commandLine, findProgram } from "../win32/command_line.ts";
 
@@ -78,7 +78,7 @@ export async function programFinding(
   }
   const files = script === undefined ? [started] : [started, script];
   for (const file of files) {
-    const exposure = await exposed(file).catch(() => undefined);
+    const exposure = await findUnsafePermissions(file).catch(() => undefined);
     // Only a warning, because the program works, and an error would keep every server from taking over the group.
     if (exposure) {
       return warningFinding(

@@ -73,10 +73,10 @@ function differingDropIns(
   { servers }: ObservedState["view"],
   { digest, dropIns = {}, others }: NonNullable<ObservedState["file"]>,
 ): Problem[] {
-  return others.flatMap(({ server, digest: theirs, dropIns: has }) => {
+  return others.flatMap(({ server, digest: theirDigest, dropIns: theirDropIns }) => {
     const isOnline = servers.some(({ name, status }) => name === server && status === "online");
-    if (!isOnline || theirs !== digest || has === undefined) return [];
-    const files = Object.keys({ ...dropIns, ...has }).filter((path) => dropIns[path] !== has[path]);
+    if (!isOnline || theirDigest !== digest || theirDropIns === undefined) return [];
+    const files = Object.keys({ ...dropIns, ...theirDropIns }).filter((path) => dropIns[path] !== theirDropIns[path]);
     return files.length === 0 ? [] : [problem("drop-ins-differ", { kind: "server", name: server }, { files })];
   });
 }

@@ -10,15 +10,17 @@ const RECOVERY_LOOP_THRESHOLD = 5;
 /** Returns the problems of all monitors that run on the local server. */
 export function monitorProblems({ view: { me, monitors, groups }, troubles = [] }: ObservedState): Problem[] {
   return monitors.flatMap((monitor) => {
-    const { name, group, begun } = monitor;
+    const { name, group, begun: recoveriesLastHour } = monitor;
     const subject: Subject = { kind: "monitor", name, ...(group ? { group } : {}) };
     // An `unchecked` monitor is reported as a critical problem by `troubles.ts`.
     const unchecked = troubles.some((one) => one.kind === "unchecked" && one.name === name && one.server === me);
-    const isHere = groups.some((one) => one.name === group && one.status !== "offline");
+    const isGroupActiveHere = groups.some((one) => one.name === group && one.status !== "offline");
     const kept = troubles.find((one) => one.name === name && one.server === me)?.kept;
     return [
-      ...(unchecked ? [] : resultProblems(monitor, subject, isHere, kept)),
-      ...((begun ?? 0) >= RECOVERY_LOOP_THRESHOLD ? [problem("recovery-loop", subject, { times: begun })] : []),
+      ...(unchecked ? [] : resultProblems(monitor, subject, isGroupActiveHere, kept)),
+      ...((recoveriesLastHour ?? 0) >= RECOVERY_LOOP_THRESHOLD
+        ? [problem("recovery-loop", subject, { times: recoveriesLastHour })]
+        : []),
     ];
   });
 }
@@ -26,7 +28,7 @@ export function monitorProblems({ view: { me, monitors, groups }, troubles = [] 
 function resultProblems(
   { status, code, message, failures, forcedBy }: MonitorView,
   subject: Subject,
-  isHere: boolean,
+  isGroupActiveHere: boolean,
   kept: KeepReason | undefined,
 ): Problem[] {
   if (forcedBy) return [problem("monitor-forced", subject, { by: forcedBy })];
@@ -35,7 +37,7 @@ function resultProblems(
   if (status === "error") {
     return [
       problem("monitor-error", subject, { failure, failures, ...kept && { kept } }, {
-        severity: isHere ? "critical" : "warning",
+        severity: isGroupActiveHere ? "critical" : "warning",
       }),
     ];
   }

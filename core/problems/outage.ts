@@ -11,7 +11,7 @@ import type { Condition } from "../cluster/reasons/why.ts";
 import type { GroupView } from "../cluster/view.ts";
 import { offlineServers } from "./offline.ts";
 import { authorOf } from "./location.ts";
-import type { Discard, Outage, UnreadyServer } from "./problem.ts";
+import type { DiscardChoice, Outage, UnreadyServer } from "./problem.ts";
 import { unreadyServers } from "./standbys.ts";
 import type { ObservedState } from "./observed_state.ts";
 import { failureOf } from "./troubles.ts";
@@ -28,18 +28,20 @@ export function outageOf(observed: ObservedState, group: GroupView): Outage {
       : { kind: "given-up", by };
   }
   const { paused } = group;
-  const busy = servers.find(({ name, status }) =>
+  const activeOrPending = servers.find(({ name, status }) =>
     name !== paused?.server && status !== "unknown" && mayBeActive(status)
   );
-  if (paused && !busy) return { kind: "paused", ...paused, votes: view.votes.quorum ? null : missingVotes(observed) };
-  if (busy !== undefined) {
-    const status = busy.status as Exclude<typeof busy.status, "unknown">;
+  if (paused && !activeOrPending) {
+    return { kind: "paused", ...paused, votes: view.votes.quorum ? null : missingVotes(observed) };
+  }
+  if (activeOrPending !== undefined) {
+    const status = activeOrPending.status as Exclude<typeof activeOrPending.status, "unknown">;
     const checks = (observed.troubles ?? [])
-      .filter((one) => one.kind === "awaited" && one.group === name && one.server === busy.name)
+      .filter((one) => one.kind === "awaited" && one.group === name && one.server === activeOrPending.name)
       .map((one) => ({ monitor: one.name, failure: failureOf(one) }));
     return {
       kind: "on-its-way",
-      server: busy.name,
+      server: activeOrPending.name,
       status,
       waiting: null,
       away: [],
@@ -89,15 +91,15 @@ export function outageOf(observed: ObservedState, group: GroupView): Outage {
  * Returns what an operator could discard: one choice if one remaining replica is clearly the best, several if the
  * operator has to compare them, and none if data is not the cause.
  */
-export function discardsOf(servers: readonly UnreadyServer[]): Discard[] {
+export function discardsOf(servers: readonly UnreadyServer[]): DiscardChoice[] {
   const present = servers.flatMap(({ server, is, away }) => away === null && is !== null ? [{ server, is }] : []);
   // A server that is waiting for something else may have all the data.
   if (!present.every(({ is }) => lacksData(is))) return [];
-  const copies = present.map(({ server, is }) => ({ keeps: server, loss: lossOf(is) })).filter(({ loss }) =>
+  const replicas = present.map(({ server, is }) => ({ keeps: server, loss: lossOf(is) })).filter(({ loss }) =>
     loss < Infinity
   );
-  const least = Math.min(...copies.map(({ loss }) => loss));
-  return copies.filter(({ loss }) => loss === least).flatMap(({ keeps }) =>
+  const least = Math.min(...replicas.map(({ loss }) => loss));
+  return replicas.filter(({ loss }) => loss === least).flatMap(({ keeps }) =>
     servers.filter(({ server }) => server !== keeps).map(({ server }) => ({ keeps, gives: server }))
   );
 }

@@ -110,7 +110,7 @@ export interface UnreadyServer {
  * A remedy if no server may use its replica of a mirror disk: `keeps` continues without the writes that only `gives`
  * has.
  */
-export interface Discard {
+export interface DiscardChoice {
   keeps: string;
   gives: string;
 }
@@ -148,7 +148,7 @@ export type Outage =
   | { kind: "frozen"; server: string }
   | { kind: "starts-after"; groups: string[] }
   /** `discard`: whose writes an operator could discard, so that another server can run the group. */
-  | { kind: "no-server-ready"; servers: UnreadyServer[]; discard: Discard[] }
+  | { kind: "no-server-ready"; servers: UnreadyServer[]; discard: DiscardChoice[] }
   | { kind: "failover-by-hand" }
   /**
    * Too few servers agree, because those in `away` are running but their packets are unreadable. That does not pass by

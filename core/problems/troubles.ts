@@ -15,11 +15,11 @@ export function troubleProblems({ view, troubles = [] }: ObservedState): Problem
     const { kind, server, group, name, optional = false } = trouble;
     const failure = failureOf(trouble);
     const resource = { kind: "resource", name, group } as const;
-    const here = view.groups.find((one) => one.name === group);
-    if (here === undefined) return [];
+    const groupView = view.groups.find((one) => one.name === group);
+    if (groupView === undefined) return [];
     if (kind === "stray") return [problem("resource-stray", resource, { server, is: trouble.is ?? null })];
     // Only the troubles of the active server (`carrier`) count. In a split brain, those of one server are enough.
-    if (server !== here.carrier) return [];
+    if (server !== groupView.carrier) return [];
     switch (kind) {
       // These are reported as part of the cause of an outage (`outage.ts`).
       case "awaited":
@@ -50,7 +50,7 @@ export function troubleProblems({ view, troubles = [] }: ObservedState): Problem
         return [problem("monitor-error", { kind: "monitor", name, group }, facts)];
       }
       case "resource-down":
-        if (here.status === "online") return [];
+        if (groupView.status === "online") return [];
         return [
           problem("resource-down", resource, { server, failure, optional }, optional ? { severity: "warning" } : {}),
         ];

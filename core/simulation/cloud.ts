@@ -64,7 +64,7 @@ export class Cloud extends ExternalService {
   setRoute(machine: Server, resource: string, done: (problem?: string) => void): void {
     const { world, conditions } = this;
     const random = this.#random(machine.name);
-    const kind = random.next();
+    const faultRoll = random.next();
     const latencyMs = random.between(...conditions.latencyMs);
     const lateMs = random.between(...conditions.lateMs);
     const { throttled, replyLost, late, deadlineMs } = conditions;
@@ -75,13 +75,13 @@ export class Cloud extends ExternalService {
     };
     const giveUp = () => world.after(deadlineMs, () => done("the request timed out"));
     if (!this.reachedBy(machine.name)) return giveUp();
-    if (kind < throttled) return world.after(latencyMs, () => done("the request rate is limited"));
+    if (faultRoll < throttled) return world.after(latencyMs, () => done("the request rate is limited"));
     this.pending += 1;
-    if (kind < throttled + replyLost) {
+    if (faultRoll < throttled + replyLost) {
       world.after(latencyMs / 2, takeEffect);
       return giveUp();
     }
-    if (kind < throttled + replyLost + late) {
+    if (faultRoll < throttled + replyLost + late) {
       world.after(deadlineMs + lateMs, takeEffect);
       return giveUp();
     }

@@ -61,7 +61,7 @@ export class DeadMansSwitch {
   /**
    * Fires, unless it is already firing. Its commands take `share` of the stop time. `down` runs when the group is down.
    */
-  fire(share: number, down: () => void): void {
+  fire(share: number, onDown: () => void): void {
     if (this.#firing) return;
     const { machine, world, timing, state } = this;
     this.host.interruptPause("the dead man's switch has fired");
@@ -97,7 +97,7 @@ export class DeadMansSwitch {
       lastResort: mayPowerOff ? () => this.#powerOff(offMs) : undefined,
     };
     firing.rules = fireSwitch(times, { ...reported, deadlineMs: this.#deadlineMs }, port, (isDown) => {
-      if (isDown) down();
+      if (isDown) onDown();
       this.disarm();
     });
   }

@@ -67,7 +67,7 @@ export class Fence extends ExternalService {
     const { world, conditions } = this;
     let random = this.#randoms.get(machine.name);
     if (!random) this.#randoms.set(machine.name, random = world.streams(`fence ${machine.name}`));
-    const kind = random.next();
+    const faultRoll = random.next();
     const sendMs = random.between(...conditions.sendMs);
     const stopMs = random.between(...conditions.stopMs);
     const slowMs = random.between(...conditions.slowMs);
@@ -82,18 +82,18 @@ export class Fence extends ExternalService {
     world.after(sendMs, () => {
       // A server that has been stopped meanwhile does not fence any more.
       if (machine.runId !== runId) return;
-      const { fails, slow, answerLost } = conditions;
+      const { fails: refusalRate, slow: slowRate, answerLost: lostAnswerRate } = conditions;
       if (!this.reachedBy(machine.name)) return giveUp();
       if (conditions.spares && (this.#stopping.get(machine.name) ?? 0) > 0) {
         return answer(0, false, `${machine.name} is itself being stopped: it must not stop others`);
       }
-      if (kind < fails) return answer(stopMs, false, "the request was refused");
-      if (kind < fails + slow) {
+      if (faultRoll < refusalRate) return answer(stopMs, false, "the request was refused");
+      if (faultRoll < refusalRate + slowRate) {
         this.#stopLater(server, Math.max(conditions.deadlineMs, slowMs) - sendMs);
         return giveUp();
       }
       this.#stopLater(server, stopMs);
-      if (kind < fails + slow + answerLost) return giveUp();
+      if (faultRoll < refusalRate + slowRate + lostAnswerRate) return giveUp();
       answer(stopMs + answerMs, true, `${server} is stopped`);
     });
   }

@@ -73,7 +73,7 @@ interface Run {
 }
 
 /** A step: its duration, and what happens at its end. */
-type Effect = [ms: number, end?: () => StepFailure | undefined | void];
+type StepEffect = [ms: number, end?: () => StepFailure | undefined | void];
 
 /** A group on a machine, from its start until it is down. */
 export class GroupHost {
@@ -82,7 +82,7 @@ export class GroupHost {
   readonly started = new Set<string>();
   readonly #plan: PlannedResource[];
   /** The resources that are up but can't act, and why. */
-  readonly #inert = new Map<string, "removed" | "frozen" | "thawed" | "killed" | "excluded">();
+  readonly #unableToAct = new Map<string, "removed" | "frozen" | "thawed" | "killed" | "excluded">();
   /** The resources for which a pause was requested, whether or not it has taken effect. */
   readonly #freezing = new Set<string>();
   /**
@@ -90,8 +90,8 @@ export class GroupHost {
    * after its stop command has returned.
    */
   #downMs: number | undefined;
-  #lingersMs = -Infinity;
-  #lingersTracked = false;
+  #lingersUntilMs = -Infinity;
+  #areLingeringTracked = false;
   /** When killed processes have exited, in true time; undefined if none was killed. */
   #exitsMs: number | undefined;
   /** Why the pause can't be maintained, and the callback that ends the executor's `hold` step. */
@@ -139,17 +139,17 @@ export class GroupHost {
 
   /** True if nothing that Baton could detect can act, once the requested pauses have taken effect. */
   get isFenced(): boolean {
-    return [...this.up].every((name) => this.#inert.has(name) || this.#freezing.has(name)) && !this.#hasProcesses;
+    return [...this.up].every((name) => this.#unableToAct.has(name) || this.#freezing.has(name)) && !this.#hasProcesses;
   }
 
   get #hasProcesses(): boolean {
-    return this.#lingersTracked && this.world.nowMs < this.#lingersMs;
+    return this.#areLingeringTracked && this.world.nowMs < this.#lingersUntilMs;
   }
 
   /** Returns the resources that can act. */
   acting(): string[] {
-    if (this.world.nowMs < this.#lingersMs) return [...this.started];
-    return [...this.up].filter((name) => !this.#inert.has(name));
+    if (this.world.nowMs < this.#lingersUntilMs) return [...this.started];
+    return [...this.up].filter((name) => !this.#unableToAct.has(name));
   }
 
   /** Returns for how much longer one of these resources keeps stopping without Baton tracking it. */
@@ -178,7 +178,7 @@ export class GroupHost {
   resume(): string | undefined {
     if (this.#exitsMs !== undefined) return "its processes have been killed";
     if (this.#pauseEndReason !== undefined) return this.#pauseEndReason;
-    this.#inert.clear();
+    this.#unableToAct.clear();
     this.#freezing.clear();
     return undefined;
   }
@@ -194,16 +194,19 @@ export class GroupHost {
    * `withinMs`.
    */
   unfreezeExternally(withinMs: number): void {
-    for (const [name, state] of this.#inert) {
+    for (const [name, state] of this.#unableToAct) {
       if (state !== "frozen") continue;
-      this.#inert.set(name, "thawed");
+      this.#unableToAct.set(name, "thawed");
       this.interruptPause("somebody has thawed it");
-      this.machine.after(withinMs, () => this.up.has(name) && this.#inert.get(name) === "thawed" && this.#wake(name));
+      this.machine.after(
+        withinMs,
+        () => this.up.has(name) && this.#unableToAct.get(name) === "thawed" && this.#wake(name),
+      );
     }
   }
 
   #wake(name: string): void {
-    this.#inert.delete(name);
+    this.#unableToAct.delete(name);
     this.world.invariants.checkResume(this.machine, this.spec.name);
   }
 
@@ -220,7 +223,7 @@ export class GroupHost {
     const resources = this.#plan.filter(({ name }) => name === (job.only ?? name))
       .map((resource) => ({ ...resource, excused: !this.up.has(resource.name) }));
     for (const { name, fencedBy } of job.budgetMs === undefined ? [] : resources) {
-      if (fencedBy === "exclusive-storage") this.#inert.set(name, "excluded");
+      if (fencedBy === "exclusive-storage") this.#unableToAct.set(name, "excluded");
     }
     const cancel = runStop({ ...job, resources }, {
       nowMs: () => machine.uptimeMs,
@@ -256,23 +259,23 @@ export class GroupHost {
   }
 
   #fence(resource: string, how: "remove" | "freeze" | "kill"): string | undefined {
-    if (how === "remove") return void this.#inert.set(resource, "removed");
+    if (how === "remove") return void this.#unableToAct.set(resource, "removed");
     // Paused or killed processes can no longer leave their cgroup.
-    const isInside = this.#inert.has(resource) || this.#freezing.has(resource);
+    const isInside = this.#unableToAct.has(resource) || this.#freezing.has(resource);
     if (!isInside && !this.seemsFullyTracked) return UNTRACKED_MESSAGE;
     if (!isInside && this.#tracking !== "seen") return undefined;
     if (how === "freeze") return void this.#freezing.add(resource);
-    this.#inert.set(resource, "killed");
-    this.#killed();
+    this.#unableToAct.set(resource, "killed");
+    this.#recordKill();
     return undefined;
   }
 
-  #killed(): void {
+  #recordKill(): void {
     this.#exitsMs ??= this.world.nowMs + (this.machine.conditions.exitMs ?? 0);
-    this.#lingersMs = -Infinity;
+    this.#lingersUntilMs = -Infinity;
   }
 
-  #effect(step: Exclude<StopStep, { do: "hold" }>, run: Run, timeoutMs: number): Effect {
+  #effect(step: Exclude<StopStep, { do: "hold" }>, run: Run, timeoutMs: number): StepEffect {
     const { nowMs } = this.world;
     switch (step.do) {
       case "stop":
@@ -282,25 +285,25 @@ export class GroupHost {
         return [0, () => ({ message: UNTRACKED_MESSAGE })];
       case "await-members":
       case "end-members":
-        return [this.#hasProcesses ? this.#lingersMs - nowMs : 0];
+        return [this.#hasProcesses ? this.#lingersUntilMs - nowMs : 0];
       case "kill-members":
         run.hasKilled = true;
-        if (this.#tracking === "seen" || this.#hasProcesses) this.#killed();
+        if (this.#tracking === "seen" || this.#hasProcesses) this.#recordKill();
         return [0];
       case "reap-members":
         return [(this.#exitsMs ?? nowMs) - nowMs];
       case "confirm-freeze":
         return [this.machine.conditions.freezeMs ?? FREEZE_MS, () => {
-          for (const name of this.#freezing) if (!this.#inert.has(name)) this.#inert.set(name, "frozen");
+          for (const name of this.#freezing) if (!this.#unableToAct.has(name)) this.#unableToAct.set(name, "frozen");
         }];
     }
   }
 
-  #stop({ name, address, storage, programs }: PlannedResource, run: Run, timeoutMs: number): Effect {
+  #stop({ name, address, storage, programs }: PlannedResource, run: Run, timeoutMs: number): StepEffect {
     const { job } = run;
     const isService = !address && !storage && this.up.has(name);
     // The service manager unfreezes a unit in order to stop it.
-    if (isService && this.#inert.get(name) === "frozen") this.#wake(name);
+    if (isService && this.#unableToAct.get(name) === "frozen") this.#wake(name);
     const isTracked = this.#tracking === "seen";
     const slowMs = isService ? this.#requestStop() : 0;
     const returnsEarly = this.machine.conditions.returnsEarly && (programs || !isTracked);
@@ -312,11 +315,11 @@ export class GroupHost {
       if (failure) return { message: failure.message, cause: failure };
       // The agent and its switch may both be stopping it.
       const wasUp = this.up.delete(name);
-      this.#inert.delete(name);
-      if (!job.othersMs && !this.#lingersTracked) this.#lingersMs = -Infinity;
+      this.#unableToAct.delete(name);
+      if (!job.othersMs && !this.#areLingeringTracked) this.#lingersUntilMs = -Infinity;
       if (slowMs === 0 || !wasUp || this.#exitsMs !== undefined) return;
-      this.#lingersTracked = isTracked;
-      this.#lingersMs = Math.min(this.#downMs ?? -Infinity, isTracked ? Infinity : job.othersMs?.() ?? -Infinity);
+      this.#areLingeringTracked = isTracked;
+      this.#lingersUntilMs = Math.min(this.#downMs ?? -Infinity, isTracked ? Infinity : job.othersMs?.() ?? -Infinity);
     }];
   }
 

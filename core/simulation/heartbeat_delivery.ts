@@ -49,10 +49,10 @@ export class HeartbeatDelivery {
     const moment: Moment = { incarnation: heartbeat.incarnation, sentMs: heartbeat.sentMs };
     return () => {
       if (from.isImpostor) return this.#deliverFromImpostor(from, to, moment);
-      if (key !== to.key) return void to.deliver(unclear(from.name, "key"));
+      if (key !== to.key) return void to.deliver(unusablePacketEvent(from.name, "key"));
       if (to.running && !to.stalled) this.#recordReceived(to, from, moment);
       if (!isSizeLimited) return void to.deliver({ type: "heartbeat", heartbeat: readBy(to, heartbeat) });
-      to.deliver({ ...unclear(from.name, "size"), moment, ...(echo ? { echo } : {}) });
+      to.deliver({ ...unusablePacketEvent(from.name, "size"), moment, ...(echo ? { echo } : {}) });
     };
   }
 
@@ -74,8 +74,8 @@ export class HeartbeatDelivery {
   /** Handles a heartbeat from a second server with the same name. Both it and the receiver learn of the conflict. */
   #deliverFromImpostor(from: Server, to: Server, echo: Moment): void {
     if (!to.running) return;
-    to.deliver(unclear(from.as, "name"));
-    from.deliver({ ...unclear(to.name, "name"), echo });
+    to.deliver(unusablePacketEvent(from.as, "name"));
+    from.deliver({ ...unusablePacketEvent(to.name, "name"), echo });
   }
 }
 
@@ -87,6 +87,6 @@ function readBy({ supportedVersion }: Server, heartbeat: Heartbeat): Heartbeat {
   return { ...known, groups: Object.fromEntries(older) };
 }
 
-function unclear(server: string, cause: UnusableCause): Extract<Event, { type: "unclear" }> {
+function unusablePacketEvent(server: string, cause: UnusableCause): Extract<Event, { type: "unclear" }> {
   return { type: "unclear", server, cause, message: MESSAGES[cause] };
 }

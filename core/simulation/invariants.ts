@@ -43,20 +43,20 @@ export class Invariants {
   /** Server -> group -> when the start of its first resource was last commanded, on the server's clock. */
   readonly #startTimes = new Map<string, Map<string, number>>();
   /** Group -> the server that won it last, and the one on which it was online last. */
-  readonly #won = new Map<string, string>();
-  readonly #online = new Map<string, string>();
+  readonly #lastWonBy = new Map<string, string>();
+  readonly #lastOnlineOn = new Map<string, string>();
   /** Drained server -> the groups that it has seen online elsewhere since it last ran them itself. */
   readonly #seenOnlineElsewhere = new Map<string, Set<string>>();
   /** Group -> the server on which it is frozen. Until somebody thaws it, no server may start it. */
-  readonly #frozen = new Map<string, string>();
+  readonly #frozenOn = new Map<string, string>();
   /** Groups whose freeze only the witness still remembers. The witness has the pin, but not the operator's request. */
-  readonly #forgotten = new Set<string>();
+  readonly #freezesOnlyInWitness = new Set<string>();
   /** Group -> the machine that last activated one of its resources. */
-  readonly #activated = new Map<string, Server>();
+  readonly #lastActivatedOn = new Map<string, Server>();
   /** Address -> the machine that last activated it. */
-  readonly #opened = new Map<string, Server>();
+  readonly #addressHolders = new Map<string, Server>();
   /** The machines and groups whose latest start job has not succeeded. */
-  readonly #unfinished = new Set<string>();
+  readonly #unfinishedStarts = new Set<string>();
   #isViolated = false;
   /** Server -> the newest cluster version that any of its agents has supported. */
   readonly #supportedVersions = new Map<string, number>();
@@ -81,14 +81,14 @@ export class Invariants {
   loseDisk(server: string): boolean {
     if (this.#serverWithLostDisk !== null) return false;
     this.#serverWithLostDisk = server;
-    for (const [group, holder] of this.#frozen) {
+    for (const [group, holder] of this.#frozenOn) {
       const others = this.world.machines.filter(({ name }) =>
         name !== holder && this.world.spec.servers.includes(name)
       );
       const known = others.some(({ disk }) => isFreeze(disk?.pins[group]?.[holder] ?? NO_PIN));
       // With a witness, a freeze that no other server knows is now known only there. Without one, such a freeze must
       // never have been confirmed, so it is not excused.
-      if (holder === server && !known && this.world.spec.witness) this.#forgotten.add(group);
+      if (holder === server && !known && this.world.spec.witness) this.#freezesOnlyInWitness.add(group);
     }
     this.forgetEpochs();
     return true;
@@ -104,7 +104,7 @@ export class Invariants {
    * vote remembers no epoch, so with it this only holds per server.
    */
   checkEpoch(machine: Server, group: string, epoch: number): void {
-    this.#activated.set(group, machine);
+    this.#lastActivatedOn.set(group, machine);
     const key = machine.spec.tieBreaker || this.#serverWithLostDisk ? `${group} on ${machine.name}` : group;
     const latest = this.#epochs.get(key);
     if (latest && (epoch < latest.epoch || (epoch === latest.epoch && latest.server !== machine.name))) {
@@ -121,10 +121,10 @@ export class Invariants {
    * Checks that an address skips its probe and its route change (`isKept`) only on the machine that activated it last.
    */
   checkAddressActivation(machine: Server, address: string, isKept: boolean): void {
-    if (isKept && this.#opened.get(address) !== machine && !machine.spec.tieBreaker) {
+    if (isKept && this.#addressHolders.get(address) !== machine && !machine.spec.tieBreaker) {
       this.#violate(`${machine.name} takes ${address} for its own, but has not had it last`);
     }
-    this.#opened.set(address, machine);
+    this.#addressHolders.set(address, machine);
   }
 
   /** Checks that a server lets its successor probe for an address only after it has removed that address. */
@@ -140,12 +140,12 @@ export class Invariants {
 
   /** Records whether a start job has yet to succeed before the group may be reported online. */
   setStartUnfinished(machine: Server, group: string, isUnfinished: boolean): void {
-    this.#unfinished[isUnfinished ? "add" : "delete"](`${machine.name} ${group}`);
+    this.#unfinishedStarts[isUnfinished ? "add" : "delete"](`${machine.name} ${group}`);
   }
 
   /** Checks that paused processes run again only if no other server has run their group meanwhile. */
   checkResume(machine: Server, group: string): void {
-    const latest = this.#activated.get(group) ?? machine;
+    const latest = this.#lastActivatedOn.get(group) ?? machine;
     if (latest !== machine) this.#violate(`${group} runs again on ${machine.name} after ${latest.name} has had it`);
     this.check();
   }
@@ -160,8 +160,8 @@ export class Invariants {
    * only for the detection time, so that it can't block the others for ever.
    */
   checkStart(machine: Server, group: string, cause: Cause): void {
-    const holder = this.#frozen.get(group);
-    if (this.#forgotten.has(group)) this.#frozen.delete(group);
+    const holder = this.#frozenOn.get(group);
+    if (this.#freezesOnlyInWitness.has(group)) this.#frozenOn.delete(group);
     else if (holder !== undefined) this.#violate(`${machine.name} starts ${group}, which is frozen on ${holder}`);
     const times = this.#startTimes.get(machine.name) ?? new Map<string, number>();
     this.#startTimes.set(machine.name, times);
@@ -188,16 +188,16 @@ export class Invariants {
   checkReasons(machine: Server, reasons: readonly Reason[]): void {
     if (machine.engine?.queries.drained(machine.as)) this.#trackOnlineGroups(machine, machine.engine.queries);
     for (const reason of reasons) {
-      if (reason.kind === "online" && this.#unfinished.has(`${machine.name} ${reason.group}`)) {
+      if (reason.kind === "online" && this.#unfinishedStarts.has(`${machine.name} ${reason.group}`)) {
         this.#violate(`${reason.group} is called online on ${machine.name} before its start job has succeeded`);
       }
-      if (reason.kind === "won") this.#won.set(reason.group, machine.name);
+      if (reason.kind === "won") this.#lastWonBy.set(reason.group, machine.name);
       else if (reason.kind === "version-raised") this.#isUpgradeRequested = true;
-      else if (reason.kind === "online") this.#online.set(reason.group, machine.name);
+      else if (reason.kind === "online") this.#lastOnlineOn.set(reason.group, machine.name);
       else if (reason.kind === "recovery" && machine.engine?.queries.suspended(reason.monitor)) {
         this.#violate(`${reason.monitor} is suspended, and recovers on ${machine.name}`);
       } else if (reason.kind === "claim" && machine.engine?.queries.drained(machine.as)) {
-        const last = [this.#won.get(reason.group), this.#online.get(reason.group)];
+        const last = [this.#lastWonBy.get(reason.group), this.#lastOnlineOn.get(reason.group)];
         if (last.includes(undefined) || last.includes(machine.name)) continue;
         if (!this.#seenOnlineElsewhere.get(machine.name)?.has(reason.group)) continue;
         this.#violate(`${machine.name} is drained, and claims ${reason.group}, which ${last.join(" and ")} had last`);
@@ -250,13 +250,13 @@ export class Invariants {
    * Records that the group is frozen: it needs neither a lease nor an agent, because the voters remember where it is.
    */
   recordFreeze(machine: Server, group: string): void {
-    this.#frozen.set(group, machine.name);
-    this.#forgotten.delete(group);
+    this.#frozenOn.set(group, machine.name);
+    this.#freezesOnlyInWitness.delete(group);
   }
 
   /** Checks that nothing stops a frozen group. Not checked after a disk loss, which may have erased the freeze. */
   checkStop(machine: Server, group: string): void {
-    if (this.#serverWithLostDisk || this.#frozen.get(group) !== machine.name || !machine.active(group)) return;
+    if (this.#serverWithLostDisk || this.#frozenOn.get(group) !== machine.name || !machine.active(group)) return;
     this.#violate(`${machine.name} stops ${group}, which is frozen there`);
   }
 
@@ -268,18 +268,18 @@ export class Invariants {
       }
       if (reason.kind === "thawed") this.#checkThaw(machine, reason.group);
       if (reason.kind === "operator-thaws" || reason.kind === "thawed" || reason.kind === "pin-ended") {
-        this.#frozen.delete(reason.group);
+        this.#frozenOn.delete(reason.group);
       }
     }
   }
 
   /** Records which groups are online on other servers, as far as the drained `machine` knows. */
-  #trackOnlineGroups({ name, as, spec: { groups } }: Server, queries: Queries): void {
+  #trackOnlineGroups({ name, as: agentName, spec: { groups } }: Server, queries: Queries): void {
     const seen = this.#seenOnlineElsewhere.get(name) ?? new Set();
     this.#seenOnlineElsewhere.set(name, seen);
     for (const group of groups) {
       const on = queries.online(group.name);
-      if (on === as) seen.delete(group.name);
+      if (on === agentName) seen.delete(group.name);
       else if (on !== undefined) seen.add(group.name);
     }
   }
@@ -287,9 +287,9 @@ export class Invariants {
   /**
    * Checks that a failed startup cleanup triggers no final action on a machine where the group has a confirmed block.
    */
-  #checkFinalAction({ engine, name, as }: Server, group: string): void {
+  #checkFinalAction({ engine, name, as: agentName }: Server, group: string): void {
     const { disk, durable } = engine!.state();
-    if ([disk.written, durable].every(({ pins }) => pins[group]?.[as]?.boot === BLOCK_CONFIRMED_BOOT)) {
+    if ([disk.written, durable].every(({ pins }) => pins[group]?.[agentName]?.boot === BLOCK_CONFIRMED_BOOT)) {
       this.#violate(`${name} ends for ${group}, which is blocked there`);
     }
   }
@@ -298,14 +298,14 @@ export class Invariants {
     const { engine, name } = machine;
     if (machine.active(group) && !machine.guarded(group)) this.#violate(`${name} thaws ${group} without its switch`);
     const wanted = engine?.queries.intent(group)?.frozen !== undefined;
-    if (wanted && !this.#serverWithLostDisk && this.#frozen.get(group) === name) {
+    if (wanted && !this.#serverWithLostDisk && this.#frozenOn.get(group) === name) {
       this.#violate(`${name} thaws ${group} by itself`);
     }
   }
 
   /** Forgets the freezes on a server that was removed from the cluster. */
   recordRemoval(server: string): void {
-    for (const [group, holder] of this.#frozen) if (holder === server) this.#frozen.delete(group);
+    for (const [group, holder] of this.#frozenOn) if (holder === server) this.#frozenOn.delete(group);
   }
 
   /**

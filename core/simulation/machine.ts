@@ -26,10 +26,10 @@ import type { Server, WorldView } from "./world_view.ts";
 import { SlowProcessor } from "./slow_processor.ts";
 import type { MachineWorld } from "./machine_world.ts";
 import { Violation } from "./trace.ts";
-import { type InjectedFailures, Work } from "./work.ts";
+import { type InjectedFailures, ResourceOperations } from "./work.ts";
 
 /** The maximum number of events queued for a stalled process. A socket's receive buffer is limited as well. */
-const MAX_WAITING = 200;
+const MAX_QUEUED_EVENTS = 200;
 /** The duration of a write on a disk without latency. */
 const NO_LATENCY: readonly [number, number] = [0, 0];
 /** The shortest sleep of a process, in milliseconds. */
@@ -86,8 +86,8 @@ export class Machine implements Server {
   onStep: ((events: readonly Event[], output: Output) => void) | undefined;
   /** The generation of the configuration that it runs with. */
   #runningGeneration = 0;
-  readonly #work: Work;
-  readonly #disks: Random;
+  readonly #operations: ResourceOperations;
+  readonly #diskRandom: Random;
   readonly #spinCheck = new SpinCheck();
   /** The true time until which the whole machine sleeps. */
   #asleepUntilMs = -1;
@@ -99,7 +99,7 @@ export class Machine implements Server {
   #restartDelayMs: number | undefined;
   readonly #powerActions: PowerActions;
   #wakeMs = Infinity;
-  #waiting: Event[] = [];
+  #queuedEvents: Event[] = [];
   readonly #processor: SlowProcessor;
   /** The write that is in flight on a slow disk. */
   #writing: Write | null = null;
@@ -113,8 +113,8 @@ export class Machine implements Server {
     this.file = file;
     this.spec = file;
     this.as = name;
-    this.#work = new Work(this, world, world.streams(`work ${name}`));
-    this.#disks = world.streams(`disk ${name}`);
+    this.#operations = new ResourceOperations(this, world, world.streams(`work ${name}`));
+    this.#diskRandom = world.streams(`disk ${name}`);
     this.#powerActions = new PowerActions(this, world);
     this.#processor = new SlowProcessor(this, world.batchesEvents, (event, earlier) => this.#step(event, earlier));
   }
@@ -128,12 +128,12 @@ export class Machine implements Server {
 
   /** Group -> resources that are up. */
   get upResources(): ReadonlyMap<string, Set<string>> {
-    return this.#work.upResources;
+    return this.#operations.upResources;
   }
 
   /** The injected failures of operations on resources. */
   get injectedFailures(): InjectedFailures {
-    return this.#work.injectedFailures;
+    return this.#operations.injectedFailures;
   }
 
   /** The time on this server's clock at the present true time of the world. */
@@ -176,12 +176,12 @@ export class Machine implements Server {
   }
 
   canAct(group: string): boolean {
-    return this.#work.acting(group).length > 0;
+    return this.#operations.acting(group).length > 0;
   }
 
   /** Simulates an outsider unfreezing the services that are paused here. */
   unfreezeExternally(): void {
-    if (!this.asleep) this.#work.unfreezeExternally();
+    if (!this.asleep) this.#operations.unfreezeExternally();
   }
 
   get boots(): number {
@@ -193,8 +193,8 @@ export class Machine implements Server {
   }
 
   *resources(): Iterable<[resource: string, group: string]> {
-    for (const group of this.#work.groups) {
-      for (const resource of this.#work.acting(group)) yield [resource, group];
+    for (const group of this.#operations.groups) {
+      for (const resource of this.#operations.acting(group)) yield [resource, group];
     }
   }
 
@@ -219,7 +219,7 @@ export class Machine implements Server {
   }
 
   guarded(group: string): boolean {
-    return this.#work.guarded(group);
+    return this.#operations.guarded(group);
   }
 
   /** True if it uses the name of another server without replacing it. */
@@ -239,7 +239,7 @@ export class Machine implements Server {
     // Baton refuses state from a newer version, in which case the operator reinstalls the newer one.
     this.supportedVersion = Math.max(this.installedVersion, versionOf(this.disk ?? emptyDurableState()));
     this.#runId += 1;
-    this.#waiting = [];
+    this.#queuedEvents = [];
     this.stalledUntilMs = -1;
     this.isPrevious = this.hasPrevious;
     this.engine = new (this.isPrevious ? this.world.previousEngine : Engine)({
@@ -262,7 +262,7 @@ export class Machine implements Server {
     if (this.applied.generation > 0 || this.prepared) this.reportGeneration();
     else this.deliver({ type: "tick" });
     if (this.injectedFailures.misconfigured.size > 0) this.setMisconfigured([...this.injectedFailures.misconfigured]);
-    this.#work.startUp();
+    this.#operations.startUp();
     for (const mirror of this.world.mirrors.values()) mirror.poll(this);
   }
 
@@ -283,7 +283,7 @@ export class Machine implements Server {
     this.spec = this.file;
     this.deliver({ type: "file", spec: this.file });
     if (this.applied.generation > 0) this.reportGeneration();
-    for (const name of rebuiltGroups) this.#work.startupCleanup(name);
+    for (const name of rebuiltGroups) this.#operations.startupCleanup(name);
   }
 
   /** Reports the committed, running and prepared configurations to the engine. */
@@ -303,17 +303,17 @@ export class Machine implements Server {
   /** Kills the agent at once (kill -9). The dead man's switch takes the groups down before another server may begin. */
   kill(): void {
     if (!this.engine) return;
-    this.#work.extendSwitchDeadlines();
+    this.#operations.extendSwitchDeadlines();
     this.#die();
     this.#loseWrite();
-    this.#work.fireAllSwitches();
+    this.#operations.fireAllSwitches();
   }
 
   /** Cuts the machine's power, which stops everything on it. */
   crash(keepDisk = true): void {
     this.#die();
     this.powered = false;
-    this.#work.powerOff();
+    this.#operations.powerOff();
     this.preexisting.clear();
     this.#loseWrite();
     if (keepDisk) return;
@@ -328,7 +328,7 @@ export class Machine implements Server {
   stall(forMs: number, eventsFirst = false): void {
     if (!this.engine || this.stalled) return;
     const ms = this.#minusStepTime(forMs);
-    this.#stallFor(ms, (waiting) => eventsFirst ? [...waiting, { type: "tick" }] : [{ type: "tick" }, ...waiting]);
+    this.#stallFor(ms, (queued) => eventsFirst ? [...queued, { type: "tick" }] : [{ type: "tick" }, ...queued]);
   }
 
   /**
@@ -337,7 +337,7 @@ export class Machine implements Server {
    */
   hang(ms: number): void {
     if (!this.engine || this.stalled) return;
-    this.#work.onAgentHang(ms + this.stepMs);
+    this.#operations.onAgentHang(ms + this.stepMs);
     this.stall(ms);
   }
 
@@ -347,23 +347,23 @@ export class Machine implements Server {
     const ms = this.#minusStepTime(forMs);
     this.#sleptMs += ms;
     this.#asleepUntilMs = this.world.nowMs + ms;
-    this.#stallFor(ms, (waiting) => {
+    this.#stallFor(ms, (queued) => {
       this.offsetMs -= ms * this.rate;
       // Packets from the network are lost.
-      return [{ type: "suspended", forMs: ms }, ...waiting.filter(({ type }) => type !== "heartbeat")];
+      return [{ type: "suspended", forMs: ms }, ...queued.filter(({ type }) => type !== "heartbeat")];
     });
   }
 
   /**
    * Keeps the agent from running for `ms`. `events` maps the queued events to those that the engine gets afterwards.
    */
-  #stallFor(ms: number, events: (waiting: Event[]) => Event[]): void {
+  #stallFor(ms: number, events: (queued: Event[]) => Event[]): void {
     this.stalledUntilMs = this.world.nowMs + ms;
     const runId = this.#runId;
     this.world.after(ms, () => {
       if (runId !== this.#runId) return;
-      const due = events(this.#waiting);
-      this.#waiting = [];
+      const due = events(this.#queuedEvents);
+      this.#queuedEvents = [];
       this.stalledUntilMs = -1;
       for (const event of due) if (runId === this.#runId) this.deliver(event);
     });
@@ -383,7 +383,7 @@ export class Machine implements Server {
   deliver(event: Event): Output | undefined {
     if (!this.engine) return undefined;
     if (this.stalled) {
-      if (event.type !== "heartbeat" || this.#waiting.length < MAX_WAITING) this.#waiting.push(event);
+      if (event.type !== "heartbeat" || this.#queuedEvents.length < MAX_QUEUED_EVENTS) this.#queuedEvents.push(event);
       return undefined;
     }
     return this.#processor.busy ? this.#processor.enqueue(event) : this.#step(event);
@@ -397,18 +397,18 @@ export class Machine implements Server {
       ? this.engine.step({ type: "tick" }, this.clockMs, [...earlier, event])
       : this.engine.step(event, this.clockMs, earlier);
     for (const one of [...earlier, event]) if (one.type === "swept" && !one.failure) this.preexisting.delete(one.group);
-    for (const command of output.commands) if (command.do === "activate") this.#takeOver(command.group);
+    for (const command of output.commands) if (command.do === "activate") this.#adoptPreexisting(command.group);
     this.#spinCheck.afterStep(this.name, output, this.clockMs);
     this.world.observe(this, event, output);
     this.onStep?.([...earlier, event], output);
-    this.#work.extendSwitchDeadlines();
+    this.#operations.extendSwitchDeadlines();
     const runId = this.#runId;
     const { persist } = output;
     // The power may fail during the write. Everything that did not wait for the disk has been sent by then.
-    const torn = persist !== undefined && this.world.tornWriteChance > 0 &&
-      this.#disks.chance(this.world.tornWriteChance);
-    const atOnce = persist !== undefined && !torn && this.syncMs[1] <= 0;
-    if (atOnce) this.disk = persist.state;
+    const isWriteTorn = persist !== undefined && this.world.tornWriteChance > 0 &&
+      this.#diskRandom.chance(this.world.tornWriteChance);
+    const isWriteImmediate = persist !== undefined && !isWriteTorn && this.syncMs[1] <= 0;
+    if (isWriteImmediate) this.disk = persist.state;
     else if (persist) this.#writing = persist;
     if (output.heartbeat) {
       this.world.broadcast(
@@ -421,8 +421,8 @@ export class Machine implements Server {
       if (runId !== this.#runId) return output; // The machine is off now.
     }
     this.#wakeAt(output.wakeMs);
-    if (torn) this.#crashDuringWrite();
-    else if (atOnce) this.deliver({ type: "written", number: persist.number });
+    if (isWriteTorn) this.#crashDuringWrite();
+    else if (isWriteImmediate) this.deliver({ type: "written", number: persist.number });
     else if (persist) this.#sync(persist);
     return output;
   }
@@ -438,7 +438,7 @@ export class Machine implements Server {
    * Records that a start adopts the service that was running on this machine before Baton was installed. Checks that no
    * other server with a running agent still has such a service.
    */
-  #takeOver(group: string): void {
+  #adoptPreexisting(group: string): void {
     this.preexisting.delete(group);
     const other = this.world.machines.find(({ engine, preexisting }) => engine && preexisting.has(group));
     if (other) throw new Violation(`${this.name} starts ${group} beside the copy that runs on ${other.name}`);
@@ -447,7 +447,7 @@ export class Machine implements Server {
   /** Performs a write on a slow disk. */
   #sync(write: Write): void {
     const runId = this.#runId;
-    this.after(this.#disks.between(...this.syncMs), () => {
+    this.after(this.#diskRandom.between(...this.syncMs), () => {
       if (runId !== this.#runId || this.#writing !== write) return;
       this.disk = write.state;
       this.#writing = null;
@@ -467,7 +467,7 @@ export class Machine implements Server {
 
   /** Interrupts a pending write, which may or may not have reached the disk. */
   #loseWrite(): void {
-    if (this.#writing && this.#disks.chance(0.5)) this.disk = this.#writing.state;
+    if (this.#writing && this.#diskRandom.chance(0.5)) this.disk = this.#writing.state;
     this.#writing = null;
   }
 
@@ -484,8 +484,8 @@ export class Machine implements Server {
   #die(): void {
     this.engine = null;
     this.#runId += 1;
-    this.#work.abandon();
-    this.#waiting = [];
+    this.#operations.abandon();
+    this.#queuedEvents = [];
     this.#processor.abandon();
     this.monitors.clear();
     this.stalledUntilMs = -1;
@@ -507,19 +507,19 @@ export class Machine implements Server {
     this.world.services?.onCommand(this, command);
     switch (command.do) {
       case "activate":
-        return this.#work.activate(command);
+        return this.#operations.activate(command);
       case "deactivate":
-        return this.#work.deactivate(command);
+        return this.#operations.deactivate(command);
       case "emergency-stop":
-        return this.#work.selfFence(command);
+        return this.#operations.selfFence(command);
       case "resume":
-        return this.#work.resume(command);
+        return this.#operations.resume(command);
       case "guard":
-        return this.#work.guard(command.group, command.armed);
+        return this.#operations.guard(command.group, command.armed);
       case "sweep":
-        return this.#work.startupCleanupBlocked(command.group);
+        return this.#operations.startupCleanupBlocked(command.group);
       case "retime":
-        return this.#work.retime(command);
+        return this.#operations.retime(command);
       case "witness-read":
       case "witness-write":
         return this.world.witness.request(this, command);
@@ -534,7 +534,7 @@ export class Machine implements Server {
       case "repair":
         return;
       case "script":
-        return this.#work.script(command);
+        return this.#operations.script(command);
       case "power":
         this.world.note(this, `The machine goes down (${command.action}).`);
         if (command.counts) this.#powerActions.add();
@@ -546,7 +546,7 @@ export class Machine implements Server {
       case "exit":
         if (this.engine) {
           this.world.note(this, "The agent ends.");
-          this.#work.leave();
+          this.#operations.leave();
           this.kill();
           if (this.#restartDelayMs === undefined) this.world.restartLater(this);
           else this.world.after(this.#restartDelayMs, () => this.start());

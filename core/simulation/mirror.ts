@@ -23,23 +23,23 @@ export class Mirror {
   readonly #disks = new Map<string, MirroredDisk>();
   readonly #random: Random;
   #acknowledged: number[] = [];
-  #writes = 0;
+  #writeCount = 0;
   /** The latest write that an operator may have agreed to lose. */
-  #givenUpTo = 0;
-  #generations = 1;
-  #holds = 0;
-  #volumes = 0;
+  #lastDiscardableWrite = 0;
+  #generationCount = 1;
+  #holdCount = 0;
+  #volumeCount = 0;
   #connected = true;
   #primary: string | null = null;
   /** A self-fenced server that is still primary, and from which the new active server has disconnected. */
   #deposed: string | null = null;
   #promotion: Promotion | null = null;
   /** When the pending connect or disconnect takes effect; null if there is none. */
-  #changesMs: number | null = null;
+  #linkChangeMs: number | null = null;
   /** The end and the direction of the running resync; null if there is none. */
   #resync: { untilMs: number; from: string; to: string } | null = null;
   /** The server whose writes an operator has discarded. */
-  #discarded: string | null = null;
+  #discardedServer: string | null = null;
 
   constructor(
     private readonly world: WorldView,
@@ -72,15 +72,15 @@ export class Mirror {
   }
 
   /** Promotes `machine` to primary. Calls `done` when that has finished, or returns why it can't begin. */
-  promote(machine: Server, discards: readonly string[], done: Promoted): string | undefined {
+  promote(machine: Server, discards: readonly string[], done: PromotionCallback): string | undefined {
     this.#demote();
     const disk = this.#disk(machine.name);
     if (!disk || disk.state === "diskless") return "there is no copy here";
     if (discards.length > 0) {
-      this.#discarded = discards[0]!;
+      this.#discardedServer = discards[0]!;
       // The writes that this replica lacked at the operator's decision are lost, even if the promotion fails.
       const has = new Set(disk.writes);
-      this.#acknowledged = this.#acknowledged.filter((write) => has.has(write) || write > this.#givenUpTo);
+      this.#acknowledged = this.#acknowledged.filter((write) => has.has(write) || write > this.#lastDiscardableWrite);
       disk.state = "up-to-date";
       // The other replica is overwritten when they reconnect.
       this.#disconnect();
@@ -88,7 +88,7 @@ export class Mirror {
     }
     if (disk.state !== "up-to-date") return OUTDATED_MESSAGE;
     // A promotion cancels a pending request to discard this replica (`cutOff` in plugins/mirror-disk/promote.ts).
-    if (this.#discarded === machine.name && !this.#connected) this.#discarded = null;
+    if (this.#discardedServer === machine.name && !this.#connected) this.#discardedServer = null;
     // A resource that is activated again was down in between.
     if (this.#primary === machine.name) {
       this.#primary = null;
@@ -127,7 +127,7 @@ export class Mirror {
 
   /** Records that an operator accepts losing the writes that only one replica has now. */
   giveUp(): void {
-    this.#givenUpTo = this.#writes;
+    this.#lastDiscardableWrite = this.#writeCount;
   }
 
   /** Ends all faults. */
@@ -176,8 +176,9 @@ export class Mirror {
    */
   #isBad(server: string): boolean {
     const { state, generation, hasFailed } = this.#disk(server)!;
-    const forgets = this.#machine(server)?.disk?.lacking[this.group] === undefined;
-    return state === "diskless" || generation === 0 || (hasFailed && forgets && this.#missing(server) > 0);
+    const hasForgottenFailure = this.#machine(server)?.disk?.lacking[this.group] === undefined;
+    return state === "diskless" || generation === 0 ||
+      (hasFailed && hasForgottenFailure && this.#missingWrites(server) > 0);
   }
 
   /** True if the service waits for the engine before it can write. */
@@ -187,18 +188,19 @@ export class Mirror {
 
   /** Returns the servers in the order in which an operator would choose their replicas, best first. */
   best(): readonly string[] {
-    const penalty = (server: string) => this.#missing(server) + (this.#disk(server)!.state === "inconsistent" ? 1 : 0);
+    const penalty = (server: string) =>
+      this.#missingWrites(server) + (this.#disk(server)!.state === "inconsistent" ? 1 : 0);
     return this.servers.toSorted((a, b) => penalty(a) - penalty(b));
   }
 
   /** Returns how many acknowledged writes the replica of `server` lacks. */
-  #missing(server: string): number {
+  #missingWrites(server: string): number {
     const has = new Set(this.#disk(server)!.writes);
     return this.#acknowledged.filter((write) => !has.has(write)).length;
   }
 
   #newDisk(state: ReplicaState, generation: number): MirroredDisk {
-    return newDisk(`volume ${++this.#volumes}`, state, generation);
+    return newDisk(`volume ${++this.#volumeCount}`, state, generation);
   }
 
   #disk(server: string): MirroredDisk | undefined {
@@ -271,11 +273,11 @@ export class Mirror {
     const { nowMs } = this.world;
     const haveBothDisks = this.servers.every((server) => this.#disk(server)?.state !== "diskless");
     // A connection outlives the failure of a disk by a moment.
-    if ((this.#isLinkUp() && (this.#connected || haveBothDisks)) === this.#connected) this.#changesMs = null;
-    else if (this.#changesMs === null) {
-      this.#changesMs = nowMs + this.#random.between(...(this.#connected ? NOTICE_MS : RECONNECT_MS));
-    } else if (nowMs >= this.#changesMs) {
-      this.#changesMs = null;
+    if ((this.#isLinkUp() && (this.#connected || haveBothDisks)) === this.#connected) this.#linkChangeMs = null;
+    else if (this.#linkChangeMs === null) {
+      this.#linkChangeMs = nowMs + this.#random.between(...(this.#connected ? NOTICE_MS : RECONNECT_MS));
+    } else if (nowMs >= this.#linkChangeMs) {
+      this.#linkChangeMs = null;
       if (this.#connected) this.#disconnect();
       else this.#reconnect();
     }
@@ -292,7 +294,7 @@ export class Mirror {
   /** Acknowledges no write on `server` until the engine allows it to continue. */
   #hold(server: string): void {
     const disk = this.#disk(server)!;
-    disk.held = ++this.#holds;
+    disk.held = ++this.#holdCount;
     const machine = this.#machine(server);
     if (machine) this.poll(machine);
   }
@@ -301,7 +303,7 @@ export class Mirror {
   #reconnect(): void {
     const [a, b] = this.servers;
     // Both may have writes of their own. If none of one side's were acknowledged, an operator discards that side.
-    const source = this.#source(a, b) ?? this.servers.find((server) => this.#missing(server) === 0);
+    const source = this.#source(a, b) ?? this.servers.find((server) => this.#missingWrites(server) === 0);
     if (source === undefined) throw new Violation(`${this.group} has two histories of its data`);
     const to = source === a ? b : a;
     // Nothing is copied over data that is in use.
@@ -314,7 +316,7 @@ export class Mirror {
       this.#resync = { untilMs: this.world.nowMs + this.#random.between(...RESYNC_MS), from: source, to };
     } else if (this.servers.some((server) => this.#disk(server)!.state === "up-to-date")) {
       // There is nothing left to discard.
-      this.#discarded = null;
+      this.#discardedServer = null;
       for (const server of this.servers) this.#disk(server)!.state = "up-to-date";
     }
     for (const server of this.servers) {
@@ -333,7 +335,7 @@ export class Mirror {
 
   /** Returns the source of the resync; null if each replica has writes of its own. */
   #source(a: string, b: string): string | null {
-    if (this.#discarded !== null) return this.#discarded === a ? b : a;
+    if (this.#discardedServer !== null) return this.#discardedServer === a ? b : a;
     const later = newerOf(this.#disk(a)!, this.#disk(b)!, this.#disk(this.#primary ?? ""));
     return later && (later === this.#disk(a) ? a : b);
   }
@@ -342,7 +344,7 @@ export class Mirror {
     const { writes, generation, former } = this.#disk(from)!;
     Object.assign(this.#disk(to)!, { writes: [...writes], generation, former: [...former], state: "up-to-date" });
     this.#resync = null;
-    if (this.#discarded === to) this.#discarded = null;
+    if (this.#discardedServer === to) this.#discardedServer = null;
     this.#pollAll();
   }
 
@@ -352,11 +354,11 @@ export class Mirror {
     if (!machine?.powered || machine.asleep || disk.held !== null || !machine.canAct(this.group)) return;
     const other = this.servers.find((one) => one !== server)!;
     // A write that no disk can store fails.
-    const isTaken = this.#connected && this.#isLinkUp() && this.#disk(other)!.state === "up-to-date";
-    if (disk.state === "diskless" && !isTaken) return;
+    const isStoredByPeer = this.#connected && this.#isLinkUp() && this.#disk(other)!.state === "up-to-date";
+    if (disk.state === "diskless" && !isStoredByPeer) return;
     // The lost connection was not noticed yet: one write waits, and the service with it.
     if (this.#connected && !this.#isLinkUp() && disk.waiting.length > 0) return;
-    const write = ++this.#writes;
+    const write = ++this.#writeCount;
     if (disk.state !== "diskless") disk.writes.push(write);
     disk.waiting.push(write);
     if (this.#connected && !this.#isLinkUp()) return;
@@ -385,10 +387,10 @@ export class Mirror {
    * Begins a new generation, because the other replica lacks writes. Does nothing unless the disk's present generation
    * is `expected`.
    */
-  #newGeneration(disk: MirroredDisk, beyond = disk.generation): void {
-    if (disk.generation !== beyond) return;
+  #newGeneration(disk: MirroredDisk, expected = disk.generation): void {
+    if (disk.generation !== expected) return;
     disk.former.push(disk.generation);
-    disk.generation = ++this.#generations;
+    disk.generation = ++this.#generationCount;
   }
 
   #acknowledge(disk: MirroredDisk): void {
@@ -404,7 +406,7 @@ export class Mirror {
     this.#promotion = null;
     if (this.#disk(server)!.state !== "up-to-date") return done(OUTDATED_MESSAGE);
     this.#primary = server;
-    const missing = this.#missing(server);
+    const missing = this.#missingWrites(server);
     if (missing > 0) throw new Violation(`${server} carries ${this.group} without ${missing} confirmed writes`);
     done();
   }
@@ -485,11 +487,11 @@ function newerOf(one: MirroredDisk, other: MirroredDisk, inUse: MirroredDisk | u
 /** A server that is becoming primary, and waits for the engine. */
 interface Promotion {
   server: string;
-  done: Promoted;
+  done: PromotionCallback;
 }
 
 /** Receives the result of a promotion: `problem` is absent on success. */
-type Promoted = (problem?: string) => void;
+type PromotionCallback = (problem?: string) => void;
 
 // The times of the simulated mirror, in milliseconds. A pair is the range of a random value.
 

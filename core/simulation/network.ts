@@ -75,10 +75,10 @@ export class Network {
     const delayMs = random.between(least, most);
     const secondMs = random.between(least, most);
     if (cut || lost) return;
-    const [from0, to0] = lateMs;
-    const lateness = to0 > 0 ? random.between(from0, to0) : 0;
-    arrive(delayMs + lateness);
-    if (twice) arrive(secondMs + lateness);
+    const [minLateMs, maxLateMs] = lateMs;
+    const extraDelayMs = maxLateMs > 0 ? random.between(minLateMs, maxLateMs) : 0;
+    arrive(delayMs + extraDelayMs);
+    if (twice) arrive(secondMs + extraDelayMs);
   }
 
   #link(from: string, to: string): Link {

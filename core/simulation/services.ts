@@ -26,7 +26,7 @@ const NO_ANSWER = 6;
 interface Service {
   /** When it was started, on the clock of the machine. */
   startedMs: number;
-  is: "starting" | "serving" | "crashed";
+  phase: "starting" | "serving" | "crashed";
   /** The monitors that have passed since. */
   passed: Set<string>;
   /** The number of its checks while it flapped. */
@@ -65,14 +65,14 @@ export class Services {
 
   /** Lets the service of a group crash, if it runs on the machine. Only a new start brings it back. */
   crash(machine: Server, group: string): void {
-    const service = this.#of(machine, group);
+    const service = this.#serviceOf(machine, group);
     if (!service || !machine.active(group)) return;
     this.world.note(machine, `The service of ${group} crashes.`);
-    service.is = "crashed";
+    service.phase = "crashed";
   }
 
   crashed(machine: Server, group: string): boolean {
-    return machine.active(group) && this.#of(machine, group)?.is === "crashed";
+    return machine.active(group) && this.#serviceOf(machine, group)?.phase === "crashed";
   }
 
   /** Checks the invariants after a step of an engine. */
@@ -83,8 +83,8 @@ export class Services {
       if (reason.kind === "online") this.#expectPassed(machine, reason.group, "is called online");
       if (reason.kind !== "recovery" && reason.kind !== "grace-over") continue;
       const group = groupOf(machine.spec.monitors.find(({ name }) => name === reason.monitor));
-      const service = group === undefined ? undefined : this.#of(machine, group);
-      if (group !== undefined && service?.is !== "crashed" && !service?.flaps) {
+      const service = group === undefined ? undefined : this.#serviceOf(machine, group);
+      if (group !== undefined && service?.phase !== "crashed" && !service?.flaps) {
         this.#violate(`${reason.monitor} gives up on ${group} on ${machine.name}, which was only slow to start`);
       }
     }
@@ -102,22 +102,22 @@ export class Services {
     if (resources.slice(0, Math.max(0, index)).some(({ address }) => address)) return;
     // Nobody would notice that a service without a monitor has crashed.
     if (!machine.spec.monitors.some((monitor) => groupOf(monitor) === group)) return;
-    const service: Service = { startedMs: machine.clockMs, is: "starting", passed: new Set(), flaps: 0 };
+    const service: Service = { startedMs: machine.clockMs, phase: "starting", passed: new Set(), flaps: 0 };
     this.#services.set(`${machine.name} ${group}`, service);
     if (this.failingStarts > 0) {
       this.failingStarts -= 1;
-      return void (service.is = "crashed");
+      return void (service.phase = "crashed");
     }
-    if (this.startMs[1] === 0) return void (service.is = "serving");
+    if (this.startMs[1] === 0) return void (service.phase = "serving");
     machine.after(this.#random.between(...this.startMs), () => {
-      if (service.is === "starting") service.is = "serving";
+      if (service.phase === "starting") service.phase = "serving";
     });
   }
 
-  #monitor(machine: Server, { monitor: name, run: wanted, grace }: Extract<Command, { do: "monitor" }>): void {
+  #monitor(machine: Server, { monitor: name, run: shouldRun, grace }: Extract<Command, { do: "monitor" }>): void {
     const key = `${machine.name} ${name}`;
     const monitor = machine.spec.monitors.find((one) => one.name === name);
-    if (!wanted || !monitor) return void this.#runs.delete(key);
+    if (!shouldRun || !monitor) return void this.#runs.delete(key);
     const running = machine.monitors.has(name) ? this.#runs.get(key) : undefined;
     if (running) return void (running.grace = grace ?? false);
     const group = groupOf(monitor);
@@ -143,13 +143,13 @@ export class Services {
   }
 
   #check(machine: Server, monitor: string, group: string | undefined): EngineVerdict["status"] {
-    const service = group === undefined ? undefined : this.#of(machine, group);
+    const service = group === undefined ? undefined : this.#serviceOf(machine, group);
     if (group !== undefined && !this.verdicts && machine.engine?.queries.status(group) === "online") {
       this.#expectPassed(machine, group, "is called online");
     }
-    const flaps = service?.is === "serving" && this.world.nowMs < (this.flapsUntilMs.get(group!) ?? -Infinity);
-    const fails = flaps ? ++service.flaps % 2 === 0 : service && service.is !== "serving";
-    const status = this.verdicts?.(machine, monitor) ?? (fails ? "error" : "normal");
+    const flaps = service?.phase === "serving" && this.world.nowMs < (this.flapsUntilMs.get(group!) ?? -Infinity);
+    const isFailing = flaps ? ++service.flaps % 2 === 0 : service && service.phase !== "serving";
+    const status = this.verdicts?.(machine, monitor) ?? (isFailing ? "error" : "normal");
     if (status === "normal") service?.passed.add(monitor);
     const verdict = status === "normal"
       ? { status, message: "the service answers" }
@@ -158,17 +158,17 @@ export class Services {
     return status;
   }
 
-  #expectPassed(machine: Server, group: string, what: string, counts = (_: MonitorSpec) => true): void {
-    const service = this.#of(machine, group);
+  #expectPassed(machine: Server, group: string, what: string, isRelevant = (_: MonitorSpec) => true): void {
+    const service = this.#serviceOf(machine, group);
     const pending = service &&
       machine.spec.monitors.find((monitor) =>
-        groupOf(monitor) === group && counts(monitor) && !service.passed.has(monitor.name) &&
+        groupOf(monitor) === group && isRelevant(monitor) && !service.passed.has(monitor.name) &&
         machine.clockMs - service.startedMs < monitor.graceMs! && !machine.engine?.queries.suspended(monitor.name)
       );
     if (pending) this.#violate(`${group} ${what} on ${machine.name} before ${pending.name} has passed`);
   }
 
-  #of(machine: Server, group: string): Service | undefined {
+  #serviceOf(machine: Server, group: string): Service | undefined {
     return this.#services.get(`${machine.name} ${group}`);
   }
 
@@ -217,14 +217,14 @@ class MonitorInvariants {
     if (agent?.runId !== runId) {
       this.#agents.set(machine, agent = { runId, passes: new Map(), recovering: new Set(), fitMs: new Map() });
     }
-    if (event.type === "heartbeat") this.#received(machine, agent, event.heartbeat);
+    if (event.type === "heartbeat") this.#recordReceived(machine, agent, event.heartbeat);
     else if (event.type === "verdict") {
       const { monitor, verdict } = event;
       agent.passes.set(monitor, verdict.status === "normal" ? (agent.passes.get(monitor) ?? 0) + 1 : 0);
       if (isHealthy(machine, agent, monitor)) agent.recovering.delete(monitor);
     }
     for (const reason of reasons) this.#checkReason(machine, agent, reason);
-    if (heartbeat) this.#sent(machine, agent, heartbeat);
+    if (heartbeat) this.#recordSent(machine, agent, heartbeat);
   }
 
   #checkReason(machine: Server, agent: Agent, reason: Reason): void {
@@ -244,7 +244,7 @@ class MonitorInvariants {
     }
   }
 
-  #sent(machine: Server, agent: Agent, { incarnation, sequence }: Heartbeat): void {
+  #recordSent(machine: Server, agent: Agent, { incarnation, sequence }: Heartbeat): void {
     const hasNotPassed = (monitor: string) =>
       !isHealthy(machine, agent, monitor) && !machine.engine?.queries.suspended(monitor);
     const groups = machine.spec.groups.filter(({ healthy }) => healthy?.monitors.some(hasNotPassed));
@@ -253,7 +253,7 @@ class MonitorInvariants {
     this.#unfit.set(incarnation, sent.set(sequence, groups.map(({ name }) => name)));
   }
 
-  #received(machine: Server, agent: Agent, { from, incarnation, sequence }: Heartbeat): void {
+  #recordReceived(machine: Server, agent: Agent, { from, incarnation, sequence }: Heartbeat): void {
     for (const { name, healthy } of machine.spec.groups) {
       if (!healthy || this.#unfit.get(incarnation)?.get(sequence)?.includes(name)) continue;
       agent.fitMs.set(`${from} ${name}`, machine.clockMs);

@@ -30,8 +30,8 @@ export class SlowProcessor {
   enqueue(event: Event): undefined {
     // An agent probes the tie-breaker again only when it has processed the last result
     // (`core/agent/votes/tie_breakers.ts`).
-    const once = event.type === "tick" || event.type === "tie-breaker";
-    if (once && this.#queue.some(({ type }) => type === event.type)) return undefined;
+    const isQueuedOnlyOnce = event.type === "tick" || event.type === "tie-breaker";
+    if (isQueuedOnlyOnce && this.#queue.some(({ type }) => type === event.type)) return undefined;
     if (event.type === "heartbeat" && this.#mergeHeartbeat(event.heartbeat)) return undefined;
     // The agent's driver checks whether the machine has slept before anything else.
     if (event.type === "suspended") this.#queue.unshift(event);

@@ -15,13 +15,13 @@ import type { Server, WorldView } from "./world_view.ts";
 /** The probabilities of the faults that affect releases. */
 export interface ReleaseFaults {
   /** The probability that a release is not sent. */
-  fails: number;
+  lossRate: number;
   /** The probability that it is sent late. */
-  late: number;
+  delayRate: number;
   /** The probability that an attacker records it and replays it later. */
-  recorded: number;
+  replayRate: number;
   /** The probability that a switch fires although its agent is running. Default: 0. */
-  fires?: number;
+  spuriousFiringRate?: number;
 }
 
 /** The part of the simulated world that early releases need. */
@@ -36,15 +36,15 @@ export interface ReleaseWorld extends WorldView {
  * within `FAULT_WINDOW_DETECTIONS` detection times, and a spurious firing comes within the same window.
  */
 const MAX_DELAY_DETECTIONS = 2;
-const WINDOW_DETECTIONS = 10;
+const FAULT_WINDOW_DETECTIONS = 10;
 const REPLAYS = 20;
 
 /** The early releases of the dead man's switches on one machine. */
-export class SwitchReleases {
+export class EarlyReleases {
   /** Group -> the release that its switch may send. A group without an entry may not be released early. */
-  readonly #settled = new Map<string, SwitchRelease>();
+  readonly #allowedReleases = new Map<string, SwitchRelease>();
   /** Group -> its cloud calls that have not succeeded yet, each with the simulation time at which it was sent. */
-  readonly #unconfirmedChanges = new Map<string, Set<{ sentMs: number }>>();
+  readonly #unconfirmedCloudCalls = new Map<string, Set<{ sentMs: number }>>();
 
   /** `takeDown` makes the dead man's switch of a group stop that group. */
   constructor(
@@ -57,15 +57,15 @@ export class SwitchReleases {
    * Allows the group's switch to send a release, now that all resources are up. May also schedule a fault in which the
    * switch fires although the agent is running.
    */
-  settle(group: string): void {
+  allowRelease(group: string): void {
     const release = this.world.releases && this.machine.engine?.switchRelease(group);
     if (!release) return;
-    this.#settled.set(group, release);
+    this.#allowedReleases.set(group, release);
     const { machine, world } = this;
     const random = world.streams(`switch ${release.incarnation} ${group} ${release.epoch}`);
-    if (!world.releases?.fires || !random.chance(world.releases.fires)) return;
+    if (!world.releases?.spuriousFiringRate || !random.chance(world.releases.spuriousFiringRate)) return;
     machine.after(
-      random.between(0, WINDOW_DETECTIONS * machine.spec.timing.detectionMs),
+      random.between(0, FAULT_WINDOW_DETECTIONS * machine.spec.timing.detectionMs),
       () => this.#fireSpuriously(release),
     );
   }
@@ -74,61 +74,61 @@ export class SwitchReleases {
   #fireSpuriously(release: SwitchRelease): void {
     const { machine, world } = this;
     const { group } = release;
-    const isFrozen = machine.engine?.queries.intent(group)?.frozen !== undefined || !machine.guarded(group);
-    if (!world.releases?.fires || this.#settled.get(group) !== release || isFrozen) return;
-    this.unsettle(group);
+    const isInMaintenance = machine.engine?.queries.intent(group)?.frozen !== undefined || !machine.guarded(group);
+    if (!world.releases?.spuriousFiringRate || this.#allowedReleases.get(group) !== release || isInMaintenance) return;
+    this.forbidRelease(group);
     world.note(machine, `The dead man's switch of ${group} fires beside its agent.`);
     this.takeDown(group);
     machine.deliver({ type: "switch-fired", group });
   }
 
   /** Withdraws the permission to release, because a command for the group begins or its switch is gone. */
-  unsettle(group: string): void {
-    this.#settled.delete(group);
+  forbidRelease(group: string): void {
+    this.#allowedReleases.delete(group);
   }
 
   /** Withdraws all permissions, because the machine is off. */
   clear(): void {
-    this.#settled.clear();
+    this.#allowedReleases.clear();
   }
 
   /** Records that a cloud call is sent. Returns the function to call when it has succeeded. */
-  sent(group: string): () => void {
-    const [call, open] = [
+  recordCloudCall(group: string): () => void {
+    const [call, unconfirmed] = [
       { sentMs: this.world.nowMs },
-      this.#unconfirmedChanges.get(group) ?? new Set<{ sentMs: number }>(),
+      this.#unconfirmedCloudCalls.get(group) ?? new Set<{ sentMs: number }>(),
     ];
-    this.#unconfirmedChanges.set(group, open.add(call));
-    return () => void open.delete(call);
+    this.#unconfirmedCloudCalls.set(group, unconfirmed.add(call));
+    return () => void unconfirmed.delete(call);
   }
 
   /**
    * Records that the agent has died. Returns the function that the switch calls when the group is down. That function
    * sends the release if it was allowed, and no cloud call from the last detection time is unconfirmed.
    */
-  died(group: string): () => void {
-    const release = this.#settled.get(group);
-    this.unsettle(group);
+  onAgentDeath(group: string): () => void {
+    const release = this.#allowedReleases.get(group);
+    this.forbidRelease(group);
     const sinceMs = this.world.nowMs - this.machine.spec.timing.detectionMs;
-    const isOpen = [...this.#unconfirmedChanges.get(group) ?? []].some(({ sentMs }) => sentMs > sinceMs);
-    const { key } = this.machine;
-    return () => release && !isOpen ? this.#send(release, key) : undefined;
+    const hasUnconfirmedCall = [...this.#unconfirmedCloudCalls.get(group) ?? []].some(({ sentMs }) => sentMs > sinceMs);
+    const { key: clusterKey } = this.machine;
+    return () => release && !hasUnconfirmedCall ? this.#send(release, clusterKey) : undefined;
   }
 
-  #send(release: SwitchRelease, key: number): void {
+  #send(release: SwitchRelease, clusterKey: number): void {
     const { machine, world } = this;
-    const { fails, late, recorded } = world.releases!;
+    const { lossRate, delayRate, replayRate } = world.releases!;
     const random = world.streams(`release ${release.incarnation} ${release.group}`);
-    if (random.chance(fails)) return;
+    if (random.chance(lossRate)) return;
     const { detectionMs } = machine.spec.timing;
-    const lateMs = random.chance(late) ? random.between(0, MAX_DELAY_DETECTIONS * detectionMs) : 0;
-    const replays = random.chance(recorded) ? REPLAYS : 0;
+    const lateMs = random.chance(delayRate) ? random.between(0, MAX_DELAY_DETECTIONS * detectionMs) : 0;
+    const replays = random.chance(replayRate) ? REPLAYS : 0;
     for (const to of world.machines) {
       if (to === machine || to.isImpostor) continue;
-      const arrive = () => void (to.key === key && to.deliver({ type: "release", release }));
+      const arrive = () => void (to.key === clusterKey && to.deliver({ type: "release", release }));
       world.network.send(machine.name, to.name, (delayMs) => world.after(lateMs + delayMs, arrive));
       for (let count = 0; count < replays; count++) {
-        world.after(random.between(0, WINDOW_DETECTIONS * detectionMs), arrive);
+        world.after(random.between(0, FAULT_WINDOW_DETECTIONS * detectionMs), arrive);
       }
     }
   }

@@ -96,14 +96,14 @@ export class WitnessStore extends ExternalService {
     const { world, conditions } = this;
     const random = this.#random(machine.name);
     // Every request consumes all random values, so that changed conditions don't shift those of later requests.
-    const [kind, stale, latencyMs, slowMs] = [
+    const [faultRoll, stale, latencyMs, slowMs] = [
       random.next(),
       random.chance(conditions.stale),
       random.between(...conditions.latencyMs),
       random.between(...conditions.slowMs),
     ];
     const deadlineMs = conditions.limitMs ?? machine.spec.timing.leaseMs;
-    const { runId, place } = machine;
+    const { runId, place: witnessLocation } = machine;
     const answer = (inMs: number, outcome: () => WitnessOutcome) => {
       world.after(inMs, () => {
         if (machine.runId !== runId) return;
@@ -112,11 +112,14 @@ export class WitnessStore extends ExternalService {
     };
     const unreached = (inMs: number, message: string) => answer(inMs, () => ({ kind: "unreached", message }));
     const execute = () =>
-      this.#execute(place === 0 ? command : { ...command, group: `${place}/${command.group}` }, stale);
+      this.#execute(
+        witnessLocation === 0 ? command : { ...command, group: `${witnessLocation}/${command.group}` },
+        stale,
+      );
     const { lost, replyLost, slow, throttled } = conditions;
-    if (this.outage || !this.reachedBy(machine.name) || kind < lost) return unreached(deadlineMs, "it timed out");
-    if (kind < lost + throttled) return unreached(latencyMs, "it asks for fewer requests");
-    if (kind < lost + throttled + slow) {
+    if (this.outage || !this.reachedBy(machine.name) || faultRoll < lost) return unreached(deadlineMs, "it timed out");
+    if (faultRoll < lost + throttled) return unreached(latencyMs, "it asks for fewer requests");
+    if (faultRoll < lost + throttled + slow) {
       this.pendingUntilMs = Math.max(this.pendingUntilMs, world.nowMs + Math.max(deadlineMs, slowMs));
       world.after(Math.max(deadlineMs, slowMs), () => {
         const outcome = execute();
@@ -124,7 +127,7 @@ export class WitnessStore extends ExternalService {
       });
       return unreached(deadlineMs, "it timed out");
     }
-    if (kind < lost + throttled + slow + replyLost) {
+    if (faultRoll < lost + throttled + slow + replyLost) {
       world.after(latencyMs / 2, execute);
       return unreached(deadlineMs, "it timed out");
     }

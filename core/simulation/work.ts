@@ -18,7 +18,7 @@ import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
 import type { Server, WorldView } from "./world_view.ts";
-import { type ReleaseWorld, SwitchReleases } from "./switch_release.ts";
+import { EarlyReleases, type ReleaseWorld } from "./switch_release.ts";
 import { switchWaitsMs } from "../cluster/freeze/restarts.ts";
 
 /** Operations that fail the next few times, regardless of the machine's conditions: resource -> remaining failures. */
@@ -39,8 +39,8 @@ export interface InjectedFailures {
   cleanup: Map<string, number>;
 }
 
-/** The part of the simulated world that {@linkcode Work} uses. */
-export interface WorkWorld extends ReleaseWorld, TerminationWorld {
+/** The part of the simulated world that {@linkcode ResourceOperations} uses. */
+export interface OperationsWorld extends ReleaseWorld, TerminationWorld {
   readonly invariants: Invariants;
   /** Null if the routes of addresses are not simulated. */
   readonly cloud: Cloud | null;
@@ -73,13 +73,13 @@ type Answer = Extract<
 >;
 
 /** A group since its latest start or startup cleanup. */
-interface Hosted {
+interface HostedGroup {
   host: GroupHost;
   guard: DeadMansSwitch;
 }
 
 /** The resources of one machine, and the operations on them. */
-export class Work {
+export class ResourceOperations {
   /** Group -> resources that are up. */
   readonly upResources = new Map<string, Set<string>>();
   readonly injectedFailures: InjectedFailures = {
@@ -93,31 +93,35 @@ export class Work {
     cleanup: new Map(),
   };
   /** Frozen groups, whose dead man's switch is off. */
-  readonly #unguarded = new Set<string>();
+  readonly #disarmedGroups = new Set<string>();
   /** Group -> the ID of the command to its dead man's switch that is in flight. */
-  readonly #guarding = new Map<string, number>();
-  readonly #hosted = new Map<string, Hosted>();
+  readonly #switchCommands = new Map<string, number>();
+  readonly #hostedGroups = new Map<string, HostedGroup>();
   /** Group -> cancels the agent's run of the executor. */
   readonly #runs = new Map<string, () => void>();
   readonly #latestCommands = new Map<string, number>();
   /** Group -> the ID of its latest startup cleanup. */
-  readonly #sweeps = new Map<string, number>();
+  readonly #latestCleanups = new Map<string, number>();
   /** The groups whose switches this agent has armed. */
-  readonly #armed = new Set<string>();
+  readonly #armedByThisAgent = new Set<string>();
   /**
    * Group -> its switch that waits for the next agent during an agent restart. `canInherit`: no agent has taken the
    * group over yet. The times are on the clock of the machine.
    */
-  readonly #waiting = new Map<string, { spec: unknown; fencedMs: number; isNoted: boolean }>();
+  readonly #awaitingNextAgent = new Map<string, { spec: unknown; fencedMs: number; canInherit: boolean }>();
   /** Address -> its preactivation: the route change that runs while the resources ahead of it start. */
   readonly #preactivations = new Map<string, { group: string; isDone: boolean }>();
   /** Group -> when the job of its unfinished start ends, on the clock of the machine. */
-  readonly #jobs = new Map<string, { endsMs: number }>();
-  readonly #releases: SwitchReleases;
+  readonly #startJobs = new Map<string, { endsMs: number }>();
+  readonly #earlyReleases: EarlyReleases;
   #commandCount = 0;
 
-  constructor(private readonly machine: Server, private readonly world: WorkWorld, private readonly random: Random) {
-    this.#releases = new SwitchReleases(machine, world, (group) => this.fireSwitch(group, 0));
+  constructor(
+    private readonly machine: Server,
+    private readonly world: OperationsWorld,
+    private readonly random: Random,
+  ) {
+    this.#earlyReleases = new EarlyReleases(machine, world, (group) => this.fireSwitch(group, 0));
   }
 
   /** Cancels all commands in flight. */
@@ -125,21 +129,21 @@ export class Work {
     this.#latestCommands.clear();
     for (const cancel of this.#runs.values()) cancel();
     this.#runs.clear();
-    this.#guarding.clear();
-    this.#armed.clear();
+    this.#switchCommands.clear();
+    this.#armedByThisAgent.clear();
     this.#preactivations.clear();
-    this.#jobs.clear();
+    this.#startJobs.clear();
   }
 
   /** Turns everything off at once. */
   powerOff(): void {
     for (const resources of this.upResources.values()) resources.clear();
     this.upResources.clear();
-    this.#releases.clear();
-    this.#unguarded.clear();
-    this.#waiting.clear();
-    for (const { guard } of this.#hosted.values()) guard.disarm();
-    this.#hosted.clear();
+    this.#earlyReleases.clear();
+    this.#disarmedGroups.clear();
+    this.#awaitingNextAgent.clear();
+    for (const { guard } of this.#hostedGroups.values()) guard.disarm();
+    this.#hostedGroups.clear();
     maybeTerminate(this.machine, this.world);
   }
 
@@ -157,12 +161,12 @@ export class Work {
     const { engine, clockMs, rate, spec } = this.machine;
     const [untilMs, timing] = [engine!.leaseUntilMs(group), engine!.timing(group)];
     const inMs = Math.max(0, switchWaitsMs(untilMs - clockMs, timing));
-    const waiting = { spec, fencedMs: untilMs + timing.pauseMs + timing.stopMs, isNoted: true };
-    this.#waiting.set(group, waiting);
-    this.#releases.unsettle(group);
+    const waiting = { spec, fencedMs: untilMs + timing.pauseMs + timing.stopMs, canInherit: true };
+    this.#awaitingNextAgent.set(group, waiting);
+    this.#earlyReleases.forbidRelease(group);
     this.machine.after(inMs / rate, () => {
-      if (this.#waiting.get(group) !== waiting) return;
-      this.#waiting.delete(group);
+      if (this.#awaitingNextAgent.get(group) !== waiting) return;
+      this.#awaitingNextAgent.delete(group);
       this.fireSwitch(group, 0);
       this.machine.deliver({ type: "switch-fired", group });
     });
@@ -172,18 +176,18 @@ export class Work {
   #inherit(group: string): boolean {
     const { machine } = this;
     const { runId, clockMs: sinceMs, spec, isPrevious } = machine;
-    const waiting = this.#waiting.get(group);
-    if (!waiting?.isNoted || waiting.spec !== spec || isPrevious) return false;
-    waiting.isNoted = false;
+    const waiting = this.#awaitingNextAgent.get(group);
+    if (!waiting?.canInherit || waiting.spec !== spec || isPrevious) return false;
+    waiting.canInherit = false;
     machine.deliver({ type: "inherited", group, extension: { sinceMs, fencedMs: waiting.fencedMs } });
     const replace = (): void => {
       if (runId !== machine.runId) return;
       if (machine.stalled || machine.hasQueuedEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
       if (machine.engine?.queries.sweeps(group)) return this.startupCleanup(group);
-      if (this.#waiting.get(group) !== waiting) return;
-      this.#waiting.delete(group);
+      if (this.#awaitingNextAgent.get(group) !== waiting) return;
+      this.#awaitingNextAgent.delete(group);
       this.#arm(group);
-      if (!this.#of(group).host.seemsFullyTracked) machine.deliver({ type: "unseen", group });
+      if (!this.#hostedGroup(group).host.seemsFullyTracked) machine.deliver({ type: "unseen", group });
     };
     machine.after(this.random.between(...SHORT_TASK_MS), replace);
     return true;
@@ -195,7 +199,7 @@ export class Work {
       if (!this.machine.isPrevious && this.machine.engine?.queries.kept(name)) this.#handOver(name);
       if (!this.machine.engine?.queries.frozen(name)) continue;
       this.world.invariants.recordFreeze(this.machine, name);
-      this.#unguarded.add(name);
+      this.#disarmedGroups.add(name);
     }
   }
 
@@ -204,17 +208,17 @@ export class Work {
     const { runId } = this.machine;
     const inspect = (): void => {
       if (runId !== this.machine.runId || !this.machine.engine?.queries.adopts(group)) return;
-      const missing = this.#missing(group);
+      const missing = this.#firstMissingResource(group);
       if (missing === undefined) return void this.machine.deliver({ type: "adopted", group });
       const failure = { code: 5, message: `${missing} is not there` };
       this.machine.deliver({ type: "adopted", group, failure });
       this.startupCleanup(group);
     };
     // An agent that died before the freeze took effect has left an armed switch.
-    this.#of(group).guard.whenIdle(() => this.machine.after(this.random.between(...SHORT_TASK_MS), inspect));
+    this.#hostedGroup(group).guard.whenIdle(() => this.machine.after(this.random.between(...SHORT_TASK_MS), inspect));
   }
 
-  #missing(group: string): string | undefined {
+  #firstMissingResource(group: string): string | undefined {
     const { resources = [] } = this.machine.spec.groups.find(({ name }) => name === group) ?? {};
     return resources.find(({ name }) => !this.upResources.get(group)?.has(name))?.name;
   }
@@ -223,18 +227,18 @@ export class Work {
   guard(group: string, armed: boolean): void {
     if (!armed) this.world.invariants.recordFreeze(this.machine, group);
     const commandId = ++this.#commandCount;
-    this.#guarding.set(group, commandId);
+    this.#switchCommands.set(group, commandId);
     this.machine.after(this.random.between(...SHORT_TASK_MS), () => {
-      if (this.#guarding.get(group) !== commandId) return;
-      this.#guarding.delete(group);
-      if (!armed) return void this.#unguarded.add(group);
+      if (this.#switchCommands.get(group) !== commandId) return;
+      this.#switchCommands.delete(group);
+      if (!armed) return void this.#disarmedGroups.add(group);
       const failure = consumeFailure(this.injectedFailures.guard, group)
         ? { code: 1, message: "no process could be started" }
         : undefined;
-      if (failure) this.#unguarded.add(group);
-      else this.#unguarded.delete(group);
+      if (failure) this.#disarmedGroups.add(group);
+      else this.#disarmedGroups.delete(group);
       this.#arm(group);
-      if (!failure && !this.#missing(group)) this.#releases.settle(group);
+      if (!failure && !this.#firstMissingResource(group)) this.#earlyReleases.allowRelease(group);
       this.machine.deliver({ type: "guarded", group, ...(failure ? { failure } : {}) });
     });
   }
@@ -251,36 +255,36 @@ export class Work {
 
   /** Returns the resources of a group that can act. */
   acting(group: string): readonly string[] {
-    return this.#hosted.get(group)?.host.acting() ?? [];
+    return this.#hostedGroups.get(group)?.host.acting() ?? [];
   }
 
   /** The groups that may have something here. */
   get groups(): Iterable<string> {
-    return this.#hosted.keys();
+    return this.#hostedGroups.keys();
   }
 
   /** Simulates an outsider unfreezing all paused services. The agent or its switch has to kill them soon. */
   unfreezeExternally(): void {
-    for (const { host, guard } of this.#hosted.values()) {
+    for (const { host, guard } of this.#hostedGroups.values()) {
       host.unfreezeExternally(guard.timing.leaseMs + 2 * guard.timing.pauseMs);
     }
   }
 
   /** Returns the group on this machine. `reset`: recreate it from the current configuration, with nothing up. */
-  #of(group: string, reset = false): Hosted {
-    const known = this.#hosted.get(group);
+  #hostedGroup(group: string, reset = false): HostedGroup {
+    const known = this.#hostedGroups.get(group);
     if (known && !reset) return known;
     known?.guard.disarm();
     const { machine, world } = this;
     const host = new GroupHost(machine.spec.groups.find(({ name }) => name === group)!, machine, world);
     const hosted = { host, guard: new DeadMansSwitch(group, groupTiming(machine.spec, {}), host, machine, world) };
-    this.#hosted.set(group, hosted);
+    this.#hostedGroups.set(group, hosted);
     return hosted;
   }
 
   #arm(group: string): void {
-    if (this.machine.engine) this.#of(group).guard.timing = this.machine.engine.timing(group);
-    this.#armed.add(group);
+    if (this.machine.engine) this.#hostedGroup(group).guard.timing = this.machine.engine.timing(group);
+    this.#armedByThisAgent.add(group);
   }
 
   /**
@@ -289,22 +293,22 @@ export class Work {
    */
   startupCleanup(group: string): void {
     const { runId, conditions: { startupCleanupMs = 0 } } = this.machine;
-    if (this.#waiting.has(group)) {
+    if (this.#awaitingNextAgent.has(group)) {
       return this.machine.after(
         SHORT_TASK_MS[1],
         () => void (runId === this.machine.runId && this.startupCleanup(group)),
       );
     }
-    const { host, guard } = this.#of(group);
+    const { host, guard } = this.#hostedGroup(group);
     const commandId = ++this.#commandCount;
-    this.#sweeps.set(group, commandId);
+    this.#latestCleanups.set(group, commandId);
     // A stop command waits until its service is down, even if an earlier configuration ran that service in another
     // group.
     const { resources = [] } = this.machine.spec.groups.find(({ name }) => name === group) ?? {};
-    const formerMs = [...this.#hosted.values()].map((other) =>
+    const otherGroupsWaitMs = [...this.#hostedGroups.values()].map((other) =>
       other.host === host ? 0 : other.host.untrackedForMs(resources)
     );
-    const workMs = this.random.between(1, 120) + Math.max(startupCleanupMs, ...formerMs);
+    const workMs = this.random.between(1, 120) + Math.max(startupCleanupMs, ...otherGroupsWaitMs);
     const begin = () => void (runId === this.machine.runId && this.#startupCleanup(group, workMs, commandId));
     if (host.isSlow) guard.whenIdle(begin);
     else begin();
@@ -312,13 +316,13 @@ export class Work {
 
   /** Disarms the switch of a blocked group (one whose new resource failed to stop), and cleans the group up. */
   startupCleanupBlocked(group: string): void {
-    this.#unguarded.add(group);
-    this.#of(group).guard.disarm();
+    this.#disarmedGroups.add(group);
+    this.#hostedGroup(group).guard.disarm();
     this.startupCleanup(group);
   }
 
   #startupCleanup(group: string, workMs: number, commandId: number): void {
-    if (!this.machine.engine || this.#sweeps.get(group) !== commandId) return;
+    if (!this.machine.engine || this.#latestCleanups.get(group) !== commandId) return;
     let isFailing: boolean | undefined;
     const failure = { code: 5, message: "the address is still there" };
     const resources = [...this.injectedFailures.misconfigured].filter((name) => this.upResources.get(group)?.has(name));
@@ -330,12 +334,14 @@ export class Work {
         isFailing ??= consumeFailure(this.injectedFailures.sweep, group);
         if (isFailing) return failure;
         // The remains of a frozen group may be removed if it is no longer complete.
-        if (this.#missing(group) === undefined) this.world.invariants.checkStop(this.machine, group);
+        if (this.#firstMissingResource(group) === undefined) this.world.invariants.checkStop(this.machine, group);
       },
       done: (left) => {
         if (left.length === 0) {
-          const swept = this.machine.spec.groups.find(({ name }) => name === group)?.resources ?? [];
-          for (const [name, { host }] of this.#hosted) if (name !== group) host.cleanedUpElsewhere(swept);
+          const cleanedResources = this.machine.spec.groups.find(({ name }) => name === group)?.resources ?? [];
+          for (const [name, { host }] of this.#hostedGroups) {
+            if (name !== group) host.cleanedUpElsewhere(cleanedResources);
+          }
           this.#clear(group);
           return void this.machine.deliver({ type: "swept", group });
         }
@@ -351,24 +357,24 @@ export class Work {
   /** Records that the agent considers the group down. */
   #clear(group: string): void {
     if (!this.machine.active(group)) this.upResources.delete(group);
-    this.#unguarded.delete(group);
-    this.#guarding.delete(group);
-    this.#of(group).guard.disarm();
+    this.#disarmedGroups.delete(group);
+    this.#switchCommands.delete(group);
+    this.#hostedGroup(group).guard.disarm();
   }
 
   /** Extends the deadlines of the switches according to the current leases. */
   extendSwitchDeadlines(): void {
     const { engine, spec } = this.machine;
     if (!engine) return;
-    for (const [group, { host, guard }] of this.#hosted) {
+    for (const [group, { host, guard }] of this.#hostedGroups) {
       if (host.isDown || !spec.groups.some(({ name }) => name === group)) continue;
-      guard.extendDeadline(this.#armed.has(group));
+      guard.extendDeadline(this.#armedByThisAgent.has(group));
     }
   }
 
   /** Returns whether the dead man's switch of the group is armed while it is up. */
   guarded(group: string): boolean {
-    return !this.#unguarded.has(group);
+    return !this.#disarmedGroups.has(group);
   }
 
   /** Lets the dead man's switches notice that the agent does not run for `ms`. */
@@ -376,7 +382,7 @@ export class Work {
     const { engine, clockMs, rate, spec: { groups } } = this.machine;
     this.extendSwitchDeadlines();
     for (const { name } of groups) {
-      const { host, guard } = this.#of(name);
+      const { host, guard } = this.#hostedGroup(name);
       // While a group is fenced, a responsive agent keeps its switch from firing even without a lease.
       const heldMs = clockMs + (guard.toleratesLongerStall ? guard.timing.leaseMs : 0);
       const untilMs = Math.max(engine?.leaseUntilMs(name) ?? Infinity, guard.state === "fenced" ? heldMs : -Infinity);
@@ -388,8 +394,8 @@ export class Work {
 
   /** Fires the dead man's switch of each group. */
   fireAllSwitches(): void {
-    for (const [group, { host }] of this.#hosted) {
-      const release = this.#releases.died(group);
+    for (const [group, { host }] of this.#hostedGroups) {
+      const release = this.#earlyReleases.onAgentDeath(group);
       // The switch releases the group only if all of the service's processes are tracked. That is checked again after
       // the stop, because Baton may lose track of them meanwhile.
       this.fireSwitch(group, 0, host.seemsFullyTracked ? () => host.seemsFullyTracked && release?.() : undefined);
@@ -398,15 +404,15 @@ export class Work {
 
   /** Fires the dead man's switch of `group` after `inMs`. `then` follows if the switch itself has taken it down. */
   fireSwitch(group: string, inMs: number, then = () => {}): void {
-    const hosted = this.#hosted.get(group);
-    if (!hosted || hosted.host.isDown || this.#unguarded.has(group) || this.#waiting.has(group)) return;
+    const hosted = this.#hostedGroups.get(group);
+    if (!hosted || hosted.host.isDown || this.#disarmedGroups.has(group) || this.#awaitingNextAgent.has(group)) return;
     const share = this.random.between(...SWITCH_SHARE);
     const down = () => {
       this.world.note(this.machine, `The dead man's switch takes down ${group}.`);
       then();
     };
     const fire = () => {
-      if (!hosted.host.isDown && this.#hosted.get(group) === hosted) hosted.guard.fire(share, down);
+      if (!hosted.host.isDown && this.#hostedGroups.get(group) === hosted) hosted.guard.fire(share, down);
     };
     // An agent that restarts at once must find the switch already firing.
     if (inMs === 0) fire();
@@ -417,10 +423,10 @@ export class Work {
     const { group, resource, epoch } = command;
     this.world.invariants.checkEpoch(this.machine, group, command.granted ?? epoch);
     const isFirst = !this.machine.active(group);
-    const { host } = this.#of(group, isFirst);
+    const { host } = this.#hostedGroup(group, isFirst);
     this.upResources.set(group, host.up);
     if (isFirst) {
-      this.#unguarded.delete(group);
+      this.#disarmedGroups.delete(group);
       this.#arm(group);
       if (command.attempt === 1) this.world.invariants.checkStart(this.machine, group, command.cause);
     }
@@ -430,10 +436,12 @@ export class Work {
     // The resource may be active from the moment of the command.
     host.start(resource);
     this.world.invariants.check();
-    const failure = this.#failure(this.injectedFailures.activate, resource, this.machine.conditions.activateFails);
+    const failure = this.#drawFailure(this.injectedFailures.activate, resource, this.machine.conditions.activateFails);
     for (const name of command.preactivates ?? []) this.#preactivate(group, name);
     const answer = (problem?: Failure) => {
-      if (!problem && !this.#missing(group) && !this.#jobs.has(group)) this.#releases.settle(group);
+      if (!problem && !this.#firstMissingResource(group) && !this.#startJobs.has(group)) {
+        this.#earlyReleases.allowRelease(group);
+      }
       if (!problem && !address && !host.seemsFullyTracked) this.machine.deliver({ type: "unseen", group });
       this.#answer({ type: "activated", group, resource, epoch }, problem);
     };
@@ -442,11 +450,11 @@ export class Work {
       .some(({ name, address }) => name === resource && address);
     if (address) this.world.invariants.checkAddressActivation(this.machine, resource, command.isKept ?? false);
     const mirror = this.world.mirrors.get(group);
-    this.#later(group, this.machine.conditions.activateMs, (current) => {
+    this.#afterRandomDelay(group, this.machine.conditions.activateMs, (isLatestCommand) => {
       if (this.#staysUnfinished(resource)) return this.#runJob(command, failure);
       if (!failure && mirror?.resource === resource) {
         const refusal = mirror.promote(this.machine, command.discards ?? [], (problem) => {
-          if (current()) answer(problem === undefined ? undefined : { code: 5, message: problem });
+          if (isLatestCommand()) answer(problem === undefined ? undefined : { code: 5, message: problem });
         });
         return refusal === undefined ? undefined : answer({ code: 5, message: refusal });
       }
@@ -454,11 +462,11 @@ export class Work {
       this.#preactivations.delete(resource);
       if (failure || !cloud || !address || command.isKept) return answer(failure);
       if (isPreactivated && cloud.route(resource) === this.machine.name) return answer();
-      this.#whenPermitted(group, current, () => {
-        const succeeded = this.#releases.sent(group);
+      this.#whenPermitted(group, isLatestCommand, () => {
+        const succeeded = this.#earlyReleases.recordCloudCall(group);
         cloud.setRoute(this.machine, resource, (problem) => {
           if (problem === undefined) succeeded();
-          if (current()) answer(problem === undefined ? undefined : { code: 5, message: problem });
+          if (isLatestCommand()) answer(problem === undefined ? undefined : { code: 5, message: problem });
         });
       }, () => answer({ code: 5, message: "the lease has ended" }));
     });
@@ -467,13 +475,13 @@ export class Work {
   #preactivate(group: string, address: string): void {
     const { machine, world: { cloud } } = this;
     if (!cloud || this.#preactivations.has(address)) return;
-    const own = { group, isDone: false };
-    this.#preactivations.set(address, own);
-    this.#whenPermitted(group, () => this.#preactivations.get(address) === own, () => {
-      const succeeded = this.#releases.sent(group);
+    const preactivation = { group, isDone: false };
+    this.#preactivations.set(address, preactivation);
+    this.#whenPermitted(group, () => this.#preactivations.get(address) === preactivation, () => {
+      const succeeded = this.#earlyReleases.recordCloudCall(group);
       cloud.setRoute(machine, address, (problem) => {
-        own.isDone = problem === undefined;
-        if (own.isDone) succeeded();
+        preactivation.isDone = problem === undefined;
+        if (preactivation.isDone) succeeded();
       });
     }, () => {});
   }
@@ -489,13 +497,13 @@ export class Work {
     const { machine, world: { invariants } } = this;
     const inMs = this.random.between(...JOB_MS);
     const job = { endsMs: machine.clockMs + inMs * machine.rate };
-    this.#jobs.set(group, job);
+    this.#startJobs.set(group, job);
     invariants.setStartUnfinished(machine, group, true);
     machine.after(inMs, () => {
-      if (this.#jobs.get(group) !== job) return;
-      this.#jobs.delete(group);
+      if (this.#startJobs.get(group) !== job) return;
+      this.#startJobs.delete(group);
       if (!failure) invariants.setStartUnfinished(machine, group, false);
-      if (!failure && !this.#of(group).host.seemsFullyTracked) machine.deliver({ type: "unseen", group });
+      if (!failure && !this.#hostedGroup(group).host.seemsFullyTracked) machine.deliver({ type: "unseen", group });
       this.#answer({ type: "start-finished", group, resource, epoch }, failure);
     });
     machine.deliver({ type: "activated", group, resource, epoch, unfinished: true });
@@ -503,9 +511,11 @@ export class Work {
 
   /** Cancels the preactivations and the start job of a group that stops. Returns how long the job still runs. */
   #endOverlaps(group: string): number {
-    const leftMs = Math.max(0, (this.#jobs.get(group)?.endsMs ?? -Infinity) - this.machine.clockMs);
-    this.#jobs.delete(group);
-    for (const [address, own] of this.#preactivations) if (own.group === group) this.#preactivations.delete(address);
+    const leftMs = Math.max(0, (this.#startJobs.get(group)?.endsMs ?? -Infinity) - this.machine.clockMs);
+    this.#startJobs.delete(group);
+    for (const [address, preactivation] of this.#preactivations) {
+      if (preactivation.group === group) this.#preactivations.delete(address);
+    }
     return leftMs;
   }
 
@@ -513,12 +523,12 @@ export class Work {
    * Checks the lease right before a request is sent, and calls `send` or `refuse`. A stalled agent sends nothing, so
    * the check waits until the stall is over.
    */
-  #whenPermitted(group: string, current: () => boolean, send: () => void, refuse: () => void): void {
-    if (!current()) return;
+  #whenPermitted(group: string, isLatestCommand: () => boolean, send: () => void, refuse: () => void): void {
+    if (!isLatestCommand()) return;
     const { machine } = this;
     if (machine.stalled) {
       const inMs = machine.stalledUntilMs - this.world.nowMs + RECHECK_DELAY_MS;
-      this.world.after(inMs, () => this.#whenPermitted(group, current, send, refuse));
+      this.world.after(inMs, () => this.#whenPermitted(group, isLatestCommand, send, refuse));
       return;
     }
     if (machine.clockMs < (machine.engine?.leaseUntilMs(group) ?? -Infinity)) send();
@@ -528,8 +538,12 @@ export class Work {
   deactivate(command: Extract<Command, { do: "deactivate" }>): void {
     const { group, resource, epoch } = command;
     this.world.invariants.checkStop(this.machine, group);
-    const failure = this.#failure(this.injectedFailures.deactivate, resource, this.machine.conditions.deactivateFails);
-    const { guard } = this.#of(group);
+    const failure = this.#drawFailure(
+      this.injectedFailures.deactivate,
+      resource,
+      this.machine.conditions.deactivateFails,
+    );
+    const { guard } = this.#hostedGroup(group);
     if (command.confirmed && guard.state !== "calm") {
       guard.disarm();
       this.extendSwitchDeadlines();
@@ -550,7 +564,7 @@ export class Work {
     const { machine } = this;
     this.world.invariants.checkStop(machine, group);
     this.#endOverlaps(group);
-    const { host, guard } = this.#of(group);
+    const { host, guard } = this.#hostedGroup(group);
     const timing = machine.engine?.timing(group) ?? guard.timing;
     const share = this.random.between(...machine.conditions.selfFencingShare);
     if (guard.state === "calm") guard.state = "hurried";
@@ -558,8 +572,8 @@ export class Work {
     let isFenced = false;
     let isFailing: boolean | undefined;
     // The engine may still be in the step that issued the command.
-    const soon = (then: () => void) => machine.after(0, () => current() && then());
-    const current = this.#run(group, {
+    const soon = (then: () => void) => machine.after(0, () => isLatestCommand() && then());
+    const isLatestCommand = this.#run(group, {
       mode: pause ? "pause" : host.mayBePaused ? "kill" : selfFencingMode(timing),
       budgetMs: agentSelfFenceMs(budgetMs, machine.spec.emergencyStop, timing.stopTimeMs),
       timing,
@@ -587,7 +601,7 @@ export class Work {
   }
 
   resume({ group, epoch }: Extract<Command, { do: "resume" }>): void {
-    const { host, guard } = this.#of(group);
+    const { host, guard } = this.#hostedGroup(group);
     const fail = (message: string) => this.#answer({ type: "resumed", group, epoch }, { code: 5, message });
     const resumeProcesses = () => {
       const refusal = host.resume();
@@ -595,13 +609,14 @@ export class Work {
       guard.state = "calm";
       guard.toleratesLongerStall = false;
       this.world.invariants.checkResume(this.machine, group);
-      this.#releases.settle(group);
+      this.#earlyReleases.allowRelease(group);
       this.#answer({ type: "resumed", group, epoch });
     };
-    this.#later(
+    this.#afterRandomDelay(
       group,
       RESUME_MS,
-      (current) => this.#whenPermitted(group, current, resumeProcesses, () => fail("the lease has ended")),
+      (isLatestCommand) =>
+        this.#whenPermitted(group, isLatestCommand, resumeProcesses, () => fail("the lease has ended")),
     );
   }
 
@@ -618,7 +633,7 @@ export class Work {
     });
   }
 
-  #failure(injectedFailures: Map<string, number>, resource: string, probability: number): Failure | undefined {
+  #drawFailure(injectedFailures: Map<string, number>, resource: string, probability: number): Failure | undefined {
     if (this.injectedFailures.misconfigured.has(resource)) return MISCONFIGURED_FAILURE;
     if (consumeFailure(this.injectedFailures.stall, resource)) {
       return { code: 6, message: "no answer in time", timedOut: true };
@@ -632,17 +647,17 @@ export class Work {
   }
 
   /** Calls `act` after a random time, unless a newer command for the group has arrived. */
-  #later(group: string, [from, to]: [number, number], act: (current: () => boolean) => void): void {
-    const current = this.#beginCommand(group);
+  #afterRandomDelay(group: string, [from, to]: [number, number], act: (isLatestCommand: () => boolean) => void): void {
+    const isLatestCommand = this.#beginCommand(group);
     this.machine.after(this.random.between(from, to), () => {
-      if (current()) act(current);
+      if (isLatestCommand()) act(isLatestCommand);
     });
   }
 
   #run(group: string, job: StopJob): () => boolean {
-    const current = this.#beginCommand(group);
-    this.#runs.set(group, this.#of(group).host.run(job));
-    return current;
+    const isLatestCommand = this.#beginCommand(group);
+    this.#runs.set(group, this.#hostedGroup(group).host.run(job));
+    return isLatestCommand;
   }
 
   /** Cancels the group's previous command. Returns a function that checks whether the new one is still the latest. */
@@ -651,7 +666,7 @@ export class Work {
     const { runId } = this.machine;
     this.#latestCommands.set(group, commandId);
     this.#runs.get(group)?.();
-    this.#releases.unsettle(group);
+    this.#earlyReleases.forbidRelease(group);
     return () => runId === this.machine.runId && this.#latestCommands.get(group) === commandId;
   }
 }

@@ -69,7 +69,7 @@ export class World implements MachineWorld {
   keepTrace = false;
   readonly #schedule = new Schedule();
   readonly #relaxationInvariant: RelaxationInvariant = new RelaxationInvariant(this);
-  readonly #downs: Random;
+  readonly #downtimeRandom: Random;
 
   /**
    * `conditions` are the initial conditions of every machine. All random numbers come from `seed`, or from `random`
@@ -88,7 +88,7 @@ export class World implements MachineWorld {
     this.witness = new WitnessStore(this);
     this.fence = new Fence(this);
     this.invariants = new Invariants(this);
-    this.#downs = this.streams("down");
+    this.#downtimeRandom = this.streams("down");
     this.machines = [];
     this.mirrors = new Map(
       spec.groups.filter(({ mirrored }) => mirrored).map(({ name, resources, servers }) => {
@@ -236,7 +236,7 @@ export class World implements MachineWorld {
 
   restartLater(machine: Server): void {
     if (this.downMs === null) return;
-    this.after(this.#downs.between(...this.downMs), () => machine.start());
+    this.after(this.#downtimeRandom.between(...this.downMs), () => machine.start());
   }
 
   observe(machine: Server, event: Event, output: Output, isBeforeStep = false): void {
@@ -352,9 +352,9 @@ class RelaxationInvariant {
 
   constructor(private readonly world: WorldView) {}
 
-  #expectNobodyWaits({ engine, as, name }: Server, group: string): void {
+  #expectNoReadyStandby({ engine, as: agentName, name }: Server, group: string): void {
     const { servers = [] } = engine?.view().groups.find((one) => one.name === group) ?? {};
-    if (!servers.some((server) => server.name !== as && server.ready)) return;
+    if (!servers.some((server) => server.name !== agentName && server.ready)) return;
     throw new Violation(
       `${name} gives the stop of ${group} more time again and again, at ${this.world.nowMs.toFixed(1)} ms`,
     );
@@ -372,7 +372,7 @@ class RelaxationInvariant {
       else if (reason.kind === "won") stops.relaxed.delete(reason.group);
       else if (reason.kind === "emergency-stop-relaxed") {
         stops.relaxed.set(reason.group, (stops.relaxed.get(reason.group) ?? 0) + 1);
-        if (stops.relaxed.get(reason.group)! > MAX_RELAXATIONS) this.#expectNobodyWaits(machine, reason.group);
+        if (stops.relaxed.get(reason.group)! > MAX_RELAXATIONS) this.#expectNoReadyStandby(machine, reason.group);
       } else if (reason.kind === "emergency-stopped") stops.sinceMs.delete(reason.group);
       else if (reason.kind === "final-action") stops.hasFinalAction = true;
       // The machine slept and its clock missed some time, so the times of earlier heartbeats are wrong.

@@ -11,7 +11,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { nearest } from "../../core/base/nearest.ts";
-import { exposed } from "../../core/base/ownership.ts";
+import { findUnsafePermissions } from "../../core/base/ownership.ts";
 import { replaceSynced } from "../../core/base/synced_files.ts";
 import { errorFinding, type Finding } from "../../core/plugin/finding.ts";
 import { PluginError } from "../../core/plugin/loader.ts";
@@ -149,7 +149,7 @@ function readScript(file: string): Promise<string> {
 
 /** Returns the words that come before the script in its command. Throws a `Fault`. */
 async function interpreterOf(file: string, source: string): Promise<string[]> {
-  const open = await exposed(file);
+  const open = await findUnsafePermissions(file);
   if (open !== undefined) throw unusable(open.message, open.remedy);
   const [extension, isWindows] = [extname(file) as ScriptExtension, Deno.build.os === "windows"];
   if (extension === ".sh" && source.includes("\r\n")) {

@@ -372,7 +372,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     for (const [from, to] of links(world, [plain[0] ?? "", "all"])) world.network.delay(from, to, [ms, ms]);
   },
   /** From here on, the dead man's switch of a group that comes up sends an early release when it fires. */
-  releases: (world) => void (world.releases = { fails: 0, late: 0, recorded: 0 }),
+  releases: (world) => void (world.releases = { lossRate: 0, delayRate: 0, replayRate: 0 }),
   /** The dead man's switch of a group fires although its agent is running: `fire server1 failover1`. */
   fire: (world, { plain: [server = "", group = ""] }) =>
     void world.machine(server).deliver({ type: "switch-fired", group }),

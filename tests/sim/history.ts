@@ -76,7 +76,7 @@ export function play(
   if (plan.services) world.enableServices();
   if (previousEngine) world.previousEngine = previousEngine;
   world.keepTrace = keepTrace;
-  world.releases = { fails: 0.25, late: 0.2, recorded: 0.3, fires: plan.surprises ? 0.1 : 0 };
+  world.releases = { lossRate: 0.25, delayRate: 0.2, replayRate: 0.3, spuriousFiringRate: plan.surprises ? 0.1 : 0 };
   if (plan.overlap) world.unfinishedStarts = 0.7;
   if (plan.surprises) world.terminated = 0.3;
   if (observer) world.observer = () => observer(world);

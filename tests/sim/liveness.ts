@@ -6,7 +6,7 @@ import { COOL_DOWN_MS } from "../../core/cluster/groups/group.ts";
 import { FIRST_VERSION, REVISIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import { groupTiming } from "../../core/cluster/timing.ts";
 import type { View } from "../../core/cluster/view.ts";
-import type { Discard } from "../../core/problems/problem.ts";
+import type { DiscardChoice } from "../../core/problems/problem.ts";
 import { problemsAbout, problemsOf } from "../../core/problems/problems.ts";
 import { clause } from "../../core/messages/why.ts";
 import { HEALTHY_NETWORK } from "../../core/simulation/network.ts";
@@ -45,7 +45,7 @@ export function endFaults(world: World, applies?: Applies): boolean {
     world.services.flapsUntilMs.clear();
   }
   world.tornWriteChance = 0;
-  if (world.releases) world.releases.fires = 0;
+  if (world.releases) world.releases.spuriousFiringRate = 0;
   // Wait until all stalls are over.
   world.runUntil(Math.max(world.nowMs, ...world.machines.map(({ stalledUntilMs }) => stalledUntilMs)));
   for (const machine of world.machines) {
@@ -244,7 +244,7 @@ function discardLostData(world: World): void {
 }
 
 /** Returns the replicas that a server's status lets an operator discard. */
-function discardsAt(view: View, group: string): Discard[] {
+function discardsAt(view: View, group: string): DiscardChoice[] {
   return problemsAbout(problemsOf({ view }), group).flatMap((problem) =>
     problem.kind === "group-down" && problem.facts.cause.kind === "no-server-ready" ? problem.facts.cause.discard : []
   );

@@ -52,37 +52,37 @@ export interface CleanupFailure {
 
 /** Combines the failed stops of a cleanup into one failure. Resolves with undefined if all of them can be ignored. */
 export async function evaluateCleanup(
-  left: readonly StopFailure[],
-  work: CleanupContext,
+  stopFailures: readonly StopFailure[],
+  cleanup: CleanupContext,
   signal: AbortSignal,
 ): Promise<CleanupFailure | undefined> {
   const failures: string[] = [];
   const resources: string[] = [];
   const causes = new Map<string, Pick<Failure, "code" | "symptom">>();
   let seen = false;
-  for (const { resource: name, cause: error } of left) {
+  for (const { resource: name, cause: error } of stopFailures) {
     const message = rawMessageOf(error);
-    const resource = work.resources.find((one) => one.name === name);
+    const resource = cleanup.resources.find((one) => one.name === name);
     if (resource === undefined) return { failure: failureDetailsOf(error) };
     const { message: _message, ...cause } = failureDetailsOf(error);
-    const runs = await isSeenRunning(resource, work, signal);
-    const isProgram = traitsOf(resource, work.server).programs && !isDropIn(resource.plugin);
+    const isRunning = await isSeenRunning(resource, cleanup, signal);
+    const runsPrograms = traitsOf(resource, cleanup.server).programs && !isDropIn(resource.plugin);
     // A timeout is never ignored: a stop that hangs must be waiting for something.
-    const isProgramFailure = cause.symptom === "program-missing" || (isProgram && !isTimeout(error));
-    if (isProgramFailure && runs === false && !work.mayBeUp && !signal.aborted) {
-      work.reportIgnored(resource, message);
+    const isProgramFailure = cause.symptom === "program-missing" || (runsPrograms && !isTimeout(error));
+    if (isProgramFailure && isRunning === false && !cleanup.mayBeUp && !signal.aborted) {
+      cleanup.reportIgnored(resource, message);
       continue;
     }
-    seen ||= runs === true;
+    seen ||= isRunning === true;
     resources.push(resource.name);
     failures.push(`${name}: ${message}`);
     causes.set(JSON.stringify(cause), cause);
   }
   if (failures.length === 0) return undefined;
   // The code and the symptom are kept only if all failures have the same ones.
-  const [cause, ...others] = causes.values();
-  const common = cause !== undefined && others.length === 0 ? cause : { code: FAULT_CODES.internal };
-  return { failure: { ...common, message: failures.join("; ") }, resources, ...(seen ? { seen } : {}) };
+  const [cause, ...otherCauses] = causes.values();
+  const sharedCause = cause !== undefined && otherCauses.length === 0 ? cause : { code: FAULT_CODES.internal };
+  return { failure: { ...sharedCause, message: failures.join("; ") }, resources, ...(seen ? { seen } : {}) };
 }
 
 /**
@@ -91,12 +91,12 @@ export async function evaluateCleanup(
  */
 function isSeenRunning(
   resource: ResourceConfig,
-  work: CleanupContext,
+  cleanup: CleanupContext,
   signal: AbortSignal,
 ): Promise<boolean | undefined> {
   return bounded(signal, CHECK_TIMEOUT_MS, async (within) => {
-    if ((await work.processes.of(resource, within)).length > 0) return true;
-    const context = work.context(resource, within);
+    if ((await cleanup.processes.of(resource, within)).length > 0) return true;
+    const context = cleanup.context(resource, within);
     const { plugin } = resource;
     if (plugin.address) {
       const nics = await context.os.nics(within);

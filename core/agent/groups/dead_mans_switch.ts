@@ -135,12 +135,12 @@ export class GroupSwitch {
   /** The fingerprint of the release in the latest plan. */
   #plannedFingerprint: string | undefined;
   /** True while the switch may send its release. */
-  #settled = false;
-  #settleSent: Promise<unknown> = Promise.resolve();
+  #mayRelease = false;
+  #mayReleaseSent: Promise<unknown> = Promise.resolve();
   /** Aborts when the group needs no switch any more. */
-  #needed = new AbortController();
+  #whileNeeded = new AbortController();
   /** True once the journal has reported that the switch would be killed together with the agent's service. */
-  #hasReportedTied = false;
+  #hasReportedTiedToAgent = false;
   /** The timing of the lease under which the switch was armed. Its deadline uses the current timing instead. */
   #timing: StopTiming;
   /** The deadline that was last sent to the switch, on the clock of `performance.now()`. */
@@ -155,8 +155,8 @@ export class GroupSwitch {
    * The timers that hold the switch off during self-fencing. The next two fields say whether the switch was told that
    * self-fencing has begun, and that the group is fenced. A switch that is armed meanwhile gets the same state.
    */
-  readonly #holds = new Set<ReturnType<typeof every>>();
-  #isHurried = false;
+  readonly #holdOffTimers = new Set<ReturnType<typeof every>>();
+  #isSelfFencing = false;
   #isFenced = false;
   /**
    * The tracking gaps, by resource: the reasons why the switch could not verify that a resource has stopped, so that it
@@ -210,13 +210,13 @@ export class GroupSwitch {
   arm(signal: AbortSignal): Promise<void> {
     return this.#enqueue(async () => {
       // A start follows, so earlier self-fencing is over.
-      if (this.#isHurried || this.#isFenced) this.#clearSelfFencing();
+      if (this.#isSelfFencing || this.#isFenced) this.#clearSelfFencing();
       if (!this.#armed || this.#armed instanceof InheritedSwitch) await this.#replace(signal);
     });
   }
 
   /** Makes the switch follow the lease again after self-fencing. Replaces one that has fired. */
-  confirm(signal: AbortSignal): Promise<void> {
+  followLeaseAgain(signal: AbortSignal): Promise<void> {
     this.#clearSelfFencing();
     return this.#enqueue(async () => {
       if (this.#armed === null || this.#armed === this.#fired) await this.#replace(signal);
@@ -235,7 +235,7 @@ export class GroupSwitch {
     await this.#operation;
     const armed = this.#armed;
     if (!armed?.detach) return undefined;
-    this.#needed.abort();
+    this.#whileNeeded.abort();
     this.#armed = null;
     const [nowMs, leftMs, timing] = [uptimeMs(), this.contexts.leaseLeftMs(this.group.name), this.timing()];
     const firesMs = nowMs + switchWaitsMs(leftMs, timing);
@@ -265,8 +265,8 @@ export class GroupSwitch {
     this.#timing = this.timing();
     const plan = await this.#plan(signal);
     signal.throwIfAborted();
-    this.#needed.abort();
-    this.#needed = new AbortController();
+    this.#whileNeeded.abort();
+    this.#whileNeeded = new AbortController();
     if (plan.resources.some(({ stop }) => stop.length > 0)) await this.#spawn(plan);
   }
 
@@ -314,7 +314,7 @@ export class GroupSwitch {
   }
 
   /** Notes whether a resource is known to be down. Resolves when the switch will know that. */
-  async note(resource: string, isDown: boolean): Promise<void> {
+  async setResourceDown(resource: string, isDown: boolean): Promise<void> {
     if (isDown === this.#down.has(resource)) return;
     if (isDown) this.#down.add(resource);
     else this.#down.delete(resource);
@@ -359,15 +359,15 @@ export class GroupSwitch {
    * Informs the switch whether the group is up with nothing in flight, which a release requires. Resolves when the
    * switch will know that.
    */
-  settle(isQuiet: boolean): Promise<unknown> {
-    const settled = isQuiet && this.#runtimeGaps.size === 0;
-    if (!this.#armed || !this.#release || settled === this.#settled) return this.#settleSent;
-    this.#settled = settled;
-    return this.#settleSent = atMost(PIPE_TIMEOUT_MS, this.#armed.settle(settled));
+  setQuiet(isQuiet: boolean): Promise<unknown> {
+    const mayRelease = isQuiet && this.#runtimeGaps.size === 0;
+    if (!this.#armed || !this.#release || mayRelease === this.#mayRelease) return this.#mayReleaseSent;
+    this.#mayRelease = mayRelease;
+    return this.#mayReleaseSent = atMost(PIPE_TIMEOUT_MS, this.#armed.settle(mayRelease));
   }
 
   /** Gives the switch a newly signed release if the other servers would no longer accept the old one. */
-  reseal(): void {
+  refreshRelease(): void {
     const [sealed, { releases, mark }] = [this.#release, this.extras];
     if (!sealed || !releases || !mark || performance.now() - sealed.checkedMs < RELEASE_CHECK_INTERVAL_MS) return;
     const fingerprint = releases.fingerprint(this.group.name);
@@ -380,21 +380,21 @@ export class GroupSwitch {
   /**
    * Holds the switch off while the agent is running and self-fences the group. Returns a function that ends the hold.
    */
-  hold(): () => void {
+  holdOff(): () => void {
     const { pauseMs } = this.#timing;
     this.#extraStallMs = 0;
     const sendLease = () => this.#sendLease(pauseMs + this.#extraStallMs, 0);
-    this.#isHurried = this.extras.emergencyStop !== "stop-service";
-    if (this.#isHurried) this.#armed?.hurry();
+    this.#isSelfFencing = this.extras.emergencyStop !== "stop-service";
+    if (this.#isSelfFencing) this.#armed?.hurry();
     sendLease();
     const timer = every(
       "the lease update for a dead man's switch",
       Math.max(1, Math.floor(pauseMs / KEEPALIVES_PER_STALL)),
       sendLease,
     );
-    this.#holds.add(timer);
+    this.#holdOffTimers.add(timer);
     return () => {
-      this.#holds.delete(timer);
+      this.#holdOffTimers.delete(timer);
       clearInterval(timer);
     };
   }
@@ -430,14 +430,14 @@ export class GroupSwitch {
   #clearSelfFencing(): void {
     // The new deadline comes first: the old one may be long past.
     this.updateLease();
-    this.#isHurried = this.#isFenced = false;
+    this.#isSelfFencing = this.#isFenced = false;
     this.#armed?.calm?.();
   }
 
   /** Disarms the switch, including one that an operation in flight is still arming. */
   disarm(): Promise<void> {
     return this.#enqueue(async () => {
-      this.#needed.abort();
+      this.#whileNeeded.abort();
       const armed = this.#armed;
       this.#armed = null;
       await armed?.disarm();
@@ -449,19 +449,19 @@ export class GroupSwitch {
     const before = this.#armed;
     const armed = this.#armed = await this.contexts.os.deadMansSwitch(plan);
     this.#release = plan.release ? { fingerprint: this.#plannedFingerprint, checkedMs: performance.now() } : null;
-    this.#settled = false;
-    if (armed.tied !== undefined && !this.#hasReportedTied) {
-      this.#hasReportedTied = true;
+    this.#mayRelease = false;
+    if (armed.tied !== undefined && !this.#hasReportedTiedToAgent) {
+      this.#hasReportedTiedToAgent = true;
       this.extras.report?.({ kind: "switch-tied", group: this.group.name, message: armed.tied });
     }
     void armed.weakened?.then((message) => this.extras.report?.({ kind: "switch-lost", group: plan.group, message }));
     this.#firesMs = this.#deadlineMs = -Infinity;
     this.#resources = plan.resources.map(({ name }) => name);
-    if (this.#isHurried) armed.hurry();
+    if (this.#isSelfFencing) armed.hurry();
     if (this.#isFenced) armed.fenced?.();
     this.updateLease();
     if (before instanceof InheritedSwitch && !before.dismiss()) this.extras.fired?.();
-    this.#watch(armed, plan, this.#needed.signal).catch(() => {});
+    this.#watch(armed, plan, this.#whileNeeded.signal).catch(() => {});
     // If this fails, the switch still stays armed.
     await Promise.all([
       ...[...this.#down].map((name) => this.#sendDownState(name)),
@@ -497,7 +497,7 @@ export class GroupSwitch {
       try {
         return await this.#enqueue(async () => {
           // Without a lease, the next step takes the group down, unless it is paused.
-          const staysUp = this.contexts.leaseLeftMs(this.group.name) > 0 || this.#holds.size > 0;
+          const staysUp = this.contexts.leaseLeftMs(this.group.name) > 0 || this.#holdOffTimers.size > 0;
           if (needed.aborted || this.#armed || !staysUp) return;
           await this.#spawn(plan);
         });

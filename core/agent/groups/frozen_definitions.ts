@@ -44,7 +44,7 @@ type Definition = z.infer<typeof definitionSchema>;
 /** The frozen groups of one server, with their files in the state directory. */
 export class FrozenDefinitions {
   /** The latest file operation. The next one waits for it, so that a slow one can't undo a later one. */
-  #changed: Promise<unknown> = Promise.resolve();
+  #lastOperation: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly dir: string, private readonly server: string) {}
 
@@ -78,9 +78,9 @@ export class FrozenDefinitions {
       if (digest === undefined) continue;
       const now = await definitionOf(group, this.server);
       if (digest === now.digest) continue;
-      const noted = await Deno.readTextFile(this.#path(group, "json"))
+      const saved = await Deno.readTextFile(this.#path(group, "json"))
         .then((text) => definitionSchema.parse(JSON.parse(text))).catch(() => undefined);
-      if (noted?.digest === digest && hasSameExplicitOptions(noted, now)) continue;
+      if (saved?.digest === digest && hasSameExplicitOptions(saved, now)) continue;
       throw new StateError(
         `${group.name} is running on this server with failover turned off by baton freeze, but its resources in ` +
           "cluster.yaml have changed since the freeze",
@@ -90,8 +90,8 @@ export class FrozenDefinitions {
   }
 
   #enqueue(change: () => Promise<unknown>): Promise<unknown> {
-    const done = this.#changed.then(change);
-    this.#changed = done.catch(() => {});
+    const done = this.#lastOperation.then(change);
+    this.#lastOperation = done.catch(() => {});
     return done;
   }
 
@@ -123,9 +123,12 @@ async function digestsOf(options: Readonly<Record<string, unknown>>): Promise<Re
 
 /** Returns whether both have the same resources, and the same value for each option that either sets explicitly. */
 function hasSameExplicitOptions(before: Definition, after: Definition): boolean {
-  return before.resources.length === after.resources.length && before.resources.every((was, index) => {
-    const is = after.resources[index]!;
-    return was.name === is.name && was.type === is.type && (was.options === null) === (is.options === null) &&
-      [...was.written, ...is.written].every((option) => was.options?.[option] === is.options?.[option]);
+  return before.resources.length === after.resources.length && before.resources.every((oldResource, index) => {
+    const newResource = after.resources[index]!;
+    return oldResource.name === newResource.name && oldResource.type === newResource.type &&
+      (oldResource.options === null) === (newResource.options === null) &&
+      [...oldResource.written, ...newResource.written].every((option) =>
+        oldResource.options?.[option] === newResource.options?.[option]
+      );
   });
 }

@@ -33,7 +33,7 @@ const [ANNOUNCEMENTS, ANNOUNCE_INTERVAL_MS] = [3, 200];
  */
 const UNPAUSABLE_CONFIRM_MS = 40_000;
 
-const UNTRACKED = "Baton can't track all of the resource's processes";
+const UNTRACKED_MESSAGE = "Baton can't track all of the resource's processes";
 
 /**
  * Returns the fence of a resource that is fenced by pausing or killing its processes; undefined for other resources,
@@ -42,8 +42,8 @@ const UNTRACKED = "Baton can't track all of the resource's processes";
 export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?: string): ServiceFence | undefined {
   const { fencedBy, occupies } = traitsOf(resource, server);
   if (fencedBy !== "processes" || mark === undefined) return undefined;
-  const own = resourceMark(mark, resource.name);
-  return occupies?.kind === "service" ? os.serviceFence?.(occupies.name, own) : os.programFence?.(own);
+  const resourceTag = resourceMark(mark, resource.name);
+  return occupies?.kind === "service" ? os.serviceFence?.(occupies.name, resourceTag) : os.programFence?.(resourceTag);
 }
 
 /**
@@ -62,14 +62,14 @@ export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig,
 /** Fences and resumes the resources of one group, and tracks which of them can be paused. */
 export class GroupFences {
   readonly #paused = new Set<ServiceFence>();
-  readonly #dropped = new Map<string, DroppedAddress>();
+  readonly #removedAddresses = new Map<string, DroppedAddress>();
   /** For each resource that has started: why Baton can't track all of its processes, or undefined if it can. */
-  readonly #trackingGap = new Map<string, TrackingGap | undefined>();
+  readonly #trackingGaps = new Map<string, TrackingGap | undefined>();
   /**
    * The resources that were pausable right after their start, each with the time since which it has been unpausable
    * (Infinity while it is not).
    */
-  readonly #watched = new Map<ResourceConfig, { fence: ServiceFence; sinceMs: number }>();
+  readonly #pausableAtStart = new Map<ResourceConfig, { fence: ServiceFence; unpausableSinceMs: number }>();
   #wasKilled = false;
 
   constructor(
@@ -85,19 +85,21 @@ export class GroupFences {
 
   /** Notes that a resource is about to start, and discards the state of any earlier pause. */
   starting({ name }: ResourceConfig): void {
-    this.#trackingGap.delete(name);
-    for (const one of this.#watched.keys()) if (one.name === name) this.#watched.delete(one);
+    this.#trackingGaps.delete(name);
+    for (const one of this.#pausableAtStart.keys()) if (one.name === name) this.#pausableAtStart.delete(one);
     this.#paused.clear();
-    this.#dropped.clear();
+    this.#removedAddresses.clear();
     this.#wasKilled = false;
   }
 
   /** Notes that a resource has started. If it has a tracking gap, its fence is unreliable and is disabled. */
   started(resource: ResourceConfig, trackingGap: TrackingGap | undefined): void {
-    this.#trackingGap.set(resource.name, trackingGap);
+    this.#trackingGaps.set(resource.name, trackingGap);
     const fence = this.of(resource);
-    if (trackingGap) fence?.disable?.(UNTRACKED);
-    else if (fence && fence.unpausable === undefined) this.#watched.set(resource, { fence, sinceMs: Infinity });
+    if (trackingGap) fence?.disable?.(UNTRACKED_MESSAGE);
+    else if (fence && fence.unpausable === undefined) {
+      this.#pausableAtStart.set(resource, { fence, unpausableSinceMs: Infinity });
+    }
   }
 
   /**
@@ -105,12 +107,14 @@ export class GroupFences {
    * only once.
    */
   takeNewlyUnpausable(): { resource: ResourceConfig; why: string } | undefined {
-    for (const [resource, watch] of this.#watched) {
+    for (const [resource, watch] of this.#pausableAtStart) {
       const { unpausable: why, isSteady } = watch.fence;
       // During a start, stop or restart (not `isSteady`), a service may look unpausable for a moment.
-      watch.sinceMs = why !== undefined && isSteady ? Math.min(watch.sinceMs, performance.now()) : Infinity;
-      if (why === undefined || !(performance.now() - watch.sinceMs > UNPAUSABLE_CONFIRM_MS)) continue;
-      this.#watched.delete(resource);
+      watch.unpausableSinceMs = why !== undefined && isSteady
+        ? Math.min(watch.unpausableSinceMs, performance.now())
+        : Infinity;
+      if (why === undefined || !(performance.now() - watch.unpausableSinceMs > UNPAUSABLE_CONFIRM_MS)) continue;
+      this.#pausableAtStart.delete(resource);
       return { resource, why };
     }
     return undefined;
@@ -118,12 +122,12 @@ export class GroupFences {
 
   /** Returns whether a resource has started, and Baton tracks all of its processes. */
   isFullyTracked({ name }: Pick<ResourceConfig, "name">): boolean {
-    return this.#trackingGap.has(name) && this.#trackingGap.get(name) === undefined;
+    return this.#trackingGaps.has(name) && this.#trackingGaps.get(name) === undefined;
   }
 
   /** True if a start may have left processes outside its cgroup, which only a scan finds. */
   get mayHaveEscaped(): boolean {
-    return [...this.#trackingGap.values()].some((one) => one && one.kind !== "no-member" && one.kind !== "client");
+    return [...this.#trackingGaps.values()].some((one) => one && one.kind !== "no-member" && one.kind !== "client");
   }
 
   /** Returns why a service can't be paused; undefined if it can. */
@@ -138,8 +142,8 @@ export class GroupFences {
     if (maxPauseMs === undefined || servers.length < 2) return [];
     return resources.flatMap((resource): Trouble[] => {
       const { name } = resource;
-      const fence = this.#trackingGap.has(name) ? this.of(resource) : undefined;
-      const message = fence && (fence.unpausable ?? (this.isFullyTracked(resource) ? undefined : UNTRACKED));
+      const fence = this.#trackingGaps.has(name) ? this.of(resource) : undefined;
+      const message = fence && (fence.unpausable ?? (this.isFullyTracked(resource) ? undefined : UNTRACKED_MESSAGE));
       return message === undefined ? [] : [{ kind: "unpausable", group, name, message }];
     });
   }
@@ -151,9 +155,9 @@ export class GroupFences {
    */
   fence(resource: ResourceConfig, how: "remove" | "freeze" | "kill", isLeased = false): string | undefined {
     try {
-      if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
+      if (how === "remove") return this.#removeAddress(traitsOf(resource, this.server).occupies!.name);
       if (how === "kill") this.#wasKilled = true;
-      if (this.#trackingGap.get(resource.name)) return UNTRACKED;
+      if (this.#trackingGaps.get(resource.name)) return UNTRACKED_MESSAGE;
       const fence = this.of(resource);
       if (how === "kill") {
         return fence?.kill({ cleansUp: isLeased || mayCleanUp(resource, this.group(), this.server) })
@@ -170,12 +174,12 @@ export class GroupFences {
     }
   }
 
-  #remove(ip: string): string | undefined {
+  #removeAddress(ip: string): string | undefined {
     const dropped = this.os.dropAddress?.(ip);
     if (!dropped) return "pausing a group that has an IP address is not supported on this operating system";
     // If the address is already gone, keep the record of the first removal: a second pause may begin before the first
     // was resumed.
-    if (dropped.nics.length > 0) this.#dropped.set(ip, dropped);
+    if (dropped.nics.length > 0) this.#removedAddresses.set(ip, dropped);
     return undefined;
   }
 
@@ -192,10 +196,10 @@ export class GroupFences {
     if (this.#wasKilled) {
       throw new Error("Baton had already begun to kill the group's processes");
     }
-    const dropped = [...this.#dropped];
+    const dropped = [...this.#removedAddresses];
     for (const [, address] of dropped) address.restore();
     for (const fence of this.#paused) fence.thaw();
-    this.#dropped.clear();
+    this.#removedAddresses.clear();
     this.#paused.clear();
     return async (signal) => {
       for (let round = 0; round < ANNOUNCEMENTS && dropped.length > 0; round++) {

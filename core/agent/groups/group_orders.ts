@@ -82,36 +82,36 @@ export interface GroupOrdersExtras extends SwitchExtras {
 /** Executes the orders of one group. */
 export class GroupOrders {
   readonly #switch: GroupSwitch;
-  readonly #inFlight = new InFlightStarts();
+  readonly #inFlightStarts = new InFlightStarts();
   readonly #overlaps = new Overlaps(() => this.contexts.cloudCalls.isQuiet(this.group.name));
   readonly #processes: GroupProcesses;
-  readonly #running = new RunningStops();
+  readonly #runningStops = new RunningStops();
   readonly #fences: GroupFences;
   readonly #policies: StartPolicies;
   readonly #stops: GroupStops;
   /** The resources that are known to be down. */
   readonly #down = new Set<string>();
   /** Stops holding the switch off. The hold lasts while the group is being fenced or is fenced. */
-  #releaseHold = (): void => {};
+  #endHoldOff = (): void => {};
   /** The resources whose stop command fails when nothing is running, once that has been logged. */
   readonly #ignoredStopFailures = new Set<string>();
   /** The resources whose starts this agent has watched. */
   readonly #started = new Set<string>();
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
-  #up = false;
+  #isUp = false;
   /** Like `#isUp`, but also true while a service that already listens has an unfinished start job. */
   #isAllStarted = false;
   /** Aborts at the next order that is not a start. */
   #startSequence = new AbortController();
   /** True if the group came up while its lease lasted, and so before its switch could fire; until the next start. */
-  #upInTime = false;
-  #current = new AbortController();
+  #cameUpUnderLease = false;
+  #currentOrder = new AbortController();
   /** Each aborts a repair that is in flight. */
   readonly #repairs = new Set<AbortController>();
   #idle: Promise<unknown> = Promise.resolve();
   /** The work after self-fencing or a resume that continues after the result is reported. */
-  #afterwards: Promise<void> = Promise.resolve();
+  #followUpWork: Promise<void> = Promise.resolve();
   /** The background search for leftover processes of a group that is down. */
   #leftoverSearch: Promise<void> = Promise.resolve();
 
@@ -140,8 +140,8 @@ export class GroupOrders {
       processes: this.#processes,
       fences: this.#fences,
       policies: this.#policies,
-      starts: this.#inFlight,
-      running: this.#running,
+      starts: this.#inFlightStarts,
+      running: this.#runningStops,
       hasRecoveryScripts: () => extras.hasRecoveryScripts?.() ?? false,
       switchFiring: () => this.#switch.firing,
     });
@@ -151,15 +151,18 @@ export class GroupOrders {
   updateSwitch(): void {
     if (!this.#switch.isArmed) return;
     this.#switch.updateLease();
-    const isQuiet = this.#up && this.#inFlight.isEmpty && this.#repairs.size === 0 &&
+    const isQuiet = this.#isUp && this.#inFlightStarts.isEmpty && this.#repairs.size === 0 &&
       this.contexts.cloudCalls.isQuiet(this.group.name);
-    void this.#switch.settle(isQuiet);
+    void this.#switch.setQuiet(isQuiet);
     if (!isQuiet) return;
-    this.#switch.reseal();
-    const late = this.#fences.takeNewlyUnpausable();
+    this.#switch.refreshRelease();
+    const newlyUnpausable = this.#fences.takeNewlyUnpausable();
     // Deferred, because the engine may be in the middle of a step.
-    if (late) {
-      soon("a shorter lease", () => this.#shortenLeaseIfNeeded(late.resource, { kind: "unpausable", why: late.why }));
+    if (newlyUnpausable) {
+      soon(
+        "a shorter lease",
+        () => this.#shortenLeaseIfNeeded(newlyUnpausable.resource, { kind: "unpausable", why: newlyUnpausable.why }),
+      );
     }
   }
 
@@ -190,7 +193,7 @@ export class GroupOrders {
    * Returns a ticket that marks a new order as the latest. Called when the order is issued, before anything is awaited.
    */
   ticket(): number {
-    this.#up = this.#isAllStarted = false;
+    this.#isUp = this.#isAllStarted = false;
     return ++this.#ticket;
   }
 
@@ -198,13 +201,13 @@ export class GroupOrders {
   async execute(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
     const superseded = new DOMException("superseded by a newer operation on the group", "AbortError");
-    if (order.do === "activate") this.#upInTime = false;
-    if (order.do !== "deactivate") this.#running.clear(superseded);
+    if (order.do === "activate") this.#cameUpUnderLease = false;
+    if (order.do !== "deactivate") this.#runningStops.clear(superseded);
     else if (order.confirmed) {
-      this.#running.spare();
+      this.#runningStops.spare();
       this.extras.watchdog?.confirmed(order.group);
     }
-    this.#current.abort(superseded);
+    this.#currentOrder.abort(superseded);
     if (order.do !== "activate") {
       this.#startSequence.abort();
       this.#startSequence = new AbortController();
@@ -213,16 +216,16 @@ export class GroupOrders {
       this.#repairs.forEach((repair) => repair.abort(superseded));
       this.#overlaps.abort(superseded);
     }
-    const current = this.#current = new AbortController();
+    const current = this.#currentOrder = new AbortController();
     const before = this.#idle;
     let done = () => {};
     this.#idle = Promise.all([before, new Promise<void>((resolve) => done = resolve)]);
     try {
       // The switch must not release the group while an order may have a cloud change in flight.
-      const unsettled = this.#switch.settle(false);
+      const releaseBlocked = this.#switch.setQuiet(false);
       // Self-fencing waits neither for the aborted order nor for the switch, because it only gives cloud resources up
       // and takes none.
-      if (order.do !== "emergency-stop") await Promise.all([before, unsettled]);
+      if (order.do !== "emergency-stop") await Promise.all([before, releaseBlocked]);
       if (ticket !== this.#ticket) return;
       const startSequence = this.#startSequence.signal;
       const { event, finished } = await this.#run(order, current.signal);
@@ -244,8 +247,8 @@ export class GroupOrders {
   }
 
   #noteUp(): void {
-    this.#up = this.#isAllStarted && !this.#overlaps.hasUnfinishedStart;
-    if (this.#up) this.#cameUp();
+    this.#isUp = this.#isAllStarted && !this.#overlaps.hasUnfinishedStart;
+    if (this.#isUp) this.#cameUp();
   }
 
   /**
@@ -260,8 +263,11 @@ export class GroupOrders {
     }));
     const { scanBarrier = new ScanBarrier(), startupCleanupQueue = new CleanupQueue() } = this.extras;
     const order = { mode: "sweep", reason: "sweep", resources, awaitSharedScan: () => scanBarrier.arrive() } as const;
-    const left = await startupCleanupQueue.run(() => scanBarrier.during(() => this.#stops.run(order, signal)), mayBeUp);
-    const cleanupFailure = await evaluateCleanup(left, {
+    const stopFailures = await startupCleanupQueue.run(
+      () => scanBarrier.during(() => this.#stops.run(order, signal)),
+      mayBeUp,
+    );
+    const cleanupFailure = await evaluateCleanup(stopFailures, {
       resources: this.group.resources,
       server: this.contexts.server,
       processes: this.#processes,
@@ -275,7 +281,7 @@ export class GroupOrders {
     }, signal);
     if (cleanupFailure) return cleanupFailure;
     await this.#setAllDown(true);
-    this.#searchForLeftovers(AbortSignal.any([signal, this.#current.signal]));
+    this.#searchForLeftovers(AbortSignal.any([signal, this.#currentOrder.signal]));
     await this.extras.frozen?.forget(this.group);
     return undefined;
   }
@@ -284,17 +290,17 @@ export class GroupOrders {
   async repair(name: string, timeoutMs: number): Promise<boolean> {
     const resource = this.group.resources.find((one) => one.name === name);
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
-    if (!resource?.plugin.repair || !this.#up || !isLeased || this.#switch.hasFired) return false;
+    if (!resource?.plugin.repair || !this.#isUp || !isLeased || this.#switch.hasFired) return false;
     const repair = new AbortController();
     this.#repairs.add(repair);
     const work = bounded(repair.signal, timeoutMs, async (within) => {
-      await this.#switch.settle(false);
+      await this.#switch.setQuiet(false);
       within.throwIfAborted();
       await resource.plugin.repair!.run(this.#context(resource, within));
     }).finally(() => this.#repairs.delete(repair));
     // Self-fencing gives up an address that exists only in the cloud, and must do so again if this repair completes
     // after it.
-    if (resource.plugin.cloudOnly) this.#inFlight.track(name, work);
+    if (resource.plugin.cloudOnly) this.#inFlightStarts.track(name, work);
     this.#idle = Promise.allSettled([this.#idle, work]).then(() => {});
     await work;
     return true;
@@ -302,14 +308,14 @@ export class GroupOrders {
 
   #cameUp(): void {
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
-    this.#upInTime = isLeased && this.#inFlight.isEmpty && !this.#switch.hasFired;
+    this.#cameUpUnderLease = isLeased && this.#inFlightStarts.isEmpty && !this.#switch.hasFired;
     this.#switch.reportTracking();
   }
 
   #setDown(resource: string, isDown: boolean): Promise<void> {
     if (isDown) this.#down.add(resource);
     else this.#down.delete(resource);
-    return this.#switch.note(resource, isDown);
+    return this.#switch.setResourceDown(resource, isDown);
   }
 
   async #setAllDown(isDown: boolean): Promise<void> {
@@ -338,15 +344,15 @@ export class GroupOrders {
     this.#ticket += 1;
     this.#policies.forget();
     const reason = new DOMException("the agent is stopping", "AbortError");
-    this.#running.clear(reason);
-    this.#current.abort(reason);
+    this.#runningStops.clear(reason);
+    this.#currentOrder.abort(reason);
     this.#startSequence.abort();
     this.#repairs.forEach((repair) => repair.abort(reason));
     this.#overlaps.abort(reason);
     await this.#idle;
     await this.#overlaps.ended();
-    this.#releaseHold();
-    await this.#afterwards;
+    this.#endHoldOff();
+    await this.#followUpWork;
     await this.#leftoverSearch;
   }
 
@@ -361,7 +367,7 @@ export class GroupOrders {
       await Promise.all([this.disarm(), this.#noteFrozen()]);
       return;
     }
-    const { signal } = this.#current;
+    const { signal } = this.#currentOrder;
     let failure: Failure | undefined;
     try {
       await bounded(signal, SWITCH_TIMEOUT_MS, async (within) => {
@@ -375,7 +381,7 @@ export class GroupOrders {
       if (!signal.aborted) await atMost(SWITCH_TIMEOUT_MS, this.disarm());
     }
     if (!failure && !signal.aborted) {
-      this.#up = true;
+      this.#isUp = true;
       this.#cameUp();
     }
     // If the agent dies from now on, the switch stops what runs.
@@ -393,7 +399,7 @@ export class GroupOrders {
 
   /** Returns what only this server knows about the running group. */
   troubles(): Trouble[] {
-    return this.#up ? this.#fences.troubles() : [];
+    return this.#isUp ? this.#fences.troubles() : [];
   }
 
   /** Returns whether the latest start of a resource left processes, and none that Baton can't track. */
@@ -416,7 +422,7 @@ export class GroupOrders {
    * the replacement, because the old switch would otherwise fire during whatever the group does next.
    */
   async inherit(previous: InheritedSwitch, signal: AbortSignal): Promise<void> {
-    const current = this.#current.signal;
+    const current = this.#currentOrder.signal;
     this.#switch.inherit(previous);
     let failure = await this.renew(signal);
     if (signal.aborted) return;
@@ -426,12 +432,12 @@ export class GroupOrders {
     while (failure && await elapsed(REPLACE_RETRY_DELAY_MS, current)) failure = await this.renew(signal);
     // If an order has been issued since the agent started, the group may no longer be up.
     if (this.#ticket > 0) return;
-    this.#up = true;
+    this.#isUp = true;
     this.#cameUp();
   }
 
   /** Replaces the dead man's switch by one with the current timing and servers. Returns the failure, if any. */
-  async renew(signal = this.#current.signal): Promise<Failure | undefined> {
+  async renew(signal = this.#currentOrder.signal): Promise<Failure | undefined> {
     try {
       await bounded(signal, SWITCH_TIMEOUT_MS, (within) => this.#switch.renew(within));
       return undefined;
@@ -470,10 +476,10 @@ export class GroupOrders {
       const failure = await this.#resume(signal).then(() => undefined, failureOf);
       return { event: { type: "resumed", group, epoch, ...defined({ failure }) } };
     }
-    this.#releaseHold();
+    this.#endHoldOff();
     const { resource } = order;
     const config = this.#resource(resource);
-    if (order.do === "deactivate" && order.confirmed) await this.#confirm(signal);
+    if (order.do === "deactivate" && order.confirmed) await this.#followLeaseAgain(signal);
     await elapsed(retryDelayMs(order.attempt), signal);
     if (order.do === "deactivate") {
       const failure = await this.#takeDown(config, order, signal);
@@ -492,9 +498,9 @@ export class GroupOrders {
    * Makes the switch follow the lease again. If that fails, the stop continues without a switch, because it only takes
    * things down.
    */
-  async #confirm(signal: AbortSignal): Promise<void> {
+  async #followLeaseAgain(signal: AbortSignal): Promise<void> {
     try {
-      await bounded(signal, SWITCH_TIMEOUT_MS, (within) => this.#switch.confirm(within));
+      await bounded(signal, SWITCH_TIMEOUT_MS, (within) => this.#switch.followLeaseAgain(within));
     } catch (error) {
       if (!signal.aborted) {
         this.extras.report?.({ kind: "switch-lost", group: this.group.name, message: rawMessageOf(error) });
@@ -567,14 +573,14 @@ export class GroupOrders {
     signal: AbortSignal,
     listening?: ListenerWatch,
   ): Promise<Failure | undefined> {
-    const took = this.contexts.times.measure(resource.name, "startMs");
+    const recordDuration = this.contexts.times.measure(resource.name, "startMs");
     try {
       signal.throwIfAborted();
       for (const address of preactivates.map((name) => this.#resource(name))) {
         this.#overlaps.preactivate(address.name, (own) => address.plugin.preactivate!(this.#context(address, own)));
       }
       const inspectProcesses = await bounded(signal, resource.activateTimeoutMs, async (within) => {
-        await this.#inFlight.ended(resource.name, within);
+        await this.#inFlightStarts.ended(resource.name, within);
         await this.#switch.arm(within);
         await this.extras.watchdog?.hold(this.group.name, within);
         const inspectProcesses = await this.#watchStart(resource, signal);
@@ -590,11 +596,11 @@ export class GroupOrders {
           afterwards: (work) => within.aborted || this.#overlaps.afterwards(work),
         };
         const work = activatingFor(this.extras.mark, async () => await resource.plugin.activate(own));
-        this.#inFlight.track(resource.name, work);
+        this.#inFlightStarts.track(resource.name, work);
         await work;
         return inspectProcesses;
       });
-      took();
+      recordDuration();
       await inspectProcesses();
       return undefined;
     } catch (error) {
@@ -609,12 +615,12 @@ export class GroupOrders {
       const planned = this.#stops.planned(resource);
       // If this graceful stop takes over from self-fencing, the lease is back, so storage need not use force.
       const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
-      const took = this.contexts.times.measure(resource.name, "stopMs");
+      const recordDuration = this.contexts.times.measure(resource.name, "stopMs");
       const disconnects = this.#disconnects(cause);
       const stop = () =>
         this.#stops.run({ mode: "planned", reason, disconnects, ...defined({ isKept }), resources: [planned] }, signal);
       let [failure] = await stop();
-      if (!failure) took();
+      if (!failure) recordDuration();
       else if (isTimeout(failure.cause) && !signal.aborted && this.#killHung(resource, order)) [failure] = await stop();
       if (failure) return failureOf(failure.cause);
       await this.#setDown(resource.name, true);
@@ -622,7 +628,7 @@ export class GroupOrders {
       // The group is released next, and a late cloud change from this server must not override one from the next active
       // server.
       await until(this.#overlaps.ended(), signal);
-      this.#running.clear(new DOMException("the group is down", "AbortError"));
+      this.#runningStops.clear(new DOMException("the group is down", "AbortError"));
       // In a restart, the start follows at once, and should not have to wait for a new switch.
       if (cause !== "recover") await this.disarm();
       this.#searchForLeftovers(signal);
@@ -690,8 +696,8 @@ export class GroupOrders {
     const { watchdog, emergencyStop: action = "shutdown" } = this.extras;
     if (order.again) watchdog?.confirmed(group);
     else watchdog?.selfFence(group);
-    this.#releaseHold();
-    const releaseHold = this.#releaseHold = this.#switch.hold();
+    this.#endHoldOff();
+    const endHoldOff = this.#endHoldOff = this.#switch.holdOff();
     let isFenced = false;
     let answered = Promise.resolve();
     const report = (progress: StopProgress) => {
@@ -714,28 +720,29 @@ export class GroupOrders {
       report,
       stopped: (resource) => stopped.push(resource),
     }, signal);
-    const isDown = this.#upInTime && await Promise.race([this.#switch.hasStopped(signal), stopping.then(() => false)]);
+    const isDown = this.#cameUpUnderLease &&
+      await Promise.race([this.#switch.hasStopped(signal), stopping.then(() => false)]);
     if (isDown && !signal.aborted) this.answer({ type: "emergency-stopped", group, epoch });
-    const left = await stopping;
+    const stopFailures = await stopping;
     await answered;
     if (signal.aborted) return failureOf(signal.reason);
-    if (left.length > 0 && !isDown) {
+    if (stopFailures.length > 0 && !isDown) {
       // The next attempt must not fail merely because a resource that has already stopped has nothing left to stop.
       for (const resource of stopped) this.#down.add(resource);
-      if (!isFenced) releaseHold();
-      const messages = left.map(({ resource, message = "the stop did not complete within the time limit" }) =>
+      if (!isFenced) endHoldOff();
+      const messages = stopFailures.map(({ resource, message = "the stop did not complete within the time limit" }) =>
         resource === undefined ? message : `${resource}: ${message}`
       );
       return { code: FAULT_CODES.internal, message: messages.join("; ") };
     }
-    releaseHold();
+    endHoldOff();
     const rest = [
       this.disarm(),
       this.extras.frozen?.forget(this.group),
       this.#setAllDown(true),
       this.#processes.removeCgroups(),
     ];
-    this.#afterwards = Promise.all(rest).then(() => {}, () => {});
+    this.#followUpWork = Promise.all(rest).then(() => {}, () => {});
     return undefined;
   }
 
@@ -753,10 +760,10 @@ export class GroupOrders {
     if (!this.#switch.resume()) {
       throw new Error("the group is already being stopped by Baton's helper process, which acts when the agent hangs");
     }
-    this.#releaseHold();
+    this.#endHoldOff();
     this.extras.watchdog?.fenced(name, false);
     const announce = this.#fences.resume();
-    this.#afterwards = bounded(signal, SWITCH_TIMEOUT_MS, announce).catch(() => {});
+    this.#followUpWork = bounded(signal, SWITCH_TIMEOUT_MS, announce).catch(() => {});
   }
 
   /**

@@ -58,7 +58,7 @@ export interface GroupStartupParts {
     /** Checks whether the group is still running. */
     inspect(): Promise<Failure | undefined>;
     /** Returns whether the engine still waits for the result. */
-    awaited(): boolean;
+    isResultAwaited(): boolean;
   };
   /** Reports what could not be prepared. */
   reportUnprepared(group: string, failed: Unprepared): void;
@@ -94,9 +94,9 @@ async function waitForPreviousSwitch(group: string, parts: GroupStartupParts): P
   // `stopTime`, which this agent's own timing may not include yet.
   const { leaseMs = 0, stopMs, stopTimeMs = 0, ...rest } = parts.timing();
   const timing = { ...rest, stopMs: stopMs - stopTimeMs + (parts.stopTimeMs ?? 0) };
-  const ownMs = deadlineMs(leaseMs, timing) + overtimeMs(timing) * (2 + resources.length) + SWITCH_MARGIN_MS;
-  const usualMs = resources.reduce((sum, { deactivateTimeoutMs }) => sum + deactivateTimeoutMs, 0);
-  let [deadlineAtMs, failsAtMs] = [startedMs, startedMs + Math.max(ownMs, usualMs)];
+  const switchTimeMs = deadlineMs(leaseMs, timing) + overtimeMs(timing) * (2 + resources.length) + SWITCH_MARGIN_MS;
+  const stopTimeoutsMs = resources.reduce((sum, { deactivateTimeoutMs }) => sum + deactivateTimeoutMs, 0);
+  let [deadlineAtMs, reportFailureAtMs] = [startedMs, startedMs + Math.max(switchTimeMs, stopTimeoutsMs)];
   for (let pid; !signal.aborted && (pid = await switches.runningPid(group)) !== undefined;) {
     const [nowMs, leftMs] = [performance.now(), parts.leaseLeftMs()];
     const ms = inheritedDeadlineMs(leftMs, parts.timing(), parts.usualStopMs ?? 0);
@@ -105,9 +105,9 @@ async function waitForPreviousSwitch(group: string, parts: GroupStartupParts): P
       await switches.postpone(group, pid, ms);
     }
     // A switch that outlives its deadline and the timeouts of its cleanup is hung.
-    if (nowMs > deadlineAtMs + ownMs + 2 * usualMs) break;
-    if (nowMs > failsAtMs && !parts.frozen) {
-      failsAtMs = nowMs + CLEANUP_RETRY_DELAY_MS;
+    if (nowMs > deadlineAtMs + switchTimeMs + 2 * stopTimeoutsMs) break;
+    if (nowMs > reportFailureAtMs && !parts.frozen) {
+      reportFailureAtMs = nowMs + CLEANUP_RETRY_DELAY_MS;
       const message = "the previous agent left a helper process to stop the group, and that process has not finished";
       parts.handle({ type: "swept", group, failure: { code: FAULT_CODES.timeout, message } });
     }
@@ -122,13 +122,13 @@ async function waitForPreviousSwitch(group: string, parts: GroupStartupParts): P
 /** Returns true if no cleanup is needed: the group is running and adopted, or the engine is already stopping it. */
 async function adopt(
   group: string,
-  { inspect, awaited }: NonNullable<GroupStartupParts["frozen"]>,
+  { inspect, isResultAwaited }: NonNullable<GroupStartupParts["frozen"]>,
   { signal, handle }: GroupStartupParts,
 ): Promise<boolean> {
   const failure = await inspect().catch((thrown) => {
     if (!signal.aborted) throw thrown;
   });
-  if (signal.aborted || !awaited()) return true;
+  if (signal.aborted || !isResultAwaited()) return true;
   handle({ type: "adopted", group, ...(failure ? { failure } : {}) });
   return !failure;
 }

@@ -187,18 +187,18 @@ export class GroupStops {
     const { contexts, context, mark, processes, policies, starts } = this.parts;
     policies.skip(resource);
     processes.wake(resource);
-    const down = async () => {
+    const deactivate = async () => {
       if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);
       const own = { ...deactivateContext(context(resource, signal), reason), disconnects, isKept };
       await startingFor(mark, () => resource.plugin.deactivate(own));
     };
     const isStartInFlight = starts.has(resource.name);
-    await down();
+    await deactivate();
     if (!isStartInFlight) return;
     // A start that was aborted and still runs may have brought the resource up again.
     await starts.ended(resource.name, signal);
     signal.throwIfAborted();
-    await down();
+    await deactivate();
   }
 
   async #kill(resource: ResourceConfig, signal: AbortSignal): Promise<void> {
@@ -245,15 +245,15 @@ export class GroupStops {
 
   /** Keeps the group paused. Resolves with the reason why the pause has to end. */
   async #hold(signal: AbortSignal): Promise<string> {
-    const over = new AbortController();
-    const own = AbortSignal.any([signal, over.signal]);
+    const holdEnded = new AbortController();
+    const own = AbortSignal.any([signal, holdEnded.signal]);
     try {
       return await Promise.race([
         ...this.parts.fences.paused.map((fence) => fence.hold(own)),
         this.#watchForPauseBlocker(own),
       ]);
     } finally {
-      over.abort();
+      holdEnded.abort();
     }
   }
 
@@ -270,8 +270,8 @@ export class GroupStops {
     }
     for (; switchFiring() === undefined; await delay(PAUSE_CHECK_INTERVAL_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
-        const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
-        const why = await bounded(signal, PAUSE_CHECK_TIMEOUT_MS, ask, 0).catch(rawMessageOf);
+        const queryObstruction = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
+        const why = await bounded(signal, PAUSE_CHECK_TIMEOUT_MS, queryObstruction, 0).catch(rawMessageOf);
         if (why !== undefined) return `resource "${resource.name}": ${why}`;
       }
     }

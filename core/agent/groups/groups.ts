@@ -100,7 +100,7 @@ export class Groups {
   readonly #scanBarrier = new ScanBarrier();
   readonly #startupCleanupQueue = new CleanupQueue(() => this.parts.isOverloaded?.() ?? false);
   #booted: Promise<boolean> | undefined;
-  #expected: readonly string[] = [];
+  #incomingGroups: readonly string[] = [];
 
   constructor(private readonly parts: GroupsParts) {
     this.#deferred = new Set(parts.preexisting);
@@ -153,8 +153,8 @@ export class Groups {
   /** Called after each step of the engine. `expected`: the groups that another server is handing over to this one. */
   stepped(expected: readonly string[]): void {
     this.orders.forEach((orders) => orders.updateSwitch());
-    for (const name of expected) if (!this.#expected.includes(name)) this.orders.get(name)?.probeEarly();
-    this.#expected = expected;
+    for (const name of expected) if (!this.#incomingGroups.includes(name)) this.orders.get(name)?.probeEarly();
+    this.#incomingGroups = expected;
   }
 
   /** Returns, for each group that is not `down`, the time that remains for a shutdown or reboot, in milliseconds. */
@@ -239,7 +239,7 @@ export class Groups {
     const frozen = group && {
       inspect: () =>
         inspect(group, { config, contexts, signal, thawed: () => this.parts.thawed(name), reportInconclusive }),
-      awaited: () => this.parts.adopts(name),
+      isResultAwaited: () => this.parts.adopts(name),
     };
     background.spawn(
       startUpGroup(name, this.orders.get(name)!, {

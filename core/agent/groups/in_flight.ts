@@ -27,14 +27,14 @@ export class RunningStops {
     const end = new AbortController();
     const stop = { ended: work(end.signal), end, spared: false };
     this.#stops.set(resource, stop);
-    const left = Promise.withResolvers<never>();
+    const callerAborted = Promise.withResolvers<never>();
     const off = onAbort("the end of a stop", signal, () => {
-      if (stop.spared) return left.reject(signal.reason);
+      if (stop.spared) return callerAborted.reject(signal.reason);
       this.#stops.delete(resource);
       end.abort(signal.reason);
     });
     try {
-      await Promise.race([stop.ended, left.promise]);
+      await Promise.race([stop.ended, callerAborted.promise]);
     } catch (error) {
       if (!stop.spared && this.#stops.get(resource) === stop) this.#stops.delete(resource);
       throw error;
@@ -81,10 +81,10 @@ export class InFlightStarts {
 
   /** Tracks a start for as long as it runs. */
   track(resource: string, work: Promise<unknown>): void {
-    const noted: Promise<void> = work.then(() => {}, () => {}).finally(() => {
-      if (this.#running.get(resource) === noted) this.#running.delete(resource);
+    const tracked: Promise<void> = work.then(() => {}, () => {}).finally(() => {
+      if (this.#running.get(resource) === tracked) this.#running.delete(resource);
     });
-    this.#running.set(resource, noted);
+    this.#running.set(resource, tracked);
   }
 
   get isEmpty(): boolean {
@@ -99,9 +99,9 @@ export class InFlightStarts {
   async ended(resource: string, signal: AbortSignal): Promise<void> {
     const work = this.#running.get(resource);
     if (!work) return;
-    let late = () => {};
+    let rejectAsLate = () => {};
     const tooLate = new Promise<never>((_, reject) => {
-      late = () =>
+      rejectAsLate = () =>
         reject(
           new Fault(FAULT_CODES.timeout, `a start of ${resource} was aborted but is still running`, {
             symptom: "too-slow",
@@ -110,8 +110,8 @@ export class InFlightStarts {
           }),
         );
     });
-    const off = onAbort("the wait for an activation", signal, late);
-    if (signal.aborted) late();
+    const off = onAbort("the wait for an activation", signal, rejectAsLate);
+    if (signal.aborted) rejectAsLate();
     try {
       await Promise.race([work, tooLate]);
     } finally {

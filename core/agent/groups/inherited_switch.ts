@@ -66,7 +66,7 @@ export class InheritedSwitch implements DeadMansSwitch {
   /** The protocol lines that are not sent yet, and the newest firing time to send. */
   #unsent: { lines: string; firesMs?: number } = { lines: "" };
   #sending: Promise<void> | undefined;
-  #isOver = false;
+  #isDisarmed = false;
 
   private constructor(private readonly note: WaitingSwitch, private readonly session: number) {
     this.#firesMs = note.firesMs;
@@ -80,7 +80,7 @@ export class InheritedSwitch implements DeadMansSwitch {
     switches: SwitchPidFiles,
     group: string,
     own: RestartIdentity,
-    succeeds?: string,
+    predecessorDigest?: string,
   ): Promise<InheritedSwitch | undefined> {
     let found: InheritedSwitch | undefined;
     const read = async () => {
@@ -88,7 +88,7 @@ export class InheritedSwitch implements DeadMansSwitch {
       const text = await Deno.readTextFile(path);
       await Deno.remove(path);
       const note = noteSchema.parse(JSON.parse(text));
-      if (note.boot !== own.boot || ![own.digest, succeeds].includes(note.digest)) return;
+      if (note.boot !== own.boot || ![own.digest, predecessorDigest].includes(note.digest)) return;
       if (await switches.runningPid(group) !== note.pid) return;
       const stat = await Deno.readTextFile(`/proc/${note.pid}/stat`);
       const session = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[3]);
@@ -116,7 +116,7 @@ export class InheritedSwitch implements DeadMansSwitch {
   #setFiringTime(firesMs: number): void {
     this.#firesMs = firesMs;
     clearTimeout(this.#timer);
-    if (this.#isOver) return;
+    if (this.#isDisarmed) return;
     this.#timer = later(
       "the previous agent's switch",
       Math.max(0, firesMs - uptimeMs()),
@@ -154,7 +154,7 @@ export class InheritedSwitch implements DeadMansSwitch {
 
   /** False from the firing time on: the switch may then have exited, and its PID may belong to another program. */
   get #mayListen(): boolean {
-    return !this.#isOver && uptimeMs() < this.#firesMs;
+    return !this.#isDisarmed && uptimeMs() < this.#firesMs;
   }
 
   async #send(): Promise<void> {
@@ -183,13 +183,13 @@ export class InheritedSwitch implements DeadMansSwitch {
     } catch {
       // It is already gone.
     }
-    this.#isOver = true;
+    this.#isDisarmed = true;
     return uptimeMs() < this.#firesMs;
   }
 
   async disarm(): Promise<void> {
     clearTimeout(this.#timer);
-    this.#isOver = true;
+    this.#isDisarmed = true;
     await atMost(WAIT_TIMEOUT_MS, Promise.all([killSession(this.session), this.#sending]));
     this.#fired.resolve(false);
     this.#ended.resolve();

@@ -35,27 +35,32 @@ const pathOf = ({ stateDir }: Config): string => join(stateDir, "resources.json"
 
 /** The new resources, as one agent knows them. */
 export class NewResources {
-  #new: ResourceConfig[] = [];
+  #newResources: ResourceConfig[] = [];
   /**
    * The keys of the resources that count as new only because the file was missing at startup. They may have been online
    * before this server lost its state.
    */
-  #doubtful = new Set<string>();
-  #stored: string | undefined;
+  #unknownHistory = new Set<string>();
+  #storedJson: string | undefined;
   #saving: Promise<void> = Promise.resolve();
 
-  private constructor(private config: Config, private online: Set<string>) {}
+  private constructor(private config: Config, private everOnline: Set<string>) {}
 
   /** Reads the list. Never rejects. */
   static async open(config: Config, voteRecords: Readonly<Record<string, VoteRecord>>): Promise<NewResources> {
     const stored = await Deno.readTextFile(pathOf(config)).then((text) => schema.parse(JSON.parse(text)))
       .catch(() => undefined);
     // The groups that some server has acquired, according to this server's persisted votes.
-    const won = config.groups.filter(({ name }) => voteRecords[name]?.won || (voteRecords[name]?.epoch ?? 0) > 1);
-    const list = new NewResources(config, new Set(stored?.online ?? won.flatMap((one) => one.resources.map(keyOf))));
-    list.#stored = JSON.stringify(stored);
+    const acquiredGroups = config.groups.filter(({ name }) =>
+      voteRecords[name]?.won || (voteRecords[name]?.epoch ?? 0) > 1
+    );
+    const list = new NewResources(
+      config,
+      new Set(stored?.online ?? acquiredGroups.flatMap((one) => one.resources.map(keyOf))),
+    );
+    list.#storedJson = JSON.stringify(stored);
     list.change(config);
-    if (stored === undefined) list.#doubtful = new Set(list.#new.map(keyOf));
+    if (stored === undefined) list.#unknownHistory = new Set(list.#newResources.map(keyOf));
     return list;
   }
 
@@ -64,29 +69,31 @@ export class NewResources {
    * final action is not exempt.
    */
   get exemptFromPowerAction(): string[] {
-    return this.#new.filter(({ explicitFinalAction }) => !explicitFinalAction).map(({ name }) => name);
+    return this.#newResources.filter(({ explicitFinalAction }) => !explicitFinalAction).map(({ name }) => name);
   }
 
   /** Applies a new configuration, and forgets the resources that it lacks. */
   change(config: Config): void {
     this.config = config;
     const all = config.groups.flatMap(({ resources }) => resources);
-    this.online = new Set(all.map(keyOf).filter((key) => this.online.has(key)));
-    this.#new = all.filter((resource) => !this.online.has(keyOf(resource)));
-    const text = JSON.stringify({ format: 1, online: [...this.online] });
-    if (text === this.#stored) return;
-    this.#stored = text;
-    this.#saving = this.#saving.then(() => text === this.#stored ? replaceSynced(pathOf(config), text) : undefined)
+    this.everOnline = new Set(all.map(keyOf).filter((key) => this.everOnline.has(key)));
+    this.#newResources = all.filter((resource) => !this.everOnline.has(keyOf(resource)));
+    const text = JSON.stringify({ format: 1, online: [...this.everOnline] });
+    if (text === this.#storedJson) return;
+    this.#storedJson = text;
+    this.#saving = this.#saving.then(() => text === this.#storedJson ? replaceSynced(pathOf(config), text) : undefined)
       .catch(() => {});
   }
 
   /** Notes the resources that are online now. Returns whether one of them was new. */
-  observe(seen: ObservedState): boolean {
-    if (this.#new.length === 0) return false;
-    const groups = new Map(seen.groups.map((group) => [group.name, group]));
-    const heartbeats = [...seen.peers.values()].flatMap(({ heartbeat }) => heartbeat ?? []);
-    const online = this.#new.filter((resource) => this.#isOnline(resource, groups.get(resource.group), heartbeats));
-    for (const resource of online) this.online.add(keyOf(resource));
+  observe(state: ObservedState): boolean {
+    if (this.#newResources.length === 0) return false;
+    const groups = new Map(state.groups.map((group) => [group.name, group]));
+    const heartbeats = [...state.peers.values()].flatMap(({ heartbeat }) => heartbeat ?? []);
+    const online = this.#newResources.filter((resource) =>
+      this.#isOnline(resource, groups.get(resource.group), heartbeats)
+    );
+    for (const resource of online) this.everOnline.add(keyOf(resource));
     if (online.length > 0) this.change(this.config);
     return online.length > 0;
   }
@@ -99,25 +106,25 @@ export class NewResources {
   /** Returns whether a resource is online on this server, or on another one according to its heartbeat. */
   #isOnline(
     resource: ResourceConfig,
-    here: ObservedState["groups"][number] | undefined,
+    localGroup: ObservedState["groups"][number] | undefined,
     heartbeats: readonly Heartbeat[],
   ): boolean {
     const { group, name } = resource;
-    if (here?.phase === "online") {
+    if (localGroup?.phase === "online") {
       const index = this.config.groups.find((one) => one.name === group)!.resources.indexOf(resource);
       // No check is pending (`awaited`), the resource is among those started (`raised` is their number), and its start
       // has not failed.
-      return here.awaited === null && index < here.raised && !here.failures.starts.has(name);
+      return localGroup.awaited === null && index < localGroup.raised && !localGroup.failures.starts.has(name);
     }
-    const isDoubtful = this.#doubtful.has(keyOf(resource));
+    const hasUnknownHistory = this.#unknownHistory.has(keyOf(resource));
     // This server is still in its startup cleanup (`sweeping`). If it finds a resource running that was just added,
     // Baton did not start it. So the resource stays new here for now, even if another server has started it since.
-    if (here?.phase === "sweeping" && !isDoubtful) return false;
+    if (localGroup?.phase === "sweeping" && !hasUnknownHistory) return false;
     return heartbeats.some((heartbeat) =>
       heartbeat.groups[group]?.status === "online" &&
       // The peer must run the same configuration, because with another one the group may be online without this
       // resource.
-      (isDoubtful || heartbeat.file?.running === this.config.digest) &&
+      (hasUnknownHistory || heartbeat.file?.running === this.config.digest) &&
       !heartbeat.troubles?.some((trouble) => trouble.kind === "resource-down" && trouble.name === name)
     );
   }

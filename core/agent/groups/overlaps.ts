@@ -17,7 +17,7 @@ import type { Failure } from "../../cluster/events.ts";
  * The timeout of overlapping work other than starts, and how long a preactivation stays valid. A start that takes
  * longer gains little from the preactivation, and another machine may have taken the address meanwhile.
  */
-const OVERLAP_MS = 15_000;
+const OVERLAP_TIMEOUT_MS = 15_000;
 /** How long a start may rely on an early probe. The handover may have been called off since. */
 const EARLY_PROBE_TTL_MS = 2_000;
 
@@ -53,7 +53,7 @@ export class Overlaps {
     const probe = this.#probes.get(resource);
     this.#probes.delete(resource);
     const unlessProbed: Work<boolean> = async (signal) => await probe! > performance.now() || await work(signal);
-    this.#preactivations.set(resource, this.#runWithExpiry(OVERLAP_MS, probe ? unlessProbed : work));
+    this.#preactivations.set(resource, this.#runWithExpiry(OVERLAP_TIMEOUT_MS, probe ? unlessProbed : work));
   }
 
   /** Preactivates an address before this server has acquired the group. */
@@ -124,7 +124,7 @@ export class Overlaps {
   }
 
   #run<Result>(signal: AbortSignal, work: Work<Result>): Promise<Result | undefined> {
-    const done = bounded(signal, OVERLAP_MS, work).catch(() => undefined);
+    const done = bounded(signal, OVERLAP_TIMEOUT_MS, work).catch(() => undefined);
     this.#ended = Promise.all([this.#ended, done]).then(() => {});
     return done;
   }

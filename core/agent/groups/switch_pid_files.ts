@@ -71,7 +71,7 @@ export class SwitchPidFiles {
     const pid = await this.#read(group);
     let isRunning = true;
     // If a process hangs in the kernel, a query about it may never return.
-    if (pid !== undefined) await atMost(DISK_TIMEOUT_MS, isSwitch(pid).then((is) => isRunning = is));
+    if (pid !== undefined) await atMost(DISK_TIMEOUT_MS, isSwitch(pid).then((result) => isRunning = result));
     return isRunning ? pid : undefined;
   }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type Account, adviceFor, exposed } from "../../base/ownership.ts";
+import { type Account, adviceFor, findUnsafePermissions } from "../../base/ownership.ts";
 import { makePrivateCommand } from "../../base/private_files.ts";
 import { previewKeys } from "../../compat/preview_key_file.ts";
 
@@ -38,7 +38,7 @@ export async function readKeys(path: string, account?: Account): Promise<Uint8Ar
         : `the key file ${path} can't be read (${(error as Error).message}); check its owner and permissions`,
     );
   }
-  const exposure = await exposed(path, account);
+  const exposure = await findUnsafePermissions(path, account);
   if (exposure !== undefined) throw new KeyError(`the key file ${adviceFor(exposure)}`);
   const fixCommand = await makePrivateCommand(path, account?.sid);
   if (fixCommand !== undefined) {

@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { later } from "../../base/callbacks.ts";
-import { accountName, exposed, exposedByMode, exposedOnWindows } from "../../base/ownership.ts";
+import { accountName, exposedByMode, exposedOnWindows, findUnsafePermissions } from "../../base/ownership.ts";
 
 /**
  * Checks the ownership and permissions of the state directory and everything in it, before anything is opened. An
@@ -13,7 +13,7 @@ import { accountName, exposed, exposedByMode, exposedOnWindows } from "../../bas
  * place. Resolves with the first problem and the command that corrects it, as a message without a final period.
  */
 export async function checkOwnership(dir: string): Promise<string | undefined> {
-  const exposure = await exposed(dir);
+  const exposure = await findUnsafePermissions(dir);
   if (exposure !== undefined) return `the state directory can't be used: ${exposure.message}; ${exposure.remedy}`;
   for await (const { name } of Deno.readDir(dir)) {
     const path = join(dir, name);

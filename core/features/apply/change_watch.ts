@@ -15,7 +15,7 @@ import { writePrivate } from "../../base/private_files.ts";
 import { afterHeartbeat, afterStep, forHeartbeat, type Watch } from "../../cluster/reconfiguration/undo.ts";
 import type { HeartbeatConfig, HeartbeatConfigWatch } from "../../cluster/protocol/message.ts";
 import type { EngineState } from "../../cluster/state.ts";
-import { type Applied, watchSchema } from "./config_store.ts";
+import { type VersionMetadata, watchSchema } from "./config_store.ts";
 
 const storedSchema = z.object({ format: z.literal(1), generation: count, watch: watchSchema });
 
@@ -44,7 +44,7 @@ export class ChangeWatch {
   }
 
   /** Starts to watch a configuration that is about to be committed. */
-  begin({ generation, watch }: Applied): void {
+  begin({ generation, watch }: VersionMetadata): void {
     this.#watched = watch && { generation, watch };
   }
 
@@ -54,7 +54,7 @@ export class ChangeWatch {
     return watched === generation && watch?.groups.length ? watch : undefined;
   }
 
-  news(generation: number): HeartbeatConfigWatch | undefined {
+  heartbeatField(generation: number): HeartbeatConfigWatch | undefined {
     const watch = this.of(generation);
     return watch && forHeartbeat(watch);
   }

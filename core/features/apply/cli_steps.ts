@@ -16,7 +16,7 @@ import { testsChanges } from "../../compat/committed_configuration.ts";
 import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { describeChange } from "./change_text.ts";
-import { ConfigStore, type Content } from "./config_store.ts";
+import { type ConfigContent, ConfigStore } from "./config_store.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 import { dropInDigests, type DropInFiles, dropInsOf } from "./drop_in_files.ts";
 import { readServerFiles } from "./startup.ts";
@@ -43,7 +43,7 @@ ${JSON_HELP}
 Exit status: 0 success, 1 refused or timed out, 2 invalid configuration.`;
 
 /** A configuration with its text. */
-interface Version {
+interface LoadedConfig {
   config: ClusterConfig;
   text: string;
   /** Its drop-ins, if they are stored with it. */
@@ -53,8 +53,8 @@ interface Version {
 /** A new configuration, compared with the committed one. */
 export interface Plan {
   /** Undefined if it can't be loaded here. The agent compares in any case. */
-  before: Version | undefined;
-  after: Version;
+  before: LoadedConfig | undefined;
+  after: LoadedConfig;
   description: ReturnType<typeof changeDescription> | undefined;
   warnings: string[];
   /** `changed`: the files that a server lacks in this version. `left`: those that can't be sent. */
@@ -62,13 +62,13 @@ export interface Plan {
 }
 
 /** An apply that the agent has accepted, with the agent's status from before it. */
-export interface Sent {
+export interface AcceptedApply {
   client: AgentClient;
   status: Status;
   applied: ApplyOutcome;
 }
 
-export function waitOf(options: Options): number {
+export function waitMsOf(options: Options): number {
   const waitMs = Number(options.string("wait") ?? 300) * 1_000;
   if (!Number.isFinite(waitMs) || waitMs < 0) throw new UsageError("--wait: specify a number of seconds");
   return waitMs;
@@ -83,7 +83,7 @@ export async function planOf(options: Options, path: string): Promise<Plan> {
 
 export async function compareWithCommitted(
   options: Options,
-  after: Version,
+  after: LoadedConfig,
   { files, left }: Omit<Plan["dropIns"], "changed">,
 ): Promise<Omit<Plan, "warnings">> {
   const before = await committedVersion(options);
@@ -104,10 +104,10 @@ export async function compareWithCommitted(
  * Returns the committed configuration of this server. Earlier Baton versions store none, so for them it is
  * `cluster.yaml`.
  */
-export async function committedVersion(options: Options): Promise<Version | undefined> {
+export async function committedVersion(options: Options): Promise<LoadedConfig | undefined> {
   const path = await configPath(options.string("config"));
   const { committed, provisional, store: { dropInsDir: dir } } = await readServerFiles(path);
-  const open = ({ text, dropIns }: Content): Promise<Version | undefined> => {
+  const open = ({ text, dropIns }: ConfigContent): Promise<LoadedConfig | undefined> => {
     const source = { text, staged: existsSync(dir) ? { dir } : undefined };
     return openConfig(path, undefined, source).then((config) => ({ config, text, dropIns }), () => undefined);
   };
@@ -117,7 +117,7 @@ export async function committedVersion(options: Options): Promise<Version | unde
 }
 
 /** Returns whether the agent is running, and treats this version as its committed one. */
-async function agentHas({ config }: Version, options: Options): Promise<boolean> {
+async function agentHas({ config }: LoadedConfig, options: Options): Promise<boolean> {
   return (await firstResponding([AgentClient.of(config, options)]))?.status.file?.digest === config.digest;
 }
 
@@ -139,7 +139,7 @@ export function printPlan(options: Options, { description, warnings, dropIns }: 
  * Finds the local agent. The committed address is tried first, because an edit may have changed the one in
  * `cluster.yaml`.
  */
-export async function agentOf(options: Options, committed?: ClusterConfig): Promise<Omit<Sent, "applied">> {
+export async function agentOf(options: Options, committed?: ClusterConfig): Promise<Omit<AcceptedApply, "applied">> {
   const found = committed && options.string("url") === undefined &&
     await firstResponding([AgentClient.of(committed, options)]);
   if (found) return found;
@@ -147,7 +147,7 @@ export async function agentOf(options: Options, committed?: ClusterConfig): Prom
   return { client, status: await client.status() };
 }
 
-export async function send(
+export async function sendApply(
   options: Options,
   plan: Plan,
   client: AgentClient,
@@ -182,7 +182,7 @@ export async function send(
 export async function followRollout(
   options: Options,
   { description, after }: Plan,
-  { client, status, applied }: Sent,
+  { client, status, applied }: AcceptedApply,
   waitMs: number,
 ): Promise<Result[] | undefined> {
   if (applied.changed !== false) {
@@ -214,7 +214,7 @@ export async function dryRunApply(
   // An agent of 0.1.0 has no dry run, and would apply the configuration.
   if (agent?.status.view.version === undefined) return {};
   try {
-    const outcome = await send(options, plan, agent.client, agent.status);
+    const outcome = await sendApply(options, plan, agent.client, agent.status);
     printDryRun(options, plan, outcome);
     return { stops: outcome.stops, raisesVersion: outcome.raisesVersion ?? null };
   } catch (error) {
@@ -244,7 +244,7 @@ function raiseText(version: number): string {
 }
 
 /** Describes a change as text, and as data for `--json`. */
-export function changeDescription(before: Version, after: Version, hasNewDropIns = false) {
+export function changeDescription(before: LoadedConfig, after: LoadedConfig, hasNewDropIns = false) {
   const keys = keyChanges(before.text, after.text, secretOptions(before.config, after.config));
   const change = changeOf(before.config, after.config);
   const summary = [...keys.map(keyChangeLine), describeChange(before.config, after.config, hasNewDropIns)].join("\n");

@@ -20,8 +20,8 @@ import {
   planOf,
   printPlan,
   readText,
-  send,
-  waitOf,
+  sendApply,
+  waitMsOf,
 } from "./cli_steps.ts";
 
 /** `baton apply`. */
@@ -51,7 +51,7 @@ ${OPTIONS_HELP}`,
 
   async run(argv) {
     const options = readOptions("apply", argv, apply.options);
-    const waitMs = waitOf(options);
+    const waitMs = waitMsOf(options);
     const plan = await planOf(options, options.args[0]!);
     printPlan(options, plan);
     const { description, warnings: fileWarnings } = plan;
@@ -71,7 +71,7 @@ ${OPTIONS_HELP}`,
           "running a different one, so the actual changes will differ",
       );
     }
-    const applied = await send(options, plan, client, status);
+    const applied = await sendApply(options, plan, client, status);
     const results = await followRollout(options, plan, { client, status, applied }, waitMs);
     printFinalJson(options, { ...description?.data, fileWarnings, changed: applied.changed, applied, results });
     return 0;

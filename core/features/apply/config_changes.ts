@@ -66,8 +66,8 @@ export class ConfigChanges {
       revision: () => parts.engine.state().durable.editions?.edition,
       handle: parts.handle,
       renewDropIns: parts.renewDropIns,
-      preparedFate: () => parts.engine.proposals.preparedOutcome,
-      keepsPrepared: (gone) => parts.engine.proposals.whyKeepPrepared(gone),
+      preparedOutcome: () => parts.engine.proposals.preparedOutcome,
+      whyKeepPrepared: (gone) => parts.engine.proposals.whyKeepPrepared(gone),
       vacate: keepDown("vacated"),
       holdBack: keepDown("held"),
       inherits: parts.inherits,
@@ -110,8 +110,8 @@ export class ConfigChanges {
   }
 
   /** Returns the configuration state that this server sends in its heartbeats. */
-  get news(): HeartbeatConfig {
-    return this.participant.news;
+  get heartbeatConfig(): HeartbeatConfig {
+    return this.participant.heartbeatConfig;
   }
 
   get view(): FileView {
@@ -138,7 +138,7 @@ export class ConfigChanges {
     const { participant, participant: { host } } = this;
     const text = withAddresses(participant.versions.committed.text, server, endpoints);
     // The response to its previous request may have been lost.
-    if (await digestOf(text) === participant.news.digest) return { file: participant.versions.version };
+    if (await digestOf(text) === participant.heartbeatConfig.digest) return { file: participant.versions.version };
     const { servers, version } = host.view();
     if (servers.some(({ name, status }) => name === server && status === "online")) {
       return { refused: `another machine is still online under the name ${server}`, waits: false };

@@ -7,9 +7,9 @@
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { count } from "../../agent/schemas.ts";
-import { exposed } from "../../base/ownership.ts";
+import { findUnsafePermissions } from "../../base/ownership.ts";
 import { replaceSynced } from "../../base/synced_files.ts";
-import type { Applied, Content } from "./config_store.ts";
+import type { ConfigContent, VersionMetadata } from "./config_store.ts";
 import { dropInFilesSchema } from "./drop_in_files.ts";
 
 const MAX_ENTRIES = 10;
@@ -36,14 +36,18 @@ function pathOf(stateDir: string): string {
 export async function readLog(stateDir: string): Promise<LogEntry[]> {
   try {
     const { entries } = logSchema.parse(JSON.parse(await Deno.readTextFile(pathOf(stateDir))));
-    return await exposed(pathOf(stateDir)) === undefined ? entries : [];
+    return await findUnsafePermissions(pathOf(stateDir)) === undefined ? entries : [];
   } catch {
     return [];
   }
 }
 
 /** Returns the entries with `current` at their end. Its drop-ins may have been edited since its commit. */
-export function endingWith(entries: readonly LogEntry[], { generation, by }: Applied, current: Content): LogEntry[] {
+export function endingWith(
+  entries: readonly LogEntry[],
+  { generation, by }: VersionMetadata,
+  current: ConfigContent,
+): LogEntry[] {
   const known = entries.find((entry) => entry.generation === generation);
   const last = { generation, by, at: known?.at ?? null, text: current.text, dropIns: current.dropIns };
   return [...entries.filter((entry) => entry.generation < generation), last];
@@ -52,8 +56,8 @@ export function endingWith(entries: readonly LogEntry[], { generation, by }: App
 /** Records that a commit has replaced the configuration `before`. */
 export async function logCommit(
   stateDir: string,
-  before: readonly [Applied, Content],
-  [{ generation, by, back }, { text, dropIns }]: readonly [Applied, Content],
+  before: readonly [VersionMetadata, ConfigContent],
+  [{ generation, by, back }, { text, dropIns }]: readonly [VersionMetadata, ConfigContent],
 ): Promise<void> {
   const entries = endingWith(await readLog(stateDir), ...before);
   if (back) entries.at(-1)!.undone = true;

@@ -26,9 +26,9 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
-import { count, failedChange, revision, undoBar } from "../../agent/schemas.ts";
+import { count, failedChange, revision, undoBlockerSchema } from "../../agent/schemas.ts";
 import { rename } from "../../base/held_files.ts";
-import { exposed } from "../../base/ownership.ts";
+import { findUnsafePermissions } from "../../base/ownership.ts";
 import { writePrivate } from "../../base/private_files.ts";
 import { copyOwnerAndMode, digestOf, replaceSynced, syncDirectory } from "../../base/synced_files.ts";
 import {
@@ -42,9 +42,9 @@ import {
 import { Trial } from "./trial.ts";
 
 /** The metadata of a configuration version: its generation (sequence number), and how the servers roll it out. */
-export type Applied = z.output<typeof appliedSchema>;
+export type VersionMetadata = z.output<typeof appliedSchema>;
 
-/** The maximum length of `by` (who applied it) in an {@linkcode Applied}, in characters. */
+/** The maximum length of `by` (who applied it) in an {@linkcode VersionMetadata}, in characters. */
 export const MAX_AUTHOR_LENGTH = 256;
 
 const servers = z.array(z.string()).check(z.maxLength(64));
@@ -62,7 +62,7 @@ export const watchSchema = z.object({
     added: z.readonly(z.array(z.string())),
   }))),
   storage: z.readonly(z.array(z.object({ group: z.string(), index: count }))),
-  bar: z.optional(undoBar),
+  bar: z.optional(undoBlockerSchema),
   failure: z.optional(failedChange),
 });
 
@@ -108,26 +108,26 @@ export const appliedSchema = z.object({
 });
 
 /** The text of a configuration, with the files of the drop-ins (users' plugins) that it uses. */
-export interface Content {
+export interface ConfigContent {
   text: string;
   dropIns: DropInFiles;
 }
 
 /** The committed configuration. `previous` is the one that was running at the commit. */
-export interface Committed extends Content {
-  previous?: Content | undefined;
+export interface CommittedConfig extends ConfigContent {
+  previous?: ConfigContent | undefined;
 }
 
 /** A configuration in the state directory, with the `cluster.yaml` that it belongs to. */
-export type Stored = Committed & { path: string };
+export type StoredConfig = CommittedConfig & { path: string };
 
-const CONTENT = { text: z.string(), dropIns: dropInFilesSchema };
+const CONTENT_FIELDS = { text: z.string(), dropIns: dropInFilesSchema };
 const committedSchema = z.object({
   format: z.literal(1),
   /** The `cluster.yaml` that it belongs to. */
   path: z.string(),
-  ...CONTENT,
-  previous: z.optional(z.object(CONTENT)),
+  ...CONTENT_FIELDS,
+  previous: z.optional(z.object(CONTENT_FIELDS)),
 });
 
 /** The stored configuration of one server. Writes are serialized. */
@@ -135,7 +135,7 @@ export class ConfigStore {
   readonly committedPath: string;
   readonly dropInsDir: string;
   readonly setAsidePath: string;
-  readonly #unseenPath: string;
+  readonly #overwriteNoticePath: string;
   readonly #appliedPath: string;
   readonly #preparedPath: string;
   readonly #provisionalPath: string;
@@ -145,26 +145,26 @@ export class ConfigStore {
     this.committedPath = join(stateDir, "committed.json");
     this.dropInsDir = join(stateDir, "drop-ins");
     this.setAsidePath = join(stateDir, "set-aside.yaml");
-    this.#unseenPath = join(stateDir, "set-aside.unseen");
+    this.#overwriteNoticePath = join(stateDir, "set-aside.unseen");
     this.#appliedPath = join(stateDir, "applied.json");
     this.#preparedPath = join(stateDir, "prepared.json");
     this.#provisionalPath = join(stateDir, "provisional.json");
   }
 
   /** Returns the metadata of the latest commit, with generation 0 if there was none or if it can't be read. */
-  async readApplied(): Promise<Applied> {
+  async readApplied(): Promise<VersionMetadata> {
     // The configuration then counts as never applied, and a peer's newer one takes precedence.
     return await read(this.#appliedPath, appliedSchema) ??
       { generation: 0, digest: "", order: [], mayMove: false, by: "" };
   }
 
   /** Returns the committed configuration; undefined if there is none that can be read and trusted. */
-  committed(): Promise<Stored | undefined> {
+  committed(): Promise<StoredConfig | undefined> {
     return readTrusted(this.committedPath);
   }
 
   /** Returns the configuration that the latest agent has started with, unless it has stored one since. */
-  provisional(): Promise<Stored | undefined> {
+  provisional(): Promise<StoredConfig | undefined> {
     return readTrusted(this.#provisionalPath);
   }
 
@@ -172,7 +172,7 @@ export class ConfigStore {
    * Publishes a configuration that is not stored yet to CLI commands, or clears it. No later agent depends on it, so it
    * is not synced.
    */
-  setProvisional(committed: Committed | undefined): Promise<void> {
+  setProvisional(committed: CommittedConfig | undefined): Promise<void> {
     return this.#enqueue(async () => {
       // A leftover file may have different permissions.
       await remove(this.#provisionalPath);
@@ -181,13 +181,13 @@ export class ConfigStore {
   }
 
   /** Returns the version that was prepared, and neither committed nor dropped. */
-  async prepared(): Promise<Applied | undefined> {
+  async prepared(): Promise<VersionMetadata | undefined> {
     const applied = await read(`${this.#appliedPath}.next`, appliedSchema);
-    return applied && await this.#preparedAs(applied) ? applied : undefined;
+    return applied && await this.#readPreparedContent(applied) ? applied : undefined;
   }
 
   /** Overwrites the committed configuration without changing its generation. */
-  saveCommitted(committed: Committed): Promise<void> {
+  saveCommitted(committed: CommittedConfig): Promise<void> {
     return this.#enqueue(async () => {
       await replaceSynced(this.committedPath, this.#serialize(committed));
       await syncDirectory(this.stateDir);
@@ -209,7 +209,7 @@ export class ConfigStore {
    * Writes everything that a commit needs. Throws on failure, so that a full disk is detected while the apply can still
    * be refused. `keepsFile`: the commit leaves `cluster.yaml` untouched.
    */
-  prepare(applied: Applied, next: Committed, keepsFile = false): Promise<void> {
+  prepare(applied: VersionMetadata, next: CommittedConfig, keepsFile = false): Promise<void> {
     return this.#enqueue(async () => {
       await remove(this.#preparedPath);
       // A leftover file may have different permissions.
@@ -248,13 +248,13 @@ export class ConfigStore {
    * ConfigStore.takeOverwriteNotice}.
    */
   commit(
-    applied: Applied,
+    applied: VersionMetadata,
     onTrial: boolean,
-    unedited: string,
+    uneditedText: string,
     { isAnnounced = true }: { isAnnounced?: boolean } = {},
-  ): Promise<{ committed: Committed; isSetAside: boolean }> {
+  ): Promise<{ committed: CommittedConfig; isSetAside: boolean }> {
     return this.#enqueue(async () => {
-      const committed = await this.#preparedAs(applied);
+      const committed = await this.#readPreparedContent(applied);
       if (committed === undefined) {
         throw new Error(
           `the staged copy of the configuration (${this.#preparedPath}) is missing or has changed`,
@@ -262,10 +262,10 @@ export class ConfigStore {
       }
       const old = await this.#readClusterYaml();
       const isSetAside = old !== undefined && existsSync(`${this.path}.next`) &&
-        ![committed.text, unedited].includes(old);
+        ![committed.text, uneditedText].includes(old);
       if (isSetAside) await writePrivate(this.setAsidePath, old);
-      if (isSetAside && !isAnnounced) await writePrivate(this.#unseenPath, "");
-      else await remove(this.#unseenPath);
+      if (isSetAside && !isAnnounced) await writePrivate(this.#overwriteNoticePath, "");
+      else await remove(this.#overwriteNoticePath);
       // A rollback overwrites the drop-ins of the failed version, so they are saved too.
       if (applied.back) await setDropInsAside(this.path, committed.dropIns, join(this.stateDir, "set-aside.plugins"));
       if (onTrial) await Trial.create(this.stateDir, applied.digest);
@@ -283,8 +283,8 @@ export class ConfigStore {
    * Returns whether the latest commit has overwritten an edit of `cluster.yaml` without its author's knowledge. It
    * removes the marker file, so the author is notified only once.
    */
-  takeUnseen(): Promise<boolean> {
-    return Deno.remove(this.#unseenPath).then(() => true, () => false);
+  takeOverwriteNotice(): Promise<boolean> {
+    return Deno.remove(this.#overwriteNoticePath).then(() => true, () => false);
   }
 
   /** Returns whether `cluster.yaml` differs from all of these texts. */
@@ -297,7 +297,7 @@ export class ConfigStore {
   finishCommit(): Promise<void> {
     return this.#enqueue(async () => {
       if (!existsSync(this.#preparedPath) || existsSync(`${this.#appliedPath}.next`)) return;
-      const committed = await this.#preparedAs(await this.readApplied());
+      const committed = await this.#readPreparedContent(await this.readApplied());
       if (committed) await this.#install(committed);
     });
   }
@@ -306,7 +306,7 @@ export class ConfigStore {
    * Writes drop-ins to `drop-ins/`. From then on that directory is updated with the committed ones, until it is
    * removed.
    */
-  unpack(dropIns: DropInFiles): Promise<void> {
+  unpackDropIns(dropIns: DropInFiles): Promise<void> {
     return this.#enqueue(async () => {
       await remove(this.dropInsDir, true);
       await writeDropIns(this.dropInsDir, dropIns);
@@ -323,7 +323,7 @@ export class ConfigStore {
   }
 
   /** Moves the prepared files into place after the commit point. Safe to repeat after a crash. */
-  async #install(committed: Committed): Promise<void> {
+  async #install(committed: CommittedConfig): Promise<void> {
     if (existsSync(`${this.path}.next`)) {
       await rename(`${this.path}.next`, this.path);
       await syncDirectory(dirname(this.path));
@@ -333,13 +333,13 @@ export class ConfigStore {
     await this.#afterCommit(committed);
   }
 
-  async #afterCommit({ dropIns }: Content): Promise<void> {
+  async #afterCommit({ dropIns }: ConfigContent): Promise<void> {
     await remove(this.#provisionalPath);
     if (existsSync(this.dropInsDir)) await writeDropIns(this.dropInsDir, dropIns);
   }
 
   /** Returns the prepared content if its text has the digest of this version. */
-  async #preparedAs({ digest }: Applied): Promise<Committed | undefined> {
+  async #readPreparedContent({ digest }: VersionMetadata): Promise<CommittedConfig | undefined> {
     const prepared = await read(this.#preparedPath, committedSchema);
     return prepared && await digestOf(prepared.text) === digest ? prepared : undefined;
   }
@@ -348,7 +348,7 @@ export class ConfigStore {
     return Deno.readTextFile(this.path).catch(() => undefined);
   }
 
-  #serialize({ text, dropIns, previous }: Committed): string {
+  #serialize({ text, dropIns, previous }: CommittedConfig): string {
     const earlier = previous && { text: previous.text, dropIns: previous.dropIns };
     return JSON.stringify({ format: 1, path: this.path, text, dropIns, previous: earlier });
   }
@@ -366,9 +366,9 @@ function read<Value>(path: string, schema: z.ZodMiniType<Value>): Promise<Value 
 }
 
 /** Reads a stored configuration. Ignores it if an account other than root and the agent's own could have changed it. */
-async function readTrusted(path: string): Promise<Stored | undefined> {
+async function readTrusted(path: string): Promise<StoredConfig | undefined> {
   const stored = await read(path, committedSchema);
-  return stored && await exposed(path) === undefined ? stored : undefined;
+  return stored && await findUnsafePermissions(path) === undefined ? stored : undefined;
 }
 
 function remove(path: string, recursive = false): Promise<void> {

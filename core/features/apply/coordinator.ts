@@ -23,11 +23,11 @@ import type { Change, ChangeImpact } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
 import { cannotStartText, configRefusalText, mistakeText } from "../../messages/config.ts";
 import type { ApplyRequest } from "./apply_request.ts";
-import type { Applied } from "./config_store.ts";
+import type { VersionMetadata } from "./config_store.ts";
 import { interruptedGroups, unmetPreconditions } from "./preconditions.ts";
 import { dropInDigests } from "./drop_in_files.ts";
-import { Occupied } from "./prepare_lock.ts";
-import type { Participant, Prepared } from "./participant.ts";
+import { PrepareConflict } from "./prepare_lock.ts";
+import type { Participant, PreparedChange } from "./participant.ts";
 import {
   abortFile,
   commitFile,
@@ -126,9 +126,9 @@ export class Coordinator {
     }
     if (!hasNext(latest)) throw new ApplyRefused({ kind: "generations-ended", generation: latest });
     const without = absentServers(host.view(), request);
-    const tested = await this.#pretest(request, without, signal);
+    const pretestSummary = await this.#pretest(request, without, signal);
     const digest = await digestOf(text);
-    const draft: Applied = {
+    const draft: VersionMetadata = {
       generation: latest + 1,
       digest,
       order: [],
@@ -138,7 +138,7 @@ export class Coordinator {
       ...(request.undoes && { undoes: request.undoes }),
       ...(presented !== undefined && { presented }),
     };
-    let own: Prepared;
+    let own: PreparedChange;
     try {
       own = await participant.prepare(host.server, { applied: draft, text, dropIns }, request.gone);
     } catch (error) {
@@ -158,11 +158,11 @@ export class Coordinator {
     }
     const { generation, after, proposal, obstacles, others, order, stops, raisesTo: raisesVersion } = plan;
     const { reach } = change;
-    const { mistakes } = tested;
+    const { mistakes } = pretestSummary;
     const { cannotStart, absent } = plan;
     const warnings = [
       ...change.warnings,
-      ...tested.warnings,
+      ...pretestSummary.warnings,
       ...cannotStart.length > 0 ? [cannotStartText(cannotStart, absent)] : [],
     ];
     const outcome = {
@@ -177,9 +177,9 @@ export class Coordinator {
     if (mistakes.length > 0) throw new ApplyRefused({ kind: "mistakes", mistakes });
     if (obstacles.length > 0) throw new ApplyRefused({ kind: "obstacles", obstacles });
     if (request.dryRun) return outcome;
-    const watch = tested.serving.size > 0 && participant.versions.isRunning &&
-      watchOf(host.running(), config, change, tested.serving);
-    const applied: Applied = {
+    const watch = pretestSummary.serving.size > 0 && participant.versions.isRunning &&
+      watchOf(host.running(), config, change, pretestSummary.serving);
+    const applied: VersionMetadata = {
       ...draft,
       ...watch && { watch },
       generation,
@@ -263,16 +263,16 @@ export class Coordinator {
 
   /** Returns a no-op outcome if every reachable server has committed this configuration, or is about to fetch it. */
   async #unchanged({ text, dropIns = {} }: ApplyRequest): Promise<ApplyOutcome | undefined> {
-    const { host, peerConfigs, news } = this.participant;
+    const { host, peerConfigs, heartbeatConfig } = this.participant;
     const [digest, digests] = [await digestOf(text), JSON.stringify(await dropInDigests(dropIns))];
-    const hasIt = (one: HeartbeatConfig) =>
+    const hasConfig = (one: HeartbeatConfig) =>
       one.digest === digest && (!one.dropIns || JSON.stringify(one.dropIns) === digests);
     const order = host.view().servers.filter(({ status }) => status === "online").map(({ name }) => name);
     const others = peerConfigs.all().filter(({ server, generation }) =>
-      order.includes(server) && generation >= news.generation
+      order.includes(server) && generation >= heartbeatConfig.generation
     );
-    if (![news, ...others].every(hasIt)) return undefined;
-    const { generation } = news;
+    if (![heartbeatConfig, ...others].every(hasConfig)) return undefined;
+    const { generation } = heartbeatConfig;
     return {
       generation,
       digest,
@@ -288,7 +288,7 @@ export class Coordinator {
 
   /** Plans the apply from the current state of the cluster. A dry run and a real apply both rely on this plan alone. */
   #plan(
-    { change, difference, config }: Prepared,
+    { change, difference, config }: PreparedChange,
     request: ApplyRequest,
     without: readonly string[],
   ) {
@@ -423,16 +423,18 @@ function summarizePretest(results: ReadonlyMap<string, PretestResult | undefined
   const all = [...results];
   const serving = new Map(all.flatMap(([server, result]) => result?.serving.map((group) => [group, server]) ?? []));
   const found = all.flatMap(([, result]) => result?.found ?? []);
-  const refusing = found.filter(({ isCertain, group }) => !force && isCertain && (!group || serving.has(group)));
+  const blockingMistakes = found.filter(({ isCertain, group }) =>
+    !force && isCertain && (!group || serving.has(group))
+  );
   const warnings = [
-    ...found.filter((one) => !refusing.includes(one)).map(({ mistake }) => mistakeText(mistake)),
+    ...found.filter((one) => !blockingMistakes.includes(one)).map(({ mistake }) => mistakeText(mistake)),
     ...all.flatMap(([server, result]) =>
       result?.setsAside
         ? `the change replaces an unapplied edit on ${server}, which is kept in ${result.setsAside}`
         : []
     ),
   ];
-  return { mistakes: refusing.map(({ mistake }) => mistake), warnings, serving };
+  return { mistakes: blockingMistakes.map(({ mistake }) => mistake), warnings, serving };
 }
 
 /**
@@ -440,9 +442,11 @@ function summarizePretest(results: ReadonlyMap<string, PretestResult | undefined
  * quorum.
  */
 function absentServers(view: View, request: ApplyRequest): string[] {
-  const isOnlyStamped = (server: string) =>
+  const isKnownOnlyFromStamp = (server: string) =>
     view.files?.later?.servers.includes(server) && !view.servers.some(({ name }) => name === server);
-  const without = [...new Set([...request.without, ...request.gone?.filter((one) => !isOnlyStamped(one)) ?? []])];
+  const without = [
+    ...new Set([...request.without, ...request.gone?.filter((one) => !isKnownOnlyFromStamp(one)) ?? []]),
+  ];
   for (const server of without) {
     const seen = view.servers.find(({ name }) => name === server);
     if (!seen) throw new ApplyRefused({ kind: "no-such-server", server });
@@ -466,7 +470,7 @@ function unreachableServers(view: View, servers: readonly string[]): ApplyObstac
 }
 
 function refusalOf(error: unknown): ApplyRefusal {
-  return error instanceof Occupied ? error.why : { kind: "failed", message: errorText(error) };
+  return error instanceof PrepareConflict ? error.why : { kind: "failed", message: errorText(error) };
 }
 
 function errorText(error: unknown): string {
@@ -484,12 +488,14 @@ function waitsForAbsent(view: View, change: Change, without: readonly string[]):
   const found: ApplyObstacle[] = [];
   // If an absent server returns isolated, it can't learn of new timing settings or a new witness, so such changes must
   // wait for it.
-  const lasting = [
+  const blockingReasons = [
     ...change.timing ? ["timing" as const] : [],
     ...change.down.filter(({ lasts }) => lasts).map(({ why }) => why),
     ...change.dropsWitness ? ["no-witness" as const] : [],
   ];
-  for (const why of absent.length === 0 ? [] : lasting) found.push({ kind: "returns-with-old-file", absent, why });
+  for (const why of absent.length === 0 ? [] : blockingReasons) {
+    found.push({ kind: "returns-with-old-file", absent, why });
+  }
   return absent.length === 0 ? found : [...found, ...missingVotes(view, change, absent)];
 }
 

@@ -75,7 +75,7 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
     start: () => configChanges.start(),
     stepped: () => configChanges.onStep(parts.config.digest),
     view: () => ({ file: configChanges.view }),
-    configVersion: () => configChanges.news,
+    configVersion: () => configChanges.heartbeatConfig,
     receive: (heartbeat) => configChanges.receive(heartbeat),
     close: () => configChanges.close(),
   };

@@ -24,7 +24,7 @@ import { fetchFile } from "./rpcs.ts";
  * How long to wait for a `knock` (a UDP request to accept our TCP connection) to arrive, and the timeout for the
  * responses.
  */
-const [KNOCK_DELAY_MS, RESPONSE_TIMEOUT_MS] = [100, 3_000];
+const [JOIN_REQUEST_DELAY_MS, RESPONSE_TIMEOUT_MS] = [100, 3_000];
 
 /** The response of another server. */
 export interface Contact {
@@ -81,7 +81,7 @@ export async function fetchDropIns(path: string, text: string, named?: string): 
 async function queryPeer(interconnect: Interconnect, server: string): Promise<Contact> {
   const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
   interconnect.requestJoin(server);
-  await elapsed(KNOCK_DELAY_MS, signal);
+  await elapsed(JOIN_REQUEST_DELAY_MS, signal);
   const { view } = await interconnect.ask(server, statusRpc, null, signal) as unknown as AgentStatus;
   const { dropIns = {} } = await interconnect.ask(server, fetchFile, null, signal);
   return { server, isEstablished: view.groups.some(({ voteRecord }) => voteRecord.won), dropIns };

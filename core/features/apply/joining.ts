@@ -58,11 +58,13 @@ export function withAddresses(text: string, server: string, endpoints: readonly 
 export function replacementAddresses(listed: readonly Endpoint[], present: readonly string[]): Endpoint[] {
   const isLocal = (host: string) => /^(?:127\.|169\.254\.|::1$|fe80:)/i.test(host);
   if (listed.some(({ host }) => present.includes(host) || isLocal(host))) return [];
-  const left = present.filter((host) => !isLocal(host));
+  const unused = present.filter((host) => !isLocal(host));
   return listed.flatMap(({ host: old, port }) => {
-    const common = (host: string) => [...old].findIndex((letter, index) => letter !== host[index]);
-    const [host] = left.filter((one) => isIP(one) === isIP(old)).sort((a, b) => common(b) - common(a));
-    return host === undefined ? [] : left.splice(left.indexOf(host), 1).map(() => ({ host, port }));
+    const commonPrefixLength = (host: string) => [...old].findIndex((letter, index) => letter !== host[index]);
+    const [host] = unused.filter((one) => isIP(one) === isIP(old)).sort((a, b) =>
+      commonPrefixLength(b) - commonPrefixLength(a)
+    );
+    return host === undefined ? [] : unused.splice(unused.indexOf(host), 1).map(() => ({ host, port }));
   });
 }
 

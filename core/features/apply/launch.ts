@@ -23,7 +23,7 @@ import { withLocalSettings } from "../../config/local_settings.ts";
 import { ConfigError } from "../../config/problem.ts";
 import { startFailureText } from "../../messages/config.ts";
 import type { Attempt, Launch } from "../feature.ts";
-import type { Committed, ConfigStore } from "./config_store.ts";
+import type { CommittedConfig, ConfigStore } from "./config_store.ts";
 import { assertScriptsParse, changedDropIns, differingTypes } from "./drop_in_files.ts";
 import { fetchDropIns, mayLackDropIns } from "./first_contact.ts";
 import { firstLineOf } from "./first_line.ts";
@@ -62,7 +62,7 @@ async function runFirstThatWorks<Result>(
     if (text === undefined) throw error;
     const first: Startup = { committed: { text, dropIns: {} }, origin: "first" };
     return await attempts.run(first).catch(async (thrown) => {
-      if (attempts.isOver || !mayLackDropIns(thrown) || (await fetchDropIns(path, text, server)).length === 0) {
+      if (attempts.mayNotRetry || !mayLackDropIns(thrown) || (await fetchDropIns(path, text, server)).length === 0) {
         throw thrown;
       }
       printLog("info", "The missing drop-in plugins were fetched from the cluster.");
@@ -75,7 +75,7 @@ async function runFirstThatWorks<Result>(
     try {
       return await runEdited(attempts, path, text, startup);
     } catch (thrown) {
-      if (attempts.isOver) throw thrown;
+      if (attempts.mayNotRetry) throw thrown;
       printUnusable(thrown);
       startup.unusable = { digest: await digestOf(text), message: firstLineOf(thrown) };
     }
@@ -83,7 +83,7 @@ async function runFirstThatWorks<Result>(
   try {
     return await runCommitted(attempts, startup, trial);
   } catch (thrown) {
-    if (!attempts.isOver && thrown instanceof ConfigError && text !== committed.text) {
+    if (!attempts.mayNotRetry && thrown instanceof ConfigError && text !== committed.text) {
       printToStderr(
         `error: the agent's saved copy of the last applied configuration is invalid; to start without that copy, ` +
           `make sure that cluster.yaml is valid, and remove ${store.committedPath}`,
@@ -125,9 +125,9 @@ async function runCommitted<Result>(
   let rejected = await trial.begin();
   if (!rejected) {
     try {
-      return await attempts.run(startup, { started: (ended) => trial.settle(ended) });
+      return await attempts.run(startup, { started: (ended) => trial.passIfAgentSurvives(ended) });
     } catch (thrown) {
-      if (attempts.isOver) throw thrown;
+      if (attempts.mayNotRetry) throw thrown;
       rejected = await trial.failed(firstLineOf(thrown));
     }
   }
@@ -139,7 +139,7 @@ async function runCommitted<Result>(
   try {
     return await attempts.run({ ...startup, rejected });
   } catch (thrown) {
-    if (attempts.isOver) throw thrown;
+    if (attempts.mayNotRetry) throw thrown;
     throw new WorkError(
       `the agent failed to start with the new configuration: ${why}. ` +
         `The previous configuration also failed: ${firstLineOf(thrown)}`,
@@ -158,25 +158,25 @@ class StartAttempts<Result> {
   ) {}
 
   /** True if no further attempt may follow, because an agent has run or a stop signal has arrived. */
-  get isOver(): boolean {
+  get mayNotRetry(): boolean {
     return this.#hasStarted || this.stop.aborted;
   }
 
   async run(startup: Startup, more: Attempt = {}): Promise<Result> {
-    const { text, dropIns }: Committed = startup.rejected ? startup.committed.previous! : startup.committed;
+    const { text, dropIns }: CommittedConfig = startup.rejected ? startup.committed.previous! : startup.committed;
     try {
       const isEdited = (await changedDropIns(this.store.path, dropIns)).some(isScriptFile);
       if (isEdited) await assertScriptsParse(await inspectConfig(this.store.path, { text }), dropIns);
       return await this.#attempt(startup, { ...more, source: { text } });
     } catch (thrown) {
-      if (this.isOver || !(thrown instanceof ConfigError) || Object.keys(dropIns).length === 0) throw thrown;
+      if (this.mayNotRetry || !(thrown instanceof ConfigError) || Object.keys(dropIns).length === 0) throw thrown;
       printToStderr(
         `error: ${thrown.message}\nA changed or missing plugin file may have caused this error. ` +
           "The agent is retrying with its saved copies of the last applied plugin files.",
       );
     }
     const { path, dropInsDir: dir } = this.store;
-    await this.store.unpack(dropIns);
+    await this.store.unpackDropIns(dropIns);
     // Unchanged drop-ins stay in `plugins`, where they may have data files.
     const types = await differingTypes(path, dir, dropIns);
     const staged = { dir, ...types.length > 0 && { types } };

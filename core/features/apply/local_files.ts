@@ -6,13 +6,13 @@
  * @module
  */
 import type { LoadConfig } from "../../agent/extension.ts";
-import { adviceFor, exposed } from "../../base/ownership.ts";
+import { adviceFor, findUnsafePermissions } from "../../base/ownership.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
 import type { ReloadWait } from "../../cluster/reasons/configuration.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText } from "../../config/load.ts";
-import type { Content } from "./config_store.ts";
+import type { ConfigContent } from "./config_store.ts";
 import { assertScriptsParse, type DropInFiles, dropInsOf } from "./drop_in_files.ts";
 import { firstLineOf } from "./first_line.ts";
 import type { Startup } from "./startup.ts";
@@ -42,8 +42,8 @@ export class LocalFiles {
    * The latest edit that was validated, and the latest drop-ins that failed. Cached, because validation spawns
    * processes.
    */
-  #edit: { seen: string; trouble: ReloadWait } | undefined;
-  #broken: { seen: string; trouble: ReloadWait } | undefined;
+  #checkedEdit: { fingerprint: string; trouble: ReloadWait } | undefined;
+  #brokenDropIns: { fingerprint: string; trouble: ReloadWait } | undefined;
   /** True until the drop-ins in `plugins` have been loaded once. */
   #dropInsUnverified: boolean;
 
@@ -57,7 +57,7 @@ export class LocalFiles {
   }
 
   /** Compares the files with the running configuration. Returns undefined if the previous scan is too recent. */
-  async scan(committed: Content): Promise<ScanResult | undefined> {
+  async scan(committed: ConfigContent): Promise<ScanResult | undefined> {
     if (performance.now() - this.#lastScanMs < SCAN_INTERVAL_MS) return undefined;
     this.#lastScanMs = performance.now();
     const { path } = this.host.running();
@@ -65,14 +65,14 @@ export class LocalFiles {
     const digest = "text" in file ? await digestOf(file.text) : "";
     const isPresented = digest === this.startup.presented?.config.digest;
     const isEdited = !("text" in file) || (file.text !== committed.text && !isPresented);
-    const edit = isEdited ? await this.#checkEdit(path, digest, file) : this.#edit = undefined;
+    const edit = isEdited ? await this.#checkEdit(path, digest, file) : this.#checkedEdit = undefined;
     const { trouble, dropIns } = await this.#checkDropIns(committed);
     return { digest, trouble: edit ?? trouble ?? null, ...dropIns && { dropIns } };
   }
 
   async #checkEdit(path: string, digest: string, file: { text: string } | { message: string }): Promise<ReloadWait> {
-    const seen = "text" in file ? digest : file.message;
-    if (this.#edit?.seen === seen) return this.#edit.trouble;
+    const fingerprint = "text" in file ? digest : file.message;
+    if (this.#checkedEdit?.fingerprint === fingerprint) return this.#checkedEdit.trouble;
     const { unusable } = this.startup;
     const message = !("text" in file)
       ? file.message
@@ -81,33 +81,37 @@ export class LocalFiles {
       : await this.host.load(file).then(() => undefined, firstLineOf);
     const facts = { path, ...message !== undefined && { message } };
     this.host.record([warning({ kind: "file-changed-by-hand", ...facts })]);
-    return (this.#edit = { seen, trouble: { kind: "changed-by-hand", ...facts } }).trouble;
+    return (this.#checkedEdit = { fingerprint, trouble: { kind: "changed-by-hand", ...facts } }).trouble;
   }
 
-  async #checkDropIns({ text, dropIns }: Content): Promise<{ trouble?: ReloadWait; dropIns?: DropInFiles }> {
+  async #checkDropIns({ text, dropIns }: ConfigContent): Promise<{ trouble?: ReloadWait; dropIns?: DropInFiles }> {
     const { files } = await dropInsOf(this.host.running());
-    const seen = canonical(files);
-    if (seen === canonical(dropIns) && !this.#dropInsUnverified) return {};
+    const fingerprint = canonical(files);
+    if (fingerprint === canonical(dropIns) && !this.#dropInsUnverified) return {};
     // Wrong permissions don't show in the content, so drop-ins that match the committed ones are retried each time.
-    if (seen === this.#broken?.seen && seen !== canonical(dropIns)) return { trouble: this.#broken.trouble };
+    if (fingerprint === this.#brokenDropIns?.fingerprint && fingerprint !== canonical(dropIns)) {
+      return { trouble: this.#brokenDropIns.trouble };
+    }
     try {
       await assertScriptsParse(await this.host.load({ text }), dropIns);
       // A file that changed meanwhile is left to the next scan.
-      if (canonical((await dropInsOf(this.host.running())).files) !== seen) return {};
+      if (canonical((await dropInsOf(this.host.running())).files) !== fingerprint) return {};
       this.#dropInsUnverified = false;
       return { dropIns: files };
     } catch (thrown) {
       const trouble: ReloadWait = { kind: "drop-ins-unusable", message: firstLineOf(thrown) };
-      if (seen !== this.#broken?.seen) this.host.record([warning({ kind: "file-not-taken-up", why: trouble })]);
-      this.#broken = { seen, trouble };
+      if (fingerprint !== this.#brokenDropIns?.fingerprint) {
+        this.host.record([warning({ kind: "file-not-taken-up", why: trouble })]);
+      }
+      this.#brokenDropIns = { fingerprint, trouble };
       return { trouble };
     }
   }
 }
 
 async function readTrusted(path: string): Promise<string> {
-  const open = await exposed(path);
-  if (open !== undefined) throw new Error(adviceFor(open));
+  const unsafePermissions = await findUnsafePermissions(path);
+  if (unsafePermissions !== undefined) throw new Error(adviceFor(unsafePermissions));
   return await readConfigText(path);
 }
 

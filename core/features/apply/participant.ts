@@ -33,12 +33,12 @@ import { sharedDigest } from "../../config/local_settings.ts";
 import { differenceBetween } from "../../config/outline.ts";
 import { configWaitText, rollbackAuthor } from "../../messages/config.ts";
 import { ChangeWatch } from "./change_watch.ts";
-import { type Applied, type Content, MAX_AUTHOR_LENGTH } from "./config_store.ts";
+import { type ConfigContent, MAX_AUTHOR_LENGTH, type VersionMetadata } from "./config_store.ts";
 import type { DropInFiles } from "./drop_in_files.ts";
 import { unmetPreconditions } from "./preconditions.ts";
 import { PeerConfigs } from "./peer_configs.ts";
 import { firstLineOf } from "./first_line.ts";
-import { Busy, InDoubt, Occupied, Outdated, PrepareLock } from "./prepare_lock.ts";
+import { Busy, InDoubt, Outdated, PrepareConflict, PrepareLock } from "./prepare_lock.ts";
 import { LocalFiles } from "./local_files.ts";
 import { Presenter, type PresenterHost } from "./presenter.ts";
 import {
@@ -51,8 +51,8 @@ import {
   type PretestResult,
 } from "./rpcs.ts";
 import { Rollout, type RolloutHost } from "./rollout.ts";
-import type { Rejected } from "./trial.ts";
-import { Versions, type VersionsHost } from "./versions.ts";
+import type { RejectedConfig } from "./trial.ts";
+import { ConfigVersions, type VersionsHost } from "./versions.ts";
 
 /** The parts of the agent that the participant uses. */
 export interface ParticipantHost extends RolloutHost, VersionsHost, PresenterHost {
@@ -60,13 +60,13 @@ export interface ParticipantHost extends RolloutHost, VersionsHost, PresenterHos
   revision(): ConfigRevision | undefined;
   /** Returns whether this server has quorum. Cheaper than building a view. */
   hasQuorum(): boolean;
-  preparedFate(): Proposals["preparedOutcome"];
-  keepsPrepared: Proposals["whyKeepPrepared"];
+  preparedOutcome(): Proposals["preparedOutcome"];
+  whyKeepPrepared: Proposals["whyKeepPrepared"];
   handle(event: Event): void;
   /** Reloads the drop-in plugins whose files have changed. */
   renewDropIns(): Promise<void>;
   /** Tests a configuration against what runs here. `committed`: the drop-ins that the cluster has now. */
-  pretest(next: Content, committed: DropInFiles, signal: AbortSignal): Promise<Omit<PretestResult, "setsAside">>;
+  pretest(next: ConfigContent, committed: DropInFiles, signal: AbortSignal): Promise<Omit<PretestResult, "setsAside">>;
   /** Starts a group that has been stopped after failed starts. */
   startAgain(group: string, by: string): void;
   ask: Ask;
@@ -84,7 +84,7 @@ const FETCH_TIMEOUT_MS = 20_000;
 const DROP_IN_RELOAD_TIMEOUT_MS = 5_000;
 
 /** A configuration that this server has validated. */
-export interface Prepared {
+export interface PreparedChange {
   /** `change` is relative to the running configuration, and `difference` to the latest committed one. */
   change: Change;
   difference: Difference;
@@ -101,9 +101,9 @@ export class Participant {
   readonly #lock = new PrepareLock();
   /** The changes that the prepared configuration makes for this server. */
   #change: Change | null = null;
-  #waits: ReloadWait | null = null;
+  #waitReason: ReloadWait | null = null;
   /** The problem with `cluster.yaml` or a drop-in. */
-  #trouble: ReloadWait | null = null;
+  #localFileProblem: ReloadWait | null = null;
   /** The latest failure message, so that a repeated failure is logged once. */
   #lastFailure: string | null = null;
   #notBeforeMs = 0;
@@ -111,12 +111,12 @@ export class Participant {
    * False until a server with its first configuration has seen a quorum. Until then that configuration is not stored,
    * so that it stays easy to correct.
    */
-  #isBound: boolean;
+  #mayStoreConfig: boolean;
   readonly #rollout: Rollout;
   readonly #watch: ChangeWatch;
   /** The condition that the rollback of a failed change is waiting for, and the earliest time of the next attempt. */
-  #undoing: { waits: ReloadWait; notBeforeMs: number } | undefined;
-  #renewing: Promise<void> = Promise.resolve();
+  #pendingRollback: { waits: ReloadWait; notBeforeMs: number } | undefined;
+  #dropInReload: Promise<void> = Promise.resolve();
   #committing: Promise<unknown> = Promise.resolve();
   #polling: Promise<void> = Promise.resolve();
   #isPolling = false;
@@ -124,8 +124,8 @@ export class Participant {
   #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #closed = new AbortController();
 
-  private constructor(readonly host: ParticipantHost, readonly versions: Versions) {
-    this.#isBound = host.startup.origin !== "first";
+  private constructor(readonly host: ParticipantHost, readonly versions: ConfigVersions) {
+    this.#mayStoreConfig = host.startup.origin !== "first";
     this.#files = new LocalFiles(host, host.startup);
     this.#presenter = new Presenter(host, this.peerConfigs, host.startup.presented);
     this.#rollout = new Rollout(host, this.peerConfigs);
@@ -137,7 +137,7 @@ export class Participant {
   }
 
   static async open(host: ParticipantHost): Promise<Participant> {
-    const versions = await Versions.open(host);
+    const versions = await ConfigVersions.open(host);
     const { rejected, store } = versions;
     if (rejected) host.record([error({ kind: "file-rejected", ...rejected, before: store.committedPath })]);
     const participant = new Participant(host, versions);
@@ -168,9 +168,9 @@ export class Participant {
     if (digest === this.versions.digest) this.#watch.onStep(this.versions.applied.generation, state);
   }
 
-  receive(server: string, news: HeartbeatConfig | undefined): void {
-    this.peerConfigs.receive(server, news);
-    if (news) this.#watch.receive(news);
+  receive(server: string, peerConfig: HeartbeatConfig | undefined): void {
+    this.peerConfigs.receive(server, peerConfig);
+    if (peerConfig) this.#watch.receive(peerConfig);
   }
 
   /**
@@ -179,7 +179,7 @@ export class Participant {
   poll(): void {
     // The first quorum lets groups start, so store the configuration at once: the next step may be a heartbeat interval
     // away.
-    if (!this.#isBound && this.host.hasQuorum()) [this.#isBound, this.#lastPollMs] = [true, -Infinity];
+    if (!this.#mayStoreConfig && this.host.hasQuorum()) [this.#mayStoreConfig, this.#lastPollMs] = [true, -Infinity];
     if (this.#isPolling || this.#closed.signal.aborted || performance.now() < this.#lastPollMs + POLL_INTERVAL_MS / 2) {
       return;
     }
@@ -208,10 +208,10 @@ export class Participant {
   }
 
   /** Returns the configuration state that this server sends in its heartbeats. */
-  get news(): HeartbeatConfig {
+  get heartbeatConfig(): HeartbeatConfig {
     const { applied: { generation }, digest, dropInDigests: dropIns } = this.versions;
     const { file } = this.#presenter;
-    const watch = this.#watch.news(generation);
+    const watch = this.#watch.heartbeatField(generation);
     return {
       generation,
       digest,
@@ -223,10 +223,10 @@ export class Participant {
   }
 
   get view(): FileView {
-    const wait = this.#undoing?.waits ?? this.#waits;
+    const wait = this.#pendingRollback?.waits ?? this.#waitReason;
     const waits = wait && { ...wait, text: configWaitText(wait, this.host.server) };
     const { by, undoes } = this.versions.applied;
-    return { ...this.news, by, ...undoes && { undoes }, waits, others: this.peerConfigs.all() };
+    return { ...this.heartbeatConfig, by, ...undoes && { undoes }, waits, others: this.peerConfigs.all() };
   }
 
   /** Returns the handlers for other servers' RPCs about the configuration. */
@@ -237,7 +237,7 @@ export class Participant {
           return { refused: await this.#handlePrepare(server, file) };
         } catch (refusal) {
           // A coordinator of an earlier Baton version (which sends no plan) can only display `Busy`.
-          if (refusal instanceof Busy || (refusal instanceof Occupied && file.applied.plan)) {
+          if (refusal instanceof Busy || (refusal instanceof PrepareConflict && file.applied.plan)) {
             return { refused: refusal.why };
           }
           throw refusal;
@@ -268,7 +268,7 @@ export class Participant {
    * Validates and stores a configuration. Throws an error with the reason for a refusal, or {@linkcode Occupied} for a
    * conflict with another configuration. `gone`: the servers that are permanently down.
    */
-  async prepare(from: string, sent: FileVersion, gone: readonly string[] = []): Promise<Prepared> {
+  async prepare(from: string, sent: FileVersion, gone: readonly string[] = []): Promise<PreparedChange> {
     const { applied } = sent;
     const { generation } = this.versions.applied;
     if (applied.generation <= generation || generation > (applied.plan?.after ?? generation)) {
@@ -276,8 +276,8 @@ export class Participant {
     }
     // Preparing overwrites the version that is already prepared, even if the new one is refused later. So refuse if
     // that version may have been committed elsewhere.
-    const doubt = this.versions.prepared && this.host.keepsPrepared([from, ...gone]);
-    if (doubt) throw new InDoubt(doubt);
+    const reasonToKeep = this.versions.prepared && this.host.whyKeepPrepared([from, ...gone]);
+    if (reasonToKeep) throw new InDoubt(reasonToKeep);
     const held = this.#lock.acquire(from, applied.digest);
     try {
       if (await digestOf(sent.text) !== applied.digest) throw new Error("the configuration was corrupted in transit");
@@ -342,15 +342,15 @@ export class Participant {
    * Commits the prepared configuration. Serialized, because the coordinator and the witness's stamp may both trigger it
    * at once.
    */
-  commit(applied: Applied): Promise<void> {
+  commit(applied: VersionMetadata): Promise<void> {
     const done = this.#committing.then(() => this.#commit(applied));
     this.#committing = done.catch(() => {});
     return done;
   }
 
-  async #commit(applied: Applied): Promise<void> {
+  async #commit(applied: VersionMetadata): Promise<void> {
     const { versions } = this;
-    const isSame = (own: Applied | undefined) =>
+    const isSame = (own: VersionMetadata | undefined) =>
       own?.digest === applied.digest || (applied.presented !== undefined && own?.presented === applied.presented);
     if (applied.generation <= versions.applied.generation) {
       if (isSame(versions.version.applied)) return;
@@ -372,7 +372,7 @@ export class Participant {
     }
     const { digest, generation, by } = own;
     this.host.record([info({ kind: "file-in-place", digest, generation, by })]);
-    await atMost(DROP_IN_RELOAD_TIMEOUT_MS, this.#renewing);
+    await atMost(DROP_IN_RELOAD_TIMEOUT_MS, this.#dropInReload);
   }
 
   async abort(digest: string): Promise<void> {
@@ -388,7 +388,11 @@ export class Participant {
   }
 
   /** Compares a configuration with the running and the committed one. Throws if the change is not allowed. */
-  async #changeTo(config: ClusterConfig, from: string, { edition: revision, presented }: Applied): Promise<Prepared> {
+  async #changeTo(
+    config: ClusterConfig,
+    from: string,
+    { edition: revision, presented }: VersionMetadata,
+  ): Promise<PreparedChange> {
     const { server } = this.host;
     const mayLeave = from !== server && revision !== undefined;
     if (!mayLeave && !config.servers.some(({ name }) => name === server)) {
@@ -409,7 +413,7 @@ export class Participant {
   }
 
   /** Commits the prepared version. `change` is what it means for this server, if that is known. */
-  async #commitLocally(applied: Applied, change: Change | null, keepsFile = false): Promise<void> {
+  async #commitLocally(applied: VersionMetadata, change: Change | null, keepsFile = false): Promise<void> {
     this.#assertMayCommit();
     this.#notifyEngine(true);
     const isAnnounced = applied.back === true || applied.plan?.asked[0] === this.host.server;
@@ -421,15 +425,15 @@ export class Participant {
     );
     const { path, setAsidePath: kept } = this.versions.store;
     if (isSetAside) this.host.record([warning({ kind: "file-set-aside", path, kept })]);
-    [this.#lastFailure, this.#trouble, this.#waits, this.#notBeforeMs] = [null, null, null, 0];
-    this.#undoing = undefined;
+    [this.#lastFailure, this.#localFileProblem, this.#waitReason, this.#notBeforeMs] = [null, null, null, 0];
+    this.#pendingRollback = undefined;
     if (this.versions.isRunning) this.#startAfterUndo(applied);
     if (!keepsFile) this.#presenter.committed();
     this.#files.invalidate();
     this.#rollout.reset();
     this.#notifyEngine();
     // The rollout awaits this too, and reports failures.
-    this.#renewing = this.host.renewDropIns().catch(() => {});
+    this.#dropInReload = this.host.renewDropIns().catch(() => {});
   }
 
   #assertNotStopping(): void {
@@ -461,10 +465,10 @@ export class Participant {
     const isCoordinatorActive = this.#lock.isCommitImminent &&
       this.host.view().servers.some(({ name, status }) => name === from && status === "online");
     if (isCoordinatorActive || from === this.host.server) return;
-    const [known, fate] = [this.host.revision(), this.host.preparedFate()];
+    const [known, outcome] = [this.host.revision(), this.host.preparedOutcome()];
     const isKnown = known?.generation === prepared.generation && known.digest === prepared.edition.digest;
-    if (isKnown || fate === "counts") await this.commit(prepared);
-    else if (fate === "superseded") await this.#dropPrepared();
+    if (isKnown || outcome === "counts") await this.commit(prepared);
+    else if (outcome === "superseded") await this.#dropPrepared();
   }
 
   /** Does the pending work: catches up with the peers, rolls back a failed version, or loads the committed one. */
@@ -474,8 +478,9 @@ export class Participant {
     if (this.#rollout.restarting || this.#closed.signal.aborted || performance.now() < this.#notBeforeMs) return;
     try {
       const newer = this.peerConfigs.newerThan(versions.applied.generation);
-      if (newer && !this.#lock.isCommitImminent && !this.#awaitsLater(newer.generation)) await this.#catchUp(newer);
-      else await this.#rollForward();
+      if (newer && !this.#lock.isCommitImminent && !this.#hasLaterPrepared(newer.generation)) {
+        await this.#catchUp(newer);
+      } else await this.#rollForward();
       await this.#rollBackFailedChange();
       if (versions.rejected) await this.#rollBackRejected(versions.rejected);
       else if (!versions.isRunning) await this.#advanceRollout();
@@ -488,7 +493,7 @@ export class Participant {
       const failureText = configWaitText(why);
       if (this.#lastFailure !== failureText) this.host.record([warning({ kind: "file-not-taken-up", why })]);
       this.#lastFailure = failureText;
-      this.#waits = why;
+      this.#waitReason = why;
     }
   }
 
@@ -497,32 +502,32 @@ export class Participant {
     const { versions, versions: { committed } } = this;
     const isIdle = () => versions.committed === committed && !this.#lock.isCommitImminent;
     if (!isIdle()) return;
-    if (!versions.isStored && this.#isBound) return await versions.saveCommitted();
+    if (!versions.isStored && this.#mayStoreConfig) return await versions.saveCommitted();
     const found = await this.#files.scan(committed);
     if (!isIdle()) return this.#files.invalidate();
-    if (found) this.#trouble = found.trouble;
+    if (found) this.#localFileProblem = found.trouble;
     if (found && found.digest !== this.#presenter.file?.config.digest) this.#presenter.file = undefined;
     if (found?.dropIns && versions.isStored) await versions.saveCommitted(found.dropIns);
     const presented = this.peerConfigs.generation > versions.applied.generation ? null : await this.#presenter.next();
-    this.#waits = this.#trouble ?? presented;
+    this.#waitReason = this.#localFileProblem ?? presented;
   }
 
   /**
    * Rolls all servers back to the previous version as soon as possible, because no agent can start here with the
    * committed one.
    */
-  async #rollBackRejected(rejected: Rejected): Promise<void> {
+  async #rollBackRejected(rejected: RejectedConfig): Promise<void> {
     const { applied, runningContent: { text, dropIns } } = this.versions;
     const waiting = rollbackOf(applied, this.host.view());
     if ("waits" in waiting) {
-      this.#waits = rejectedWait(rejected, waiting.waits);
+      this.#waitReason = rejectedWait(rejected, waiting.waits);
       return;
     }
-    this.#waits = rejectedWait(rejected, { kind: "begun" });
+    this.#waitReason = rejectedWait(rejected, { kind: "begun" });
     const by = rollbackAuthor(this.host.server, applied.generation, rejected.why).slice(0, MAX_AUTHOR_LENGTH);
     const { generation: ifChangedSince, mayMove } = applied;
     await this.host.apply({ text, dropIns, without: waiting.without, mayMove, by, back: true, ifChangedSince });
-    this.#waits = null;
+    this.#waitReason = null;
   }
 
   /** Rolls all servers back to the previous version if a group does not start with the committed one. */
@@ -530,15 +535,18 @@ export class Participant {
     const { host, versions: { applied, applied: { generation }, committed: { previous } } } = this;
     const watch = this.#watch.of(generation);
     const failure = watch?.failure;
-    if (!watch || !failure || !previous) return void (this.#undoing = undefined);
-    if (this.#undoing && performance.now() < this.#undoing.notBeforeMs) return;
+    if (!watch || !failure || !previous) return void (this.#pendingRollback = undefined);
+    if (this.#pendingRollback && performance.now() < this.#pendingRollback.notBeforeMs) return;
     const isMine = failure.server === host.server;
-    if (!this.#undoing && isMine) host.record([error({ kind: "change-failed", generation, failure })]);
+    if (!this.#pendingRollback && isMine) host.record([error({ kind: "change-failed", generation, failure })]);
     const waitFor = (rollback: Rollback, delayMs = 0): void => {
       if (this.versions.applied.generation !== generation) return;
-      this.#undoing = { waits: { kind: "group-fails", failure, rollback }, notBeforeMs: performance.now() + delayMs };
+      this.#pendingRollback = {
+        waits: { kind: "group-fails", failure, rollback },
+        notBeforeMs: performance.now() + delayMs,
+      };
     };
-    const files = [{ ...this.news, server: host.server }, ...this.peerConfigs.all()];
+    const files = [{ ...this.heartbeatConfig, server: host.server }, ...this.peerConfigs.all()];
     const next = undoOf(watch, applied, host.view(), files);
     waitFor("waits" in next ? next.waits : { kind: "begun" });
     if ("waits" in next || !isMine) return;
@@ -564,7 +572,7 @@ export class Participant {
    * Starts the group that caused a rollback again. If it has failed on all servers, the cluster has stopped it, and it
    * would otherwise stay stopped.
    */
-  #startAfterUndo({ undoes, by }: Applied): void {
+  #startAfterUndo({ undoes, by }: VersionMetadata): void {
     const intent = this.host.view().groups.find(({ name }) => name === undoes?.group)?.intent;
     if (intent?.run === false && typeof intent.by !== "string") this.host.startAgain(undoes!.group, by);
   }
@@ -573,16 +581,16 @@ export class Participant {
    * Returns whether this server has prepared a version after `generation` that may be committed elsewhere. Fetching
    * `generation` would overwrite it (`revisions.ts`).
    */
-  #awaitsLater(generation: number): boolean {
+  #hasLaterPrepared(generation: number): boolean {
     return (this.versions.prepared?.generation ?? 0) > generation &&
-      (this.#lock.isCommitImminent || this.host.keepsPrepared([]) !== undefined);
+      (this.#lock.isCommitImminent || this.host.whyKeepPrepared([]) !== undefined);
   }
 
   /** Fetches a newer configuration from a peer, and commits it. */
   async #catchUp({ server, generation }: PeerFile): Promise<void> {
     const { versions } = this;
     this.#assertMayCommit();
-    this.#waits = { kind: "fetches", server, generation };
+    this.#waitReason = { kind: "fetches", server, generation };
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)]);
     const sent = await this.host.ask(server, fetchFile, null, signal).catch((thrown: Error) => {
       throw new Error(`can't fetch the configuration from ${server}: ${thrown.message}`, { cause: thrown });
@@ -590,7 +598,9 @@ export class Participant {
     if (await digestOf(sent.text) !== sent.applied.digest) {
       throw new Error(`the configuration from ${server} was corrupted in transit`);
     }
-    if (sent.applied.generation <= versions.applied.generation || this.#awaitsLater(sent.applied.generation)) return;
+    if (sent.applied.generation <= versions.applied.generation || this.#hasLaterPrepared(sent.applied.generation)) {
+      return;
+    }
     // A prepared version up to the fetched generation can no longer be committed, whichever server coordinated it, so
     // its lock is released.
     const { prepared } = versions;
@@ -622,12 +632,12 @@ export class Participant {
 
   /** Advances the switch from the running version to the committed one. */
   async #advanceRollout(): Promise<void> {
-    await this.#renewing;
+    await this.#dropInReload;
     const { versions, versions: { committed, version: { applied } } } = this;
     const config = await this.host.load({ text: committed.text });
     if (versions.digest !== config.digest) return;
-    this.#waits = await this.#rollout.next(config, committed.text, applied, this.#watch.of(applied.generation));
-    if (this.#waits !== null) return;
+    this.#waitReason = await this.#rollout.next(config, committed.text, applied, this.#watch.of(applied.generation));
+    if (this.#waitReason !== null) return;
     this.#startAfterUndo(applied);
     this.#runningGeneration = applied.generation;
     this.peerConfigs.keepOnly(config.servers.map(({ name }) => name));
@@ -636,7 +646,7 @@ export class Participant {
   }
 }
 
-function rejectedWait({ why }: Rejected, state: Rollback): ReloadWait {
+function rejectedWait({ why }: RejectedConfig, state: Rollback): ReloadWait {
   return { kind: "rejected", failure: why, rollback: state };
 }
 
@@ -644,6 +654,6 @@ function rejectedWait({ why }: Rejected, state: Rollback): ReloadWait {
  * Returns whether an agent that can't start with a configuration may keep running the previous one, while others run
  * the new one.
  */
-function canRunMixed(change: Change | null, { edition: revision }: Applied): boolean {
+function canRunMixed(change: Change | null, { edition: revision }: VersionMetadata): boolean {
   return change !== null && change.bearable && (!change.timing || revision !== undefined);
 }

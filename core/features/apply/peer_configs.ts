@@ -10,8 +10,8 @@ import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 export class PeerConfigs {
   readonly #latest = new Map<string, HeartbeatConfig>();
 
-  receive(server: string, news: HeartbeatConfig | undefined): void {
-    if (news) this.#latest.set(server, news);
+  receive(server: string, config: HeartbeatConfig | undefined): void {
+    if (config) this.#latest.set(server, config);
   }
 
   /** Forgets all servers except these, which are in the configuration. */
@@ -34,6 +34,6 @@ export class PeerConfigs {
   }
 
   all(): PeerFile[] {
-    return [...this.#latest].map(([server, news]) => ({ server, ...news }));
+    return [...this.#latest].map(([server, config]) => ({ server, ...config }));
   }
 }

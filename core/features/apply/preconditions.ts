@@ -31,7 +31,7 @@ export function unmetPreconditions(
   view: View,
   change: Change,
   { mayMove, presented }: Consent,
-  of?: string,
+  onlyServer?: string,
   old?: readonly string[],
 ): ApplyObstacle[] {
   // No change is allowed while a group is frozen (in maintenance mode): its agent may be stopped, and must find the
@@ -73,7 +73,9 @@ export function unmetPreconditions(
     const hasNoReplica = activeServer === null && servers.every(({ why }) => why !== null && lacksData(why));
     if (hasNoReplica) found.push({ kind: "no-valid-copy", group });
   }
-  const groups = interruptedGroups(view, change).filter(({ server }) => of === undefined || server === of);
+  const groups = interruptedGroups(view, change).filter(({ server }) =>
+    onlyServer === undefined || server === onlyServer
+  );
   const restart = groups.some(({ server }) => restartsOn(view, change, server));
   if (groups.length > 0 && !mayMove) found.push({ kind: "has-to-move", groups, restart });
   return found;

@@ -9,7 +9,7 @@ import type { ApplyObstacle, ApplyRefusal } from "../../cluster/reasons/configur
 import { configRefusalText } from "../../messages/config.ts";
 
 /** A server refuses to prepare a configuration because of a conflict with another one. */
-export class Occupied extends Error {
+export class PrepareConflict extends Error {
   override name = "Occupied";
 
   constructor(readonly why: ApplyRefusal) {
@@ -18,7 +18,7 @@ export class Occupied extends Error {
 }
 
 /** The server `by` is applying another configuration. */
-export class Busy extends Occupied {
+export class Busy extends PrepareConflict {
   override name = "Busy";
 
   constructor(by: string) {
@@ -27,7 +27,7 @@ export class Busy extends Occupied {
 }
 
 /** The server has committed a different configuration from the one that the apply was based on. */
-export class Outdated extends Occupied {
+export class Outdated extends PrepareConflict {
   override name = "Outdated";
 
   constructor(generation: number) {
@@ -36,7 +36,7 @@ export class Outdated extends Occupied {
 }
 
 /** An unreachable server may have committed the configuration that this server has prepared. */
-export class InDoubt extends Occupied {
+export class InDoubt extends PrepareConflict {
   override name = "InDoubt";
 
   constructor(obstacle: ApplyObstacle) {

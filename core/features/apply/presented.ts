@@ -13,7 +13,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import type { PeerConfigs } from "./peer_configs.ts";
 
 /** An edited `cluster.yaml` that changes shared settings. */
-export interface Presented {
+export interface PresentedEdit {
   text: string;
   /** Loaded for inspection only: its drop-in plugins can't be called. */
   config: ClusterConfig;
@@ -38,15 +38,15 @@ export interface Agreement {
  * earlier Baton version simply runs the edited file after a restart.
  */
 export function agreementOn(
-  { config, shared }: Presented,
+  { config, shared }: PresentedEdit,
   { me, servers }: Pick<View, "me" | "servers">,
   peerConfigs: Pick<PeerConfigs, "of">,
 ): Agreement {
   const stays = ({ name }: { name: string }) => config.servers.some((server) => server.name === name);
   const others = servers.filter(({ name }) => name !== me);
   const missing = others.filter(stays).filter(({ name, status }) => {
-    const news = peerConfigs.of(name);
-    return status !== "online" || (news?.presents !== shared && news?.running !== config.digest);
+    const peerConfig = peerConfigs.of(name);
+    return status !== "online" || (peerConfig?.presents !== shared && peerConfig?.running !== config.digest);
   });
   return {
     missing: missing.map(({ name }) => name),

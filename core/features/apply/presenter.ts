@@ -12,7 +12,7 @@ import type { ApplyRequest } from "./apply_request.ts";
 import { dropInsOf } from "./drop_in_files.ts";
 import type { PeerConfigs } from "./peer_configs.ts";
 import { firstLineOf } from "./first_line.ts";
-import { agreementOn, type Presented } from "./presented.ts";
+import { agreementOn, type PresentedEdit } from "./presented.ts";
 
 /**
  * Groups that the edit changes are held back this long after the agent starts, so that they don't start only to be
@@ -46,7 +46,7 @@ export class Presenter {
     private readonly host: PresenterHost,
     private readonly peerConfigs: PeerConfigs,
     /** The presented configuration; undefined if there is none, or none any more. */
-    public file: Presented | undefined,
+    public file: PresentedEdit | undefined,
   ) {}
 
   /** Call it before the engine can claim a group. */
@@ -83,7 +83,7 @@ export class Presenter {
     return this.file ? { kind: "presented", path, servers: missing, ...message !== undefined && { message } } : null;
   }
 
-  async #apply({ text, config, shared }: Presented, without: readonly string[]): Promise<void> {
+  async #apply({ text, config, shared }: PresentedEdit, without: readonly string[]): Promise<void> {
     try {
       const { files: dropIns } = await dropInsOf(config);
       // The operator has restarted every agent for this edit, which counts as consent to move groups.

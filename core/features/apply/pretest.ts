@@ -26,7 +26,7 @@ import type { Os } from "../../os/os.ts";
 import type { Finding } from "../../plugin/finding.ts";
 import { syntaxErrors } from "../../cli/script_syntax.ts";
 import { resourceFindings } from "../preflight/plugins.ts";
-import type { Content } from "./config_store.ts";
+import type { ConfigContent } from "./config_store.ts";
 import { differingTypes, type DropInFiles, writeDropIns } from "./drop_in_files.ts";
 import { PRETEST_TIMEOUT_MS, type PretestResult } from "./rpcs.ts";
 import { sameNamedResource } from "./watch_plan.ts";
@@ -48,7 +48,7 @@ type Found = PretestResult["found"][number];
 /** Tests `next` on this server. `committed`: the drop-ins that the cluster has now. Throws if it is invalid. */
 export async function pretest(
   host: PretestHost,
-  next: Content,
+  next: ConfigContent,
   committed: DropInFiles,
   signal: AbortSignal,
 ): Promise<Pick<PretestResult, "found" | "serving">> {
@@ -62,8 +62,8 @@ export async function pretest(
   stack.defer(() => dropIns.close());
   const after = await openConfig(path, dropIns, { text: next.text, staged: { dir, types } });
   const within = AbortSignal.any([signal, AbortSignal.timeout(PRETEST_TIMEOUT_MS)]);
-  const unfit = types.length > 0 && await hasOtherFiles(path, next.dropIns) ? types : [];
-  const test = new Pretest(host, after, types, unfit, within);
+  const misplacedTypes = types.length > 0 && await hasOtherFiles(path, next.dropIns) ? types : [];
+  const test = new Pretest(host, after, types, misplacedTypes, within);
   stack.defer(() => test.close());
   const changed = Object.keys(next.dropIns).filter((file) => next.dropIns[file] !== committed[file]);
   const scripts = (await syntaxErrors(after.monitors)).map(({ type, message }): Found => ({
@@ -134,9 +134,9 @@ class Pretest {
     const old = sameNamedResource(former, resource);
     if (isSameResource(old, resource, server) && former?.servers.includes(server)) return undefined;
     // The running group can stand in for the resources that start before this one only if they are unchanged.
-    const isBelowSame = former && unchangedCount(former, group, server) >= group.resources.indexOf(resource);
+    const areEarlierUnchanged = former && unchangedCount(former, group, server) >= group.resources.indexOf(resource);
     const isOnline = this.host.view().groups.some(({ name, status }) => name === group.name && status === "online");
-    const [error] = await this.#errorsOf(this.after, resource, isOnline && isBelowSame === true);
+    const [error] = await this.#errorsOf(this.after, resource, isOnline && areEarlierUnchanged === true);
     if (error === undefined) return undefined;
     const isCertain = former?.servers.includes(server) === true && resource.activateFinalAction !== "continue" &&
       !this.misplaced.includes(resource.type) &&

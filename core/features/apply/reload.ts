@@ -14,6 +14,7 @@ import type { ApplyRefusal } from "../../cluster/reasons/configuration.ts";
 import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
 import { ConfigStore } from "./config_store.ts";
 import {
+  type AcceptedApply,
   agentOf,
   committedVersion,
   followRollout,
@@ -24,9 +25,8 @@ import {
   printDryRun,
   printPlan,
   refusalIn,
-  send,
-  type Sent,
-  waitOf,
+  sendApply,
+  waitMsOf,
 } from "./cli_steps.ts";
 import { readServerFiles } from "./startup.ts";
 
@@ -49,7 +49,7 @@ ${OPTIONS_HELP}`,
 
   async run(argv) {
     const options = readOptions("reload", argv, reload.options);
-    const waitMs = waitOf(options);
+    const waitMs = waitMsOf(options);
     const path = await configPath(options.string("config"));
     if (options.string("config") === undefined) await refuseStaleCopy(path);
     printStep(options, `Reloading ${resolve(path)}`);
@@ -89,15 +89,15 @@ async function refuseStaleCopy(path: string): Promise<void> {
 }
 
 /** Throws if `cluster.yaml` is unchanged only because another server's apply has overwritten the edit. */
-async function refuseReplacedEdit(path: string, { status }: Sent): Promise<void> {
+async function refuseReplacedEdit(path: string, { status }: AcceptedApply): Promise<void> {
   const { store } = await readServerFiles(path);
-  if (await store.takeUnseen()) throw supersededError(status.file?.by, store.setAsidePath, store.path);
+  if (await store.takeOverwriteNotice()) throw supersededError(status.file?.by, store.setAsidePath, store.path);
 }
 
-function supersededError(by: string | undefined, kept: string, own: string): WorkError {
+function supersededError(by: string | undefined, kept: string, agentPath: string): WorkError {
   return new WorkError(
     `your edit was not applied, because ${by || "another operator"} changed the configuration first. Your version is ` +
-      `in ${kept}. Make your change again in ${own}, and reload`,
+      `in ${kept}. Make your change again in ${agentPath}, and reload`,
   );
 }
 
@@ -105,7 +105,7 @@ function supersededError(by: string | undefined, kept: string, own: string): Wor
  * Sends the local `cluster.yaml`. It is read again for each attempt, because another server's apply may have replaced
  * it.
  */
-async function reloadWhenFree(options: Options, path: string): Promise<Sent & { plan: Plan }> {
+async function reloadWhenFree(options: Options, path: string): Promise<AcceptedApply & { plan: Plan }> {
   const committed = (await committedVersion(options))?.config;
   const waiting = new WaitReporter(options.boolean("json"));
   let base: string | undefined;
@@ -119,17 +119,17 @@ async function reloadWhenFree(options: Options, path: string): Promise<Sent & { 
       base ??= digest;
       const plan = await planOf(options, path);
       const { store } = await readServerFiles(path);
-      const own = (await store.committed())?.path ?? store.path;
+      const agentPath = (await store.committed())?.path ?? store.path;
       // A commit updates only the agent's own `cluster.yaml`. If this is a copy in another directory, it lacks the
       // change that was committed meanwhile, and sending it would undo that change.
-      if (own !== store.path && ![base, plan.after.config.digest].includes(digest)) {
-        throw supersededError(by, store.path, own);
+      if (agentPath !== store.path && ![base, plan.after.config.digest].includes(digest)) {
+        throw supersededError(by, store.path, agentPath);
       }
       return {
         client,
         status,
         plan,
-        applied: await send(options, plan, client, status, { ifChangedSince: generation }),
+        applied: await sendApply(options, plan, client, status, { ifChangedSince: generation }),
       };
     } catch (thrown) {
       if (!(thrown instanceof WorkError) || base === undefined || performance.now() > untilMs) throw thrown;

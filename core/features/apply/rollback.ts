@@ -12,7 +12,7 @@ import { printFinalJson, printResult, printStep } from "../../cli/result.ts";
 import { keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { endingWith, type LogEntry, readLog } from "./config_log.ts";
-import type { Content } from "./config_store.ts";
+import type { ConfigContent } from "./config_store.ts";
 import { writeDropIns } from "./drop_in_files.ts";
 import {
   agentOf,
@@ -23,8 +23,8 @@ import {
   OPTIONS_HELP,
   type Plan,
   printPlan,
-  send,
-  waitOf,
+  sendApply,
+  waitMsOf,
 } from "./cli_steps.ts";
 import { readServerFiles } from "./startup.ts";
 
@@ -44,7 +44,7 @@ ${OPTIONS_HELP}`,
 
   async run(argv) {
     const options = readOptions("rollback", argv, rollback.options);
-    const waitMs = waitOf(options);
+    const waitMs = waitMsOf(options);
     const path = await configPath(options.string("config"));
     const entries = await entriesOf(path);
     if (options.boolean("list")) return await printList(options, path, entries);
@@ -63,7 +63,7 @@ ${OPTIONS_HELP}`,
       return 0;
     }
     const { client, status } = await agentOf(options, before?.config);
-    const applied = await send(options, plan, client, status, { ifChangedSince: entries.at(-1)!.generation });
+    const applied = await sendApply(options, plan, client, status, { ifChangedSince: entries.at(-1)!.generation });
     printFinalJson(options, {
       ...data,
       applied,
@@ -89,7 +89,8 @@ async function entriesOf(path: string): Promise<LogEntry[]> {
 }
 
 function chooseEntry(entries: readonly LogEntry[], named: string | undefined): LogEntry {
-  const contentOf = ({ text, dropIns }: Content): string => JSON.stringify([text, Object.entries(dropIns).sort()]);
+  const contentOf = ({ text, dropIns }: ConfigContent): string =>
+    JSON.stringify([text, Object.entries(dropIns).sort()]);
   const entry = named === undefined
     ? entries.findLast((one) => !one.undone && contentOf(one) !== contentOf(entries.at(-1)!))
     : entries.find(({ generation }) => String(generation) === named);
@@ -100,7 +101,7 @@ function chooseEntry(entries: readonly LogEntry[], named: string | undefined): L
 }
 
 /** Loads a configuration with its own drop-ins. */
-async function load(path: string, { text, dropIns }: Content): Promise<ClusterConfig> {
+async function load(path: string, { text, dropIns }: ConfigContent): Promise<ClusterConfig> {
   const dir = await Deno.makeTempDir({ prefix: "baton-rollback-" });
   try {
     await writeDropIns(dir, dropIns);

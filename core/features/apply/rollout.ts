@@ -20,7 +20,7 @@ import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
 import { clause } from "../../messages/why.ts";
-import type { Applied } from "./config_store.ts";
+import type { VersionMetadata } from "./config_store.ts";
 import type { PeerConfigs } from "./peer_configs.ts";
 
 /** The parts of the agent that the rollout uses. */
@@ -80,7 +80,7 @@ export class Rollout {
    * Takes the next possible step towards the committed configuration. Resolves with what it waits for, or null once the
    * agent runs it.
    */
-  async next(config: ClusterConfig, text: string, applied: Applied, watch?: Watch): Promise<ReloadWait | null> {
+  async next(config: ClusterConfig, text: string, applied: VersionMetadata, watch?: Watch): Promise<ReloadWait | null> {
     const { server: me } = this.host;
     const change = changeOf(this.host.running(), config);
     const view = this.host.view();
@@ -112,10 +112,10 @@ export class Rollout {
     const behind = view.servers.map(({ name }) => name).filter((server) =>
       !runsVersion(this.peerConfigs.of(server), applied)
     );
-    const giving = applied.edition === undefined ? waitsForGivers(view, change.givers, behind) : undefined;
-    if (giving) return giving;
+    const waitForGivers = applied.edition === undefined ? waitsForGivers(view, change.givers, behind) : undefined;
+    if (waitForGivers) return waitForGivers;
     if (toStop.length > 0 && up.length === 0) {
-      const pending = [...this.#moved].find(([name]) => !this.#returned.has(name) && !isSettled(view, name, me));
+      const pending = [...this.#moved].find(([name]) => !this.#returned.has(name) && !hasMoveEnded(view, name, me));
       if (pending && performance.now() - this.#movedMs < STANDBY_READY_TIMEOUT_MS) {
         return { kind: "settles", group: pending[0] };
       }
@@ -135,7 +135,7 @@ export class Rollout {
       ...(restarts ? {} : { groups: up }),
       allGroupsStopped: !change.bearable || (change.timing && applied.edition === undefined),
     };
-    const waiting = up.length > 0 && leaving.length === 0 ? null : waitsFor(facts);
+    const waiting = up.length > 0 && leaving.length === 0 ? null : restartWaitOf(facts);
     this.#waitingSinceMs = waiting?.canTimeOut ? this.#waitingSinceMs ?? nowMs : null;
     if (waiting) return waiting.why;
     // Move a group first, while this server can still vote for the target, and the group can come back.
@@ -180,7 +180,7 @@ export class Rollout {
    * Shuts down the agent of a server that the configuration removes. The others renew its leases until its groups are
    * stopped.
    */
-  #retire(up: readonly string[], { by }: Applied): ReloadWait {
+  #retire(up: readonly string[], { by }: VersionMetadata): ReloadWait {
     this.restarting = true;
     this.host.retire(by);
     return { kind: "stops", groups: up };
@@ -263,7 +263,7 @@ function reloadSummary(
 /** The facts that decide whether it is a server's turn. */
 interface RestartOrderFacts {
   me: string;
-  applied: Applied;
+  applied: VersionMetadata;
   view: View;
   peerConfigs: PeerConfigs;
   /** How long this server has been waiting only for a standby to become ready for its groups. */
@@ -284,7 +284,7 @@ export const STANDBY_READY_TIMEOUT_MS = 30_000;
  * Returns what this server waits for before it restarts, or null if it is its turn. `canTimeOut`: the wait ends after a
  * timeout.
  */
-export function waitsFor(facts: RestartOrderFacts): { why: ReloadWait; canTimeOut?: true } | null {
+export function restartWaitOf(facts: RestartOrderFacts): { why: ReloadWait; canTimeOut?: true } | null {
   const { me, applied, view, peerConfigs, allGroupsStopped = false } = facts;
   const before = applied.order.slice(0, Math.max(0, applied.order.indexOf(me)));
   for (const server of before) {
@@ -295,7 +295,7 @@ export function waitsFor(facts: RestartOrderFacts): { why: ReloadWait; canTimeOu
       why: { kind: "comes-before" as const, server, is },
     });
     // A stopped group may be waiting for this server to load the new configuration.
-    if (seen.status !== "online" && isAwaited(view)) continue;
+    if (seen.status !== "online" && isGroupWaitingForReload(view)) continue;
     if (seen.status !== "online") return waits("unheard");
     if (!runsVersion(peerConfigs.of(server), applied)) return waits("behind");
     if (!allGroupsStopped && !seen.votes.includes(server)) return waits("without-vote");
@@ -314,12 +314,13 @@ export function waitsFor(facts: RestartOrderFacts): { why: ReloadWait; canTimeOu
 }
 
 /** Returns whether a server runs the version, perhaps with its own local settings. */
-function runsVersion(news: HeartbeatConfig | undefined, { digest, generation }: Applied): boolean {
-  return news !== undefined &&
-    (news.running === digest || (news.generation === generation && news.running === news.digest));
+function runsVersion(peerConfig: HeartbeatConfig | undefined, { digest, generation }: VersionMetadata): boolean {
+  return peerConfig !== undefined &&
+    (peerConfig.running === digest ||
+      (peerConfig.generation === generation && peerConfig.running === peerConfig.digest));
 }
 
-function isAwaited({ groups, me }: View): boolean {
+function isGroupWaitingForReload({ groups, me }: View): boolean {
   return groups.some(({ carrier: activeServer, intent, servers }) =>
     intent.run && activeServer === null && servers.some(({ name, why }) => name === me && why?.kind === "old-file")
   );
@@ -337,7 +338,7 @@ export function moveTargetOf(name: string, { me, applied, view, peerConfigs }: R
 }
 
 /** Returns true if a group that has left this server is online on another one, is wanted back, or is stopped. */
-function isSettled(view: View, name: string, me: string): boolean {
+function hasMoveEnded(view: View, name: string, me: string): boolean {
   const group = view.groups.find((one) => one.name === name);
   if (!group?.intent.run || (group.intent.to === me && typeof group.intent.by === "string")) return true;
   return group.carrier !== me && group.servers.some((one) => one.name === group.carrier && one.status === "online");

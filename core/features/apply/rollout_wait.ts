@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 200;
 const PROGRESS_INTERVAL_MS = 3_000;
 
 /** The states of a rollback that proceeds without an operator. */
-const UNDOING: readonly (Rollback["kind"] | undefined)[] = ["begun", "storage-pending"];
+const AUTOMATIC_ROLLBACK_STATES: readonly (Rollback["kind"] | undefined)[] = ["begun", "storage-pending"];
 
 /** Returns the first client whose agent responds, with its status. */
 export async function firstResponding(
@@ -75,7 +75,7 @@ export async function waitForRollout(
     report(`${text} after ${measured(afterMs)}`);
   };
   const failure = (message: string): WorkError => new WorkError(message, FAULT_CODES.refused, { results });
-  let last = "";
+  let waitText = "";
   let brief: string | undefined;
   let lastProgress = { wait: "", atMs: startedMs };
   let down: string[] = [];
@@ -94,7 +94,9 @@ export async function waitForRollout(
               `applied by ${by}`,
         );
       }
-      if (waits?.kind === "group-fails" && !UNDOING.includes(waits.rollback?.kind)) throw failure(waits.text);
+      if (waits?.kind === "group-fails" && !AUTOMATIC_ROLLBACK_STATES.includes(waits.rollback?.kind)) {
+        throw failure(waits.text);
+      }
       const running = new Map(seen.file.others.map((other) => [other.server, other.running]));
       running.set(seen.server, seen.file.running);
       for (const server of order) {
@@ -109,13 +111,13 @@ export async function waitForRollout(
         report(failedChangeText(one));
       }
       const lost = failed.find((one) =>
-        (watch?.bar || !watch?.groups.includes(one.group)) && isLost(one, seen, failed, done)
+        (watch?.bar || !watch?.groups.includes(one.group)) && hasChangeFailedFor(one, seen, failed, done)
       );
       if (lost) throw failure(`${failedChangeText(lost)}. Fix the cause, or run \`baton rollback\``);
-      last = seen.file.waits ? ` ${seen.server} is waiting: ${seen.file.waits.text}.` : "";
+      waitText = seen.file.waits ? ` ${seen.server} is waiting: ${seen.file.waits.text}.` : "";
       const retimes = seen.view.files?.retimes ?? [];
       brief = verbose || !waits || retimes.length > 0 ? undefined : briefFileWait(waits, seen.server);
-      if (retimes.length > 0) last = ` Waiting for ${retimes.join(", ")} to switch to the new timing settings.`;
+      if (retimes.length > 0) waitText = ` Waiting for ${retimes.join(", ")} to switch to the new timing settings.`;
       else if (order.every((server) => done.has(server))) {
         const now = activeServersIn(seen);
         const wanted = seen.view.groups.filter(({ name, intent }) =>
@@ -134,7 +136,8 @@ export async function waitForRollout(
         }
       }
     }
-    const wait = brief ?? (last.trim() || (down.length > 0 ? `Waiting for ${down.join(", ")} to come online.` : ""));
+    const wait = brief ??
+      (waitText.trim() || (down.length > 0 ? `Waiting for ${down.join(", ")} to come online.` : ""));
     if (wait !== "" && wait !== lastProgress.wait && performance.now() - lastProgress.atMs > PROGRESS_INTERVAL_MS) {
       lastProgress = { wait, atMs: performance.now() };
       report(wait);
@@ -145,12 +148,12 @@ export async function waitForRollout(
   const waited = duration(waitMs);
   if (pending.length === 0 && down.length === 0) {
     throw failure(
-      `all servers have received the new configuration, but the change is still not complete after ${waited}.${last}`,
+      `all servers have received the new configuration, but the change is still not complete after ${waited}.${waitText}`,
     );
   }
   if (pending.length > 0) {
     const message = `all servers have received the new configuration, but after ${waited} it is still not in use on ` +
-      `${pending.join(", ")}.${last}`;
+      `${pending.join(", ")}.${waitText}`;
     throw failure(message);
   }
   throw failure(
@@ -168,7 +171,7 @@ function failedStartsIn({ view }: Pick<Status, "view">): FailedChange[] {
 }
 
 /** Returns whether a group has failed on all reachable servers, or has fallen back to one without the change. */
-function isLost(
+function hasChangeFailedFor(
   { group }: FailedChange,
   { view }: Status,
   failed: readonly FailedChange[],

@@ -12,22 +12,22 @@ import { lacksCommittedConfiguration } from "../../compat/committed_configuratio
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText, stateDirIn } from "../../config/load.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
-import { type Committed, ConfigStore, type Stored } from "./config_store.ts";
-import type { Presented } from "./presented.ts";
-import { type Rejected, Trial } from "./trial.ts";
+import { type CommittedConfig, ConfigStore, type StoredConfig } from "./config_store.ts";
+import type { PresentedEdit } from "./presented.ts";
+import { type RejectedConfig, Trial } from "./trial.ts";
 
 /** The configuration with which an agent has started. */
 export interface Startup {
-  committed: Committed;
+  committed: CommittedConfig;
   /**
    * `stored`: it is in the state directory. `edited`: it replaces the stored one, from which it differs only in local
    * settings. `first`: none is stored yet; this one is stored once the server has seen a quorum.
    */
   origin: "stored" | "edited" | "first";
   /** Set if no agent can start with it, so that this one runs `committed.previous`. */
-  rejected?: Rejected;
+  rejected?: RejectedConfig;
   /** The edited `cluster.yaml`, if it changes cluster-wide settings (`presented.ts`). */
-  presented?: Presented;
+  presented?: PresentedEdit;
   /** Why no agent could start with the edited `cluster.yaml` that has this digest. */
   unusable?: { digest: string; message: string };
   /** True if drop-ins run from the state directory. */
@@ -48,9 +48,9 @@ export interface ServerFiles {
   text: string | undefined;
   error?: unknown;
   /** Undefined if the server has no committed configuration yet. */
-  committed: Committed | undefined;
+  committed: CommittedConfig | undefined;
   /** The configuration that an agent has started with and not stored yet. That agent may have exited. */
-  provisional: Committed | undefined;
+  provisional: CommittedConfig | undefined;
   trial: Trial | null;
   /**
    * False if `committed` is not in the state directory yet, but was taken over from the files of an earlier Baton
@@ -73,7 +73,7 @@ export async function readServerFiles(path: string): Promise<ServerFiles> {
   // Read in this order, because an agent removes the provisional configuration after it has written the committed one.
   const [unstored, stored] = [await store.provisional(), await store.committed()];
   // If `cluster.yaml` names no state directory, the default one may belong to another cluster.
-  const isOwn = async (one: Stored): Promise<boolean> =>
+  const isOwn = async (one: StoredConfig): Promise<boolean> =>
     one.path === store.path || (text !== undefined && await isValid(path, text));
   // Without a trusted `cluster.yaml`, its directory must be trusted, because scripts that the stored configuration
   // names may be in it.
@@ -91,8 +91,8 @@ export async function readServerFiles(path: string): Promise<ServerFiles> {
 export async function proposalOf(
   path: string,
   text: string,
-  committed: Committed,
-): Promise<Presented & { isLocal: boolean }> {
+  committed: CommittedConfig,
+): Promise<PresentedEdit & { isLocal: boolean }> {
   const config: ClusterConfig = await inspectConfig(path, { text });
   const shared = await sharedDigest(text);
   return { text, config, shared, isLocal: shared === await sharedDigest(committed.text) };

@@ -15,7 +15,7 @@ import { replaceSynced } from "../../base/synced_files.ts";
 import * as z from "zod/mini";
 
 /** A configuration with which no agent can start on this server. */
-export interface Rejected {
+export interface RejectedConfig {
   digest: string;
   why: StartFailure;
 }
@@ -65,7 +65,7 @@ export class Trial {
   }
 
   /** Counts a start. Resolves with the reason if no agent should start with this configuration, otherwise with null. */
-  async begin(): Promise<Rejected | null> {
+  async begin(): Promise<RejectedConfig | null> {
     const { digest, why, starts } = this.record;
     if (starts >= MAX_STARTS) {
       return {
@@ -80,7 +80,7 @@ export class Trial {
   }
 
   /** Records that the agent could not start with the configuration. */
-  async failed(why: string): Promise<Rejected> {
+  async failed(why: string): Promise<RejectedConfig> {
     const { digest, starts } = this.record;
     const truncated = why.slice(0, MAX_REASON_LENGTH);
     await this.#save({ digest, starts, why: truncated });
@@ -91,7 +91,7 @@ export class Trial {
    * Ends the trial once an agent has run with the configuration for a while, or was stopped gracefully. `ended`
    * resolves with the agent's exit status.
    */
-  async settle(ended: Promise<{ status: number }>): Promise<void> {
+  async passIfAgentSurvives(ended: Promise<{ status: number }>): Promise<void> {
     let forced = false;
     await atMost(TRIAL_DURATION_MS, ended.then(({ status }) => void (forced = status === EXIT_STATUS.forced)));
     if (!forced) await Trial.pass(this.stateDir);

@@ -6,12 +6,12 @@
 import type { LoadConfig } from "../../agent/extension.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { type Applied, type Committed, ConfigStore, type Content } from "./config_store.ts";
+import { type CommittedConfig, type ConfigContent, ConfigStore, type VersionMetadata } from "./config_store.ts";
 import { logCommit } from "./config_log.ts";
 import { dropInDigests, type DropInFiles, dropInsOf, stagedDropIns } from "./drop_in_files.ts";
 import type { FileVersion } from "./rpcs.ts";
 import type { Startup } from "./startup.ts";
-import { type Rejected, Trial } from "./trial.ts";
+import { type RejectedConfig, Trial } from "./trial.ts";
 
 /** The parts of the agent that {@linkcode Versions} uses. */
 export interface VersionsHost {
@@ -22,19 +22,19 @@ export interface VersionsHost {
 }
 
 /** The running, committed and prepared configuration of one agent. */
-export class Versions {
+export class ConfigVersions {
   readonly store: ConfigStore;
-  applied!: Applied;
-  committed: Committed;
+  applied!: VersionMetadata;
+  committed: CommittedConfig;
   /** The digests of the committed text, and of its drop-ins. */
   digest = "";
   dropInDigests: Record<string, string> = {};
   /** The version that is prepared for a commit. */
-  prepared: Applied | undefined;
+  prepared: VersionMetadata | undefined;
   /** Set while no agent can start here with the committed version. */
-  rejected: Rejected | undefined;
+  rejected: RejectedConfig | undefined;
   /** The content of the running version. */
-  runningContent: Content;
+  runningContent: ConfigContent;
   /** False until the state directory has the committed version. */
   isStored: boolean;
 
@@ -46,8 +46,8 @@ export class Versions {
     this.runningContent = rejected ? committed.previous! : committed;
   }
 
-  static async open(host: VersionsHost): Promise<Versions> {
-    const versions = new Versions(host);
+  static async open(host: VersionsHost): Promise<ConfigVersions> {
+    const versions = new ConfigVersions(host);
     const { store, committed } = versions;
     if (host.startup.origin === "first") await store.removeCommitted();
     if (!host.startup.isUnpacked) await store.removeUnpacked();
@@ -105,12 +105,12 @@ export class Versions {
    * Commits the prepared version. Returns whether edits of `cluster.yaml` were set aside. `isAnnounced`: their author
    * knows of that.
    */
-  async commit(applied: Applied, onTrial: boolean, isAnnounced = true): Promise<boolean> {
+  async commit(applied: VersionMetadata, onTrial: boolean, isAnnounced = true): Promise<boolean> {
     const before = [this.applied, this.committed] as const;
     // In a rollback, or if the committed version was rejected, that version's text in `cluster.yaml` is treated as an
     // edit and saved, because the operator may want to correct it.
-    const unedited = applied.back ? "" : (this.rejected ? this.runningContent : this.committed).text;
-    const { committed, isSetAside } = await this.store.commit(applied, onTrial, unedited, { isAnnounced });
+    const uneditedText = applied.back ? "" : (this.rejected ? this.runningContent : this.committed).text;
+    const { committed, isSetAside } = await this.store.commit(applied, onTrial, uneditedText, { isAnnounced });
     await logCommit(this.store.stateDir, before, [applied, committed]).catch(() => {});
     await this.#set(committed, () => {
       [this.applied, this.prepared, this.rejected, this.isStored] = [applied, undefined, undefined, true];
@@ -119,7 +119,7 @@ export class Versions {
   }
 
   /** Records that the running agent has loaded this content. */
-  async markLoaded(content: Content): Promise<void> {
+  async markLoaded(content: ConfigContent): Promise<void> {
     this.runningContent = content;
     if (this.isRunning) await Trial.pass(this.store.stateDir);
   }
@@ -128,7 +128,7 @@ export class Versions {
    * Updates all fields in one synchronous step, so that no heartbeat has the generation of one version and the digest
    * of another.
    */
-  async #set(committed: Committed, more = (): void => {}): Promise<void> {
+  async #set(committed: CommittedConfig, more = (): void => {}): Promise<void> {
     const digests = [await digestOf(committed.text), await dropInDigests(committed.dropIns)] as const;
     [this.digest, this.dropInDigests] = digests;
     this.committed = committed;

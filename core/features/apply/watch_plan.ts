@@ -26,7 +26,7 @@ export function watchOf(
     const server = serving.get(group.name);
     const former = before.groups.find(({ name }) => name === group.name);
     if (server === undefined || !former || !change.movesOn[server]?.includes(group.name)) return [];
-    return [watched(former, group, server, [before.monitors, after.monitors])];
+    return [watchedGroupOf(former, group, server, [before.monitors, after.monitors])];
   });
   if (groups.length === 0) return undefined;
   const storage = after.groups.flatMap((group) => {
@@ -48,25 +48,27 @@ export function sameNamedResource(
   return group?.resources.find((one) => one.name === name);
 }
 
-function watched(
+function watchedGroupOf(
   former: GroupConfig,
   group: GroupConfig,
   server: string,
   [monitorsBefore, monitors]: readonly (readonly MonitorConfig[])[],
 ): WatchedGroup {
-  const later = group.resources.slice(unchangedCount(former, group, server));
-  const own = monitors!.filter((monitor) => groupOf(monitor) === group.name && monitor.timing === "active");
+  const restartedResources = group.resources.slice(unchangedCount(former, group, server));
+  const groupMonitors = monitors!.filter((monitor) => groupOf(monitor) === group.name && monitor.timing === "active");
   const isChanged = (monitor: MonitorConfig): boolean =>
     !monitor.companion && !isSameCheck(monitorsBefore!.find(({ name }) => name === monitor.name), monitor, server);
   const added = [
-    ...later.filter((one) => sameNamedResource(former, one)?.type !== one.type).map(({ name }) => name),
-    ...own.filter(isChanged).flatMap(({ name, checks }) => checks ? [name, checks.resource] : name),
+    ...restartedResources.filter((one) => sameNamedResource(former, one)?.type !== one.type).map(({ name }) => name),
+    ...groupMonitors.filter(isChanged).flatMap(({ name, checks }) => checks ? [name, checks.resource] : name),
   ];
-  const follows = ({ checks, companionOf, recovery: { target } }: MonitorConfig): boolean => {
+  const isAffected = ({ checks, companionOf, recovery: { target } }: MonitorConfig): boolean => {
     const resource = checks?.resource ?? companionOf ?? ("resource" in target ? target.resource : undefined);
-    return resource === undefined || later.some(({ name }) => name === resource);
+    return resource === undefined || restartedResources.some(({ name }) => name === resource);
   };
-  const affected = [...new Set([...[...later, ...own.filter(follows)].map(({ name }) => name), ...added])];
+  const affected = [
+    ...new Set([...[...restartedResources, ...groupMonitors.filter(isAffected)].map(({ name }) => name), ...added]),
+  ];
   return { group: group.name, server, size: group.resources.length, affected, added };
 }
 

@@ -9,7 +9,7 @@ import { statfs } from "node:fs";
 import { promisify } from "node:util";
 import { dirname, join } from "node:path";
 import type { ClusterConfig } from "../../config/config.ts";
-import { exposed } from "../../base/ownership.ts";
+import { findUnsafePermissions } from "../../base/ownership.ts";
 import { FAULT_CODES, type FaultCode } from "../../base/fault.ts";
 import { errorFinding, type Finding, okFinding, unknownFinding, warningFinding } from "../../plugin/finding.ts";
 import { makePrivateCommand, makePrivateDirectory } from "../../base/private_files.ts";
@@ -65,7 +65,7 @@ async function permissionFindings(path: string): Promise<Finding[]> {
 
 async function exposedFinding(what: string, path: string, code: FaultCode): Promise<Finding | undefined> {
   try {
-    const open = await exposed(path);
+    const open = await findUnsafePermissions(path);
     return open && errorFinding(what, code, open.message, open.remedy);
   } catch (error) {
     return unknownFinding(what, code, `the owner of this file can't be determined (${(error as Error).message})`);

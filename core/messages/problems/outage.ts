@@ -4,7 +4,7 @@
  */
 import { measured } from "../../base/durations.ts";
 import { lacksData } from "../../cluster/replicas/replica_fitness.ts";
-import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
+import type { DiscardChoice, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
 import { activeServersText, clause, reasonText, requesterText } from "../why.ts";
 import { list, quoted } from "../format.ts";
 import {
@@ -143,7 +143,7 @@ export function describeFirstStart(votes: MissingVotes, group: string): ProblemT
 }
 
 /** Returns the steps for discarding the writes that only one server has. */
-function discardTodo(choices: readonly Discard[], group: string): string[] {
+function discardTodo(choices: readonly DiscardChoice[], group: string): string[] {
   const [first, ...others] = choices;
   if (first === undefined) return [];
   const command = (gives: string) => `baton mirror recover ${group} --discard ${gives} --yes`;

@@ -65,7 +65,7 @@ timerTest("self-fencing postpones the switch by one tolerated stall at a time, a
   // The last deadline that the switch was given has not passed yet.
   await sleep(600);
   assert.equal(os.hurried, 0);
-  const release = guard.hold();
+  const release = guard.holdOff();
   await eventually("it is told again and again", () => os.alive.length >= 3);
   release();
   assert.equal(os.hurried, 1, "should it fire now, the stop time runs already");
@@ -132,7 +132,7 @@ timerTest("a pause keeps the switch armed and informs it, and can't be resumed o
   const { lease, guard, contexts } = guarded(os);
   await guard.arm(signal);
   lease.leftMs = -1_000;
-  const release = guard.hold();
+  const release = guard.holdOff();
   guard.fenced();
   os.ends[0]!();
   await sleep(1_000);
@@ -266,7 +266,7 @@ timerTest(
     const { os, lease, guard, contexts } = guarded(new FakeOs(), [], { ...TIMING, leaseMs: 8_000 });
     await guard.arm(signal);
     lease.leftMs = 0;
-    const release = guard.hold();
+    const release = guard.holdOff();
     guard.fenced();
     await sleep(1_000);
     assert.equal(os.alive.at(-1), 90, "until the freeze is confirmed");

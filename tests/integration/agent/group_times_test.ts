@@ -158,7 +158,7 @@ timerTest("only a lease moves the deadline, and a confirmation replaces a switch
   await using bench = await armed({});
   const { guard, told: updates, lease, os } = bench;
   lease.leftMs = -1;
-  const release = guard.hold();
+  const release = guard.holdOff();
   await sleep(10_000);
   guard.updateLease();
   os.fire();
@@ -166,7 +166,7 @@ timerTest("only a lease moves the deadline, and a confirmation replaces a switch
   release();
   assert.deepEqual(updates, ["by 29510"]);
   lease.leftMs = 7_000;
-  await guard.confirm(signal);
+  await guard.followLeaseAgain(signal);
   assert.deepEqual([updates.slice(1), os.calls], [["later 28510", "by 28510"], ["arm", "arm", "disarm"]]);
 });
 
@@ -197,7 +197,10 @@ timerTest(
         postpone: (_group, pid, ms) => Promise.resolve(deadlines.push([pid, sinceMs() + ms])),
         forget: () => Promise.resolve(),
       };
-      const orders = { startupCleanup: (_signal, mayBeUp) => Promise.resolve(void cleanups.push(mayBeUp)), prepare() {} };
+      const orders = {
+        startupCleanup: (_signal, mayBeUp) => Promise.resolve(void cleanups.push(mayBeUp)),
+        prepare() {},
+      };
       await startUpGroup("g", orders as never, {
         switches,
         timing: () => FORCED,

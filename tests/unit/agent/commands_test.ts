@@ -27,7 +27,7 @@ function bench() {
     },
     witness: undefined,
     fencing: { fenceServer: (server, request) => recorder(`fence ${server} ${request}`) },
-    machineEnd: { execute: ({ action }) => recorder(action).then(() => power.promise) },
+    powerActions: { execute: ({ action }) => recorder(action).then(() => power.promise) },
     background: { spawn: (work) => work },
     exit: ({ reason }) => {
       seen.push(`exit accepted: ${reason.kind}`);

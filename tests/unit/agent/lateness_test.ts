@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { Lateness, NOT_RUNNING, OTHER_WORK } from "../../../core/agent/lateness.ts";
+import { NOT_RUNNING, OTHER_WORK, TimerDelays } from "../../../core/agent/lateness.ts";
 import { longCallbacks, runNamed } from "../../../core/base/callbacks.ts";
 
 Deno.test("lateness: a late engine step is attributed to a long callback, to other work, or to the wait for a CPU", () => {
   let [nowMs, cpuMs] = [0, 0];
   const callbacks = [{ place: "a packet", startedMs: 950, endedMs: 1_030 }];
-  const lateness = new Lateness({ nowMs: () => nowMs, cpuMs: () => cpuMs, longCallbacks: () => callbacks });
+  const lateness = new TimerDelays({ nowMs: () => nowMs, cpuMs: () => cpuMs, longCallbacks: () => callbacks });
   const step = (atMs: number, lateMs: number, usedMs: number) => {
     [nowMs, cpuMs] = [atMs, cpuMs + usedMs];
     lateness.add(lateMs);

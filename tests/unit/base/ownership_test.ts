@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Account, adviceFor, exposed, exposedByMode } from "../../../core/base/ownership.ts";
+import { type Account, adviceFor, exposedByMode, findUnsafePermissions } from "../../../core/base/ownership.ts";
 
 const SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
 const ROOT: Account = { uid: 0, gid: 0 };
@@ -49,17 +49,17 @@ Deno.test("ownership: a file is only as safe as the directories and links on its
     await Deno.writeTextFile(file, "");
     await Deno.symlink(join(directory, "a"), join(directory, "link"));
     const linked = join(directory, "link", "b", "file");
-    for (const path of [file, linked]) assert.equal(await exposed(path, SELF), undefined);
-    assert.equal(await exposed(join(directory, "none"), SELF), undefined);
+    for (const path of [file, linked]) assert.equal(await findUnsafePermissions(path, SELF), undefined);
+    assert.equal(await findUnsafePermissions(join(directory, "none"), SELF), undefined);
     await Deno.chmod(join(directory, "a"), 0o777);
     for (const path of [file, linked]) {
-      const found = await exposed(path, SELF);
+      const found = await findUnsafePermissions(path, SELF);
       assert.equal(found?.remedy, `run \`chmod go-w ${join(directory, "a")}\``);
     }
     await Deno.chmod(join(directory, "a"), 0o755);
     await Deno.chmod(file, 0o666);
     for (const path of [file, linked]) {
-      assert.match((await exposed(path, SELF))?.message ?? "", /file is owned by .* 0666/);
+      assert.match((await findUnsafePermissions(path, SELF))?.message ?? "", /file is owned by .* 0666/);
     }
   }));
 
@@ -68,7 +68,7 @@ Deno.test("ownership: the check terminates on a cycle of links", () =>
     await Deno.symlink(join(directory, "b"), join(directory, "a"));
     await Deno.symlink(join(directory, "a"), join(directory, "b"));
     // Both links were checked, and there is no file.
-    assert.equal(await exposed(join(directory, "a"), SELF), undefined);
+    assert.equal(await findUnsafePermissions(join(directory, "a"), SELF), undefined);
   }));
 
 Deno.test("ownership: the advice for a file in a user's home is to move it, not to change the owner of the home", () => {

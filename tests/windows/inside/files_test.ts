@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { replaceSynced } from "../../../core/base/synced_files.ts";
 import { readKeys } from "../../../core/agent/keys/key.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
-import { exposed } from "../../../core/base/ownership.ts";
+import { findUnsafePermissions } from "../../../core/base/ownership.ts";
 import { makePrivateCommand, makePrivateDirectory, writePrivate } from "../../../core/base/private_files.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { killTree } from "../../../core/os/kill_tree.ts";
@@ -45,6 +45,6 @@ wineTest("a key that others can read is refused, and one from PowerShell is the 
 test("permissions are read and set, also at a path of over 260 characters", async (directory) => {
   const deep = directory + `\\${"d".repeat(100)}`.repeat(3);
   await makePrivateDirectory(deep);
-  assert.deepEqual([await exposed(deep), await makePrivateCommand(deep)], [undefined, undefined]);
-  if (IS_WINE) assert.match((await exposed("Z:\\tmp"))!.message, /can be modified by Everyone/);
+  assert.deepEqual([await findUnsafePermissions(deep), await makePrivateCommand(deep)], [undefined, undefined]);
+  if (IS_WINE) assert.match((await findUnsafePermissions("Z:\\tmp"))!.message, /can be modified by Everyone/);
 });

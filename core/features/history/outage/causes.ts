@@ -24,8 +24,8 @@ export class Causes {
   addReason(reason: Reason, number: number): void {
     const subject = subjectOf(reason);
     if (subject !== undefined) this.#latest.set(subject, number);
-    const over = endedBy(reason);
-    if (over !== undefined) this.#latest.delete(over);
+    const endedSubject = endedBy(reason);
+    if (endedSubject !== undefined) this.#latest.delete(endedSubject);
   }
 }
 

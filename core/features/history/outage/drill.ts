@@ -25,7 +25,7 @@ const CLOCK_TOLERANCE_MS = 500;
 
 /** Returns the drill that ended the period of service `served` at `endMs`; null if none did. */
 export function drillOf({ placed }: Timeline, group: string, served: ServiceStart, endMs: number): Drill | null {
-  const line = placed.findLast(({ record, ms }) => {
+  const drillRecord = placed.findLast(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.kind !== "drill" || reason.carrier !== served.server) return false;
     // A drill that takes an agent down affects all its groups.
@@ -33,9 +33,9 @@ export function drillOf({ placed }: Timeline, group: string, served: ServiceStar
     const withinMs = Math.max(DRILL_WINDOW_MS, reason.forMs ?? 0);
     return concerns && ms > served.onlineMs && ms < endMs + CLOCK_TOLERANCE_MS && ms > endMs - withinMs;
   });
-  const reason = line && reasonIn(line.record);
+  const reason = drillRecord && reasonIn(drillRecord.record);
   if (reason?.kind !== "drill") return null;
-  const later = placed.slice(placed.indexOf(line!) + 1);
+  const later = placed.slice(placed.indexOf(drillRecord!) + 1);
   return { by: reason.by, how: reason.how, result: resultIn(later, reason.group) };
 }
 

@@ -29,7 +29,7 @@ export interface Interruption extends Evidence {
   record: HistoryRecord;
   ms: number;
   /** The record that ended it, and when clients were served. Absent: it goes on, or a start has ended it. */
-  over?: PlacedRecord & { servedMs: number };
+  end?: PlacedRecord & { servedMs: number };
 }
 
 /**
@@ -65,9 +65,9 @@ class Tracker {
   /** The monitors that check the clients' path. */
   readonly #paths = new Set<string>();
   readonly #causes = new Set<Cause>();
-  #open: Interruption | undefined;
+  #ongoing: Interruption | undefined;
   /** The latest record, if it was that of a failed check. The journal's line about it comes next. */
-  #failed: Extract<HistoryRecord["event"], { type: "check-failed" }> | undefined;
+  #lastFailedCheck: Extract<HistoryRecord["event"], { type: "check-failed" }> | undefined;
 
   constructor(private readonly found: Interruption[]) {}
 
@@ -75,7 +75,7 @@ class Tracker {
     const { event } = placed.record;
     if (event.type === "check-passed") this.#passed(event.monitor, placed);
     if (event.type === "reason") this.#readLine(event.reason, placed);
-    this.#failed = event.type === "check-failed" ? event : undefined;
+    this.#lastFailedCheck = event.type === "check-failed" ? event : undefined;
   }
 
   #readLine(reason: Reason, placed: PlacedRecord): void {
@@ -85,9 +85,9 @@ class Tracker {
       failedMs: placed.ms - of.failedAgoMs,
       reason,
     });
-    if (this.#failed && this.#failed.monitor === reason.monitor) {
-      this.#suspicions.set(reason.monitor, evidence(this.#failed));
-      if (this.#failed.of === "path") this.#paths.add(reason.monitor);
+    if (this.#lastFailedCheck && this.#lastFailedCheck.monitor === reason.monitor) {
+      this.#suspicions.set(reason.monitor, evidence(this.#lastFailedCheck));
+      if (this.#lastFailedCheck.of === "path") this.#paths.add(reason.monitor);
     }
     switch (reason.kind) {
       case "monitor-error":
@@ -110,12 +110,14 @@ class Tracker {
       case "maintenance-wait":
         return this.#begin(`work ${reason.resource}`, placed, evidence(reason));
       case "maintenance-over":
-        if (this.#open && (reason.outcome === "failed" || reason.outcome === "timeout")) this.#causes.add("unfinished");
+        if (this.#ongoing && (reason.outcome === "failed" || reason.outcome === "timeout")) {
+          this.#causes.add("unfinished");
+        }
         return this.#end([`work ${reason.resource}`], placed);
       case "deactivating":
         return this.#begin("stop", placed);
       case "lease-lost":
-        return this.#open && void this.#causes.add("stop");
+        return this.#ongoing && void this.#causes.add("stop");
       // The next agent's checks start from scratch.
       case "inherited":
       case "adopted":
@@ -126,7 +128,7 @@ class Tracker {
       case "resumed":
         this.#suspicions.clear();
         this.#causes.clear();
-        this.#open = undefined;
+        this.#ongoing = undefined;
     }
   }
 
@@ -137,18 +139,18 @@ class Tracker {
 
   /** Adds a cause, unless there is no evidence at all. */
   #begin(cause: Cause, placed: PlacedRecord, own?: Evidence): void {
-    const [first] = [this.#open, own, ...this.#suspicions.values()].filter((one) => one !== undefined)
+    const [first] = [this.#ongoing, own, ...this.#suspicions.values()].filter((one) => one !== undefined)
       .sort((a, b) => a.failedMs - b.failedMs);
     if (first === undefined) return;
     this.#causes.add(cause);
-    if (this.#open) Object.assign(this.#open, first);
-    else this.found.push(this.#open = { ...first, ...placed });
+    if (this.#ongoing) Object.assign(this.#ongoing, first);
+    else this.found.push(this.#ongoing = { ...first, ...placed });
   }
 
   #end(causes: readonly Cause[], placed: PlacedRecord, agoMs = 0): void {
     for (const cause of causes) this.#causes.delete(cause);
-    if (this.#open === undefined || this.#causes.size > 0) return;
-    this.#open.over = { ...placed, servedMs: placed.ms - agoMs };
-    this.#open = undefined;
+    if (this.#ongoing === undefined || this.#causes.size > 0) return;
+    this.#ongoing.end = { ...placed, servedMs: placed.ms - agoMs };
+    this.#ongoing = undefined;
   }
 }

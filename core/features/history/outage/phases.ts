@@ -108,7 +108,7 @@ export function stepsOf(
       }
       wait = { kind: "detection", cause: "unrecovered", server };
     }
-    if (event.type === "check-passed" && interruptions.some(({ over }) => over?.record === record)) {
+    if (event.type === "check-passed" && interruptions.some(({ end }) => end?.record === record)) {
       add({ kind: "start", cause: "unrecovered", server, toMs });
     }
     if (event.type === "order" && event.order.group === group) {

@@ -104,8 +104,8 @@ export function buildWhyReport(
   const earlier = gaps.slice(0, Math.max(0, at)).filter(({ before }) => before !== undefined).slice(
     -MAX_EARLIER_CHANGES,
   ).reverse();
-  const now = groups.flatMap((its) => {
-    const last = its.at(-1);
+  const now = groups.flatMap((groupGaps) => {
+    const last = groupGaps.at(-1);
     const { next } = last ?? {};
     return next ? [{ group: last!.group, server: next.server, epoch: next.epoch, sinceMs: next.ms }] : [];
   });
@@ -131,21 +131,25 @@ function gapsOf(timeline: Timeline, group: string): Gap[] {
   let before: ServiceStart | undefined;
   let end: ServiceEnd | undefined;
   /** The period of service before the latest one. Two servers may have served at once. */
-  let other: { served: ServiceStart; end: ServiceEnd | undefined } | undefined;
+  let previousPeriod: { served: ServiceStart; end: ServiceEnd | undefined } | undefined;
   const times = servedTimes(timeline, group);
   for (const [index, next] of times.entries()) {
     const ended = endOf(timeline, group, next, times[index + 1]);
     // A start that never served clients ends no outage.
     if (ended?.never && end !== undefined) continue;
     // A resource that had failed may come up without an outage of the others.
-    const same = end === undefined && before?.incarnation === next.incarnation && before.epoch === next.epoch;
-    if (!same) gaps.push({ group, ...gapBounds(before, end), next, beganMs: Math.min(end?.ms ?? next.ms, next.ms) });
-    other = before && { served: before, end };
+    const isSamePeriod = end === undefined && before?.incarnation === next.incarnation && before.epoch === next.epoch;
+    if (!isSamePeriod) {
+      gaps.push({ group, ...gapBounds(before, end), next, beganMs: Math.min(end?.ms ?? next.ms, next.ms) });
+    }
+    previousPeriod = before && { served: before, end };
     before = next;
     end = ended;
   }
-  if (!end || (other && !other.end && isAlive(timeline, other.served, end.ms))) return gaps;
-  const last = other?.end && other.end.ms > end.ms ? gapBounds(other.served, other.end) : gapBounds(before, end);
+  if (!end || (previousPeriod && !previousPeriod.end && isAlive(timeline, previousPeriod.served, end.ms))) return gaps;
+  const last = previousPeriod?.end && previousPeriod.end.ms > end.ms
+    ? gapBounds(previousPeriod.served, previousPeriod.end)
+    : gapBounds(before, end);
   return [...gaps, { group, ...last, beganMs: last.end!.ms }];
 }
 

@@ -81,15 +81,18 @@ export function servedTimes(timeline: Timeline, group: string): ServiceStart[] {
     const ownership = { server: record.server, epoch: reason.epoch ?? 0 };
     const { incarnation } = record;
     const without = reason.kind === "online-without" ? reason.without : [];
-    const servedMs = Math.max(lastEffectMs(timeline, group, ownership, ms), answeredMs(timeline, group, ownership, ms));
+    const servedMs = Math.max(
+      lastEffectMs(timeline, group, ownership, ms),
+      lastCheckPassedMs(timeline, group, ownership, ms),
+    );
     return [{ ...ownership, onlineMs: ms, ms: servedMs, incarnation, without }];
   });
-  const raised = timeline.placed.flatMap(({ record }) => {
+  const epochRaises = timeline.placed.flatMap(({ record }) => {
     const reason = reasonIn(record);
     // An active server that continues under a later epoch has served without interruption.
     return reason?.kind === "epoch-raised" ? [{ server: record.server, epoch: reason.epoch ?? 0 }] : [];
   });
-  const known = new Set([...own, ...raised].map(keyOf));
+  const known = new Set([...own, ...epochRaises].map(keyOf));
   const online = new Set<string>();
   const inheritances = inheritancesOf(timeline, group);
   const reported = reportedStatuses(timeline, group).flatMap(({ server, epoch, status, ms, incarnation }) => {
@@ -133,15 +136,15 @@ function resumes({ placed }: Timeline, group: string): ServiceStart[] {
 
 /** Returns when a service that had failed came back without a start by Baton. */
 function servedAgain(timeline: Timeline, group: string): ServiceStart[] {
-  return interruptionsOf(timeline, group).flatMap(({ epoch, over }) => {
-    if (over === undefined) return [];
-    const { record: { server, incarnation }, ms: onlineMs, servedMs: ms } = over;
-    return [{ server, epoch: reasonIn(over.record)?.epoch ?? epoch, onlineMs, ms, incarnation, without: [] }];
+  return interruptionsOf(timeline, group).flatMap(({ epoch, end }) => {
+    if (end === undefined) return [];
+    const { record: { server, incarnation }, ms: onlineMs, servedMs: ms } = end;
+    return [{ server, epoch: reasonIn(end.record)?.epoch ?? epoch, onlineMs, ms, incarnation, without: [] }];
   });
 }
 
 /** Returns when the last check passed that the start at `onlineMs` had to wait for; -Infinity if there was none. */
-function answeredMs({ placed }: Timeline, group: string, ownership: Ownership, onlineMs: number): number {
+function lastCheckPassedMs({ placed }: Timeline, group: string, ownership: Ownership, onlineMs: number): number {
   let latestMs = -Infinity;
   for (const { record, ms } of placed) {
     const reason = isOf(record, group, ownership) ? reasonIn(record) : undefined;
@@ -227,9 +230,18 @@ export function endOf(
     const fromMs = Math.max(served.ms, passedMs ?? -Infinity);
     if (ownershipEnd !== undefined && ownershipEnd.ms < fromMs) break;
     const laterMs = Math.max(0, failedMs - fromMs);
-    const never = passedMs === null && failedMs < served.onlineMs + IMMEDIATE_FAILURE_MS;
+    const hasNeverServed = passedMs === null && failedMs < served.onlineMs + IMMEDIATE_FAILURE_MS;
     const stop = ownershipEnd?.how === "stopped" && ownershipEnd.ms < untilMs ? { stop: ownershipEnd.record } : {};
-    return { ms: fromMs, how: "failed", laterMs, cutOffMs: 0, record, evidence, ...stop, ...(never ? { never } : {}) };
+    return {
+      ms: fromMs,
+      how: "failed",
+      laterMs,
+      cutOffMs: 0,
+      record,
+      evidence,
+      ...stop,
+      ...(hasNeverServed ? { never: hasNeverServed } : {}),
+    };
   }
   return ownershipEnd;
 }
@@ -276,13 +288,13 @@ function endOfOwnership(
   // Fall back on the server's heartbeats. A status other than `online` may only mean that a failed resource is being
   // started while the others are up, and only the server's own records show that. So if they exist, only an `offline`
   // status counts as the end.
-  const silent = !placed.some(({ record }) => record.incarnation === served.incarnation);
+  const lacksOwnRecords = !placed.some(({ record }) => record.incarnation === served.incarnation);
   const replacedMs = next !== undefined && next.server !== served.server ? next.onlineMs : Infinity;
   // Once another server had the group, this one was unreachable. Its later heartbeats say nothing about the time
   // before.
   const reported = reportedStatuses(timeline, group).find(({ incarnation, status, ms }) =>
     incarnation === served.incarnation && ms > served.onlineMs && ms < Math.min(untilMs, replacedMs) &&
-    (silent ? status !== "online" : status.startsWith("offline"))
+    (lacksOwnRecords ? status !== "online" : status.startsWith("offline"))
   );
   if (reported) return { ms: reported.ms, ...STOPPED_END, record: reported.record };
   const run = responsibleRun(timeline, group, served);

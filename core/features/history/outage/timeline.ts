@@ -73,7 +73,7 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
   for (const run of anchored) run.anchors = wallClockAnchors(run);
   // An incarnation that an anchored one has measured becomes anchored itself, and may have measured others.
   for (const run of anchored) {
-    for (const [incarnation, anchors] of measuredBy(run, runs)) {
+    for (const [incarnation, anchors] of anchorsVia(run, runs)) {
       const other = runs.get(incarnation);
       if (!other || anchored.includes(other)) continue;
       other.anchors = anchors;
@@ -132,7 +132,7 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
  */
 function wallClockAnchors(run: AgentRun): [ClockAnchor] {
   const { atMs, wallMs } = latestOf(run.records);
-  const ranMs = ranFor(run, atMs);
+  const ranMs = clockWithSleepMs(run, atMs);
   return [{ ranMs, originMs: wallMs - ranMs }];
 }
 
@@ -147,11 +147,11 @@ function latestOf(records: readonly HistoryRecord[]): HistoryRecord {
 }
 
 /** Returns anchors for the incarnations that `run` has measured, or that have measured it. */
-function measuredBy(run: AgentRun, runs: ReadonlyMap<string, AgentRun>): Map<string, ClockAnchor[]> {
+function anchorsVia(run: AgentRun, runs: ReadonlyMap<string, AgentRun>): Map<string, ClockAnchor[]> {
   const found = new Map<string, ClockAnchor[]>();
   /** The clock of `incarnation` showed `atMs` when that of `run` showed `ownMs`. */
   const add = (incarnation: string, atMs: number, ownMs: number) => {
-    const ranMs = ranFor(runs.get(incarnation)!, atMs);
+    const ranMs = clockWithSleepMs(runs.get(incarnation)!, atMs);
     const anchor = { ranMs, originMs: toTimelineMs(run, ownMs) - ranMs };
     found.set(incarnation, [...found.get(incarnation) ?? [], anchor]);
   };
@@ -168,13 +168,13 @@ function measuredBy(run: AgentRun, runs: ReadonlyMap<string, AgentRun>): Map<str
 }
 
 /** Returns the clock value `atMs` plus the time for which the machine had slept until then. */
-function ranFor({ sleeps }: AgentRun, atMs: number): number {
+function clockWithSleepMs({ sleeps }: AgentRun, atMs: number): number {
   return sleeps.reduce((sumMs, sleep) => sleep.atMs <= atMs ? sumMs + sleep.forMs : sumMs, atMs);
 }
 
 /** Converts the clock value `atMs` of `run` to timeline time. It uses the nearest anchor, because clocks drift. */
 function toTimelineMs(run: AgentRun, atMs: number): number {
-  const ranMs = ranFor(run, atMs);
+  const ranMs = clockWithSleepMs(run, atMs);
   const distance = (anchor: ClockAnchor) => Math.abs(anchor.ranMs - ranMs);
   return ranMs +
     run.anchors.reduce((nearest, anchor) => distance(anchor) < distance(nearest) ? anchor : nearest).originMs;

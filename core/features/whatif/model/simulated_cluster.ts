@@ -76,7 +76,7 @@ export class SimulatedCluster {
   }
 
   /** Brings the simulated cluster into the current state of a real one. */
-  #applyStartingState({ carriers: activeServers, stopped, away, requests, thirdVote }: StartingState): void {
+  #applyStartingState({ activeServers, stopped, away, requests, thirdVote }: StartingState): void {
     const { world } = this;
     for (const [group, to] of activeServers) {
       if (this.ledger.serving(group).includes(to)) continue;

@@ -10,7 +10,7 @@ import type { View } from "../../../cluster/view.ts";
 /** The current state of a running cluster. */
 export interface StartingState {
   /** Group -> its active server. A group that runs nowhere has no entry. */
-  carriers: ReadonlyMap<string, string>;
+  activeServers: ReadonlyMap<string, string>;
   /** Groups that an operator has stopped, or has not started yet. */
   stopped: readonly string[];
   /** Servers whose agents are stopped or unreachable: `left` if they have transferred their vote to another server. */
@@ -25,7 +25,7 @@ export interface StartingState {
 export function startingStateOf({ me, servers, groups, monitors, tieBreaker, witness }: View): StartingState {
   const held = servers.flatMap(({ name, votes }) => votes.filter((vote) => vote !== name));
   return {
-    carriers: new Map(
+    activeServers: new Map(
       groups.flatMap(({ name, carrier: activeServer }) => activeServer === null ? [] : [[name, activeServer] as const]),
     ),
     stopped: groups.filter(({ intent }) => !intent.run).map(({ name }) => name),

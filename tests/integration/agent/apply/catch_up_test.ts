@@ -12,7 +12,7 @@ Deno.test("a server that learns of a newer configuration fetches it, and journal
     await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
     assert.equal(await Deno.readTextFile(three!.path), fileWith(1));
     three!.away = false;
-    three!.applying.peerConfigs.receive("server1", one!.applying.news);
+    three!.applying.peerConfigs.receive("server1", one!.applying.heartbeatConfig);
     three!.applying.poll();
     try {
       await eventually("the newer file", () => three!.journal.length > 0);
@@ -29,7 +29,7 @@ async function missed([one, , three]: ApplyServer[], meanwhile: () => unknown): 
   const request = { text: fileWith(2), without: ["server3"], mayMove: false, by: "test" };
   await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
   await meanwhile();
-  three!.applying.peerConfigs.receive("server1", one!.applying.news);
+  three!.applying.peerConfigs.receive("server1", one!.applying.heartbeatConfig);
   three!.applying.poll();
   await eventually("a line in the journal", () => three!.journal.length > 0).finally(() => three!.applying.close());
 }
@@ -64,13 +64,13 @@ Deno.test("a server with a frozen group keeps its configuration until the thaw, 
 
 Deno.test("a stopping agent waits for a fetch in progress, so that nothing is written after it has stopped", () =>
   withServers(async ([one]) => {
-    const { host, peerConfigs, news } = one!.applying;
+    const { host, peerConfigs, heartbeatConfig } = one!.applying;
     const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<never>()];
     host.ask = () => {
       asked.resolve();
       return answer.promise;
     };
-    peerConfigs.receive("server2", { ...news, generation: 9 });
+    peerConfigs.receive("server2", { ...heartbeatConfig, generation: 9 });
     one!.applying.poll();
     await asked.promise;
     let closed = false;
@@ -108,7 +108,7 @@ Deno.test("a version that is fetched late does not replace a later one that the 
       asked.resolve();
       return answer.promise;
     };
-    peerConfigs.receive("server1", one!.applying.news);
+    peerConfigs.receive("server1", one!.applying.heartbeatConfig);
     three!.applying.poll();
     await asked.promise;
     const applied = { ...fetched.applied, generation: 2, digest: await digestOf(fileWith(3)) };

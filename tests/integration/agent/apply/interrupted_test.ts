@@ -77,7 +77,7 @@ Deno.test("a server that has missed the commit fetches the configuration from an
     await prepare(three);
     await two.applying.commit(await prepare(two));
     await three.restart();
-    three.applying.peerConfigs.receive("server2", two.applying.news);
+    three.applying.peerConfigs.receive("server2", two.applying.heartbeatConfig);
     three.applying.poll();
     await eventually("a line in the journal", () => three.journal.length > 0).finally(() => three.applying.close());
     assert.equal(await Deno.readTextFile(three.path), fileWith(2));

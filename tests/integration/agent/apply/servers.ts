@@ -124,8 +124,8 @@ export async function withServers(work: (servers: ApplyServer[]) => Promise<void
           restart: () => {},
           handle: (event) => void (event.type === "generation" && revisions.updateGenerations(event)),
           revision: () => undefined,
-          preparedFate: () => proposals.preparedOutcome,
-          keepsPrepared: (gone) => proposals.whyKeepPrepared(gone),
+          preparedOutcome: () => proposals.preparedOutcome,
+          whyKeepPrepared: (gone) => proposals.whyKeepPrepared(gone),
           expect: () => {},
           renewDropIns: () => Promise.resolve(),
         });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import type { Applied } from "../../../../core/features/apply/config_store.ts";
+import type { VersionMetadata } from "../../../../core/features/apply/config_store.ts";
 import { fakeCoordinator } from "./fake_coordinator.ts";
 
 /** Returns what server1 asks every server to prepare, when `others` is the highest generation among its peers. */
-async function prepared(others: number, activeServers: readonly (string | null)[]): Promise<Applied> {
-  const asked: Applied[] = [];
+async function prepared(others: number, activeServers: readonly (string | null)[]): Promise<VersionMetadata> {
+  const asked: VersionMetadata[] = [];
   const coordinator = fakeCoordinator({
     servers: ["server1", "server2", "server3", "server4"],
     view: {

@@ -1,5 +1,5 @@
 /** A test fixture: the coordinator of `baton apply`, with a fake view of the cluster and fake peers. */
-import type { Applied } from "../../../../core/features/apply/config_store.ts";
+import type { VersionMetadata } from "../../../../core/features/apply/config_store.ts";
 import type { Participant } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
 import { commitFile, type FileVersion, prepareFile, pretestFile } from "../../../../core/features/apply/rpcs.ts";
@@ -16,8 +16,8 @@ export interface CoordinatorSetup {
   generation?: number;
   others?: number;
   /** Called when another server is asked to prepare a configuration, or to commit it. */
-  prepared?(server: string, applied: Applied): Promise<void>;
-  committed?(server: string, applied: Applied): Promise<void>;
+  prepared?(server: string, applied: VersionMetadata): Promise<void>;
+  committed?(server: string, applied: VersionMetadata): Promise<void>;
   commit?(): void;
   frozenMeanwhile?: string;
 }
@@ -56,7 +56,7 @@ export function fakeCoordinator(facts: CoordinatorSetup): Coordinator {
   };
   const ask = async (server: string, { name }: { name: string }, asked: unknown) => {
     if (name === prepareFile.name) await facts.prepared?.(server, (asked as FileVersion).applied);
-    if (name === commitFile.name) await facts.committed?.(server, asked as Applied);
+    if (name === commitFile.name) await facts.committed?.(server, asked as VersionMetadata);
     if (name === pretestFile.name) return { found: [], serving: [] };
     return name === prepareFile.name ? { refused: null } : null;
   };

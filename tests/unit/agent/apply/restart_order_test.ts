@@ -1,7 +1,7 @@
 /** Tests the order in which agents restart for a new configuration, and where their groups move meanwhile. */
 import assert from "node:assert/strict";
 import { PeerConfigs } from "../../../../core/features/apply/peer_configs.ts";
-import { moveTargetOf, STANDBY_READY_TIMEOUT_MS, waitsFor } from "../../../../core/features/apply/rollout.ts";
+import { moveTargetOf, restartWaitOf, STANDBY_READY_TIMEOUT_MS } from "../../../../core/features/apply/rollout.ts";
 import type { ReloadWait } from "../../../../core/cluster/reasons/configuration.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
@@ -42,7 +42,7 @@ function waitOf(facts: Facts): ReloadWait | null {
   } as unknown as View;
   const order = ["server2", "server3", "server1"];
   const applied = { generation: 1, digest: "new", order, mayMove, by: "test" };
-  return waitsFor({ me: "server1", applied, view, peerConfigs, waitedMs, allGroupsStopped: facts.still ?? false })
+  return restartWaitOf({ me: "server1", applied, view, peerConfigs, waitedMs, allGroupsStopped: facts.still ?? false })
     ?.why ?? null;
 }
 

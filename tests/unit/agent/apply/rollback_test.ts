@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { Applied } from "../../../../core/features/apply/config_store.ts";
+import type { VersionMetadata } from "../../../../core/features/apply/config_store.ts";
 import { rollbackOf } from "../../../../core/cluster/reconfiguration/undo.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
-const APPLIED: Applied = { generation: 3, digest: "d", order: ["a", "b"], mayMove: true, by: "test" };
+const APPLIED: VersionMetadata = { generation: 3, digest: "d", order: ["a", "b"], mayMove: true, by: "test" };
 
 function view(silent: readonly string[], quorum = true): View {
   const servers = ["a", "b", "c"].map((name) => ({ name, status: silent.includes(name) ? "offline" : "online" }));

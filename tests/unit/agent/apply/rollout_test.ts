@@ -1,6 +1,6 @@
 /** Tests what an agent does with a committed configuration: reload it, restart, or exit. */
 import assert from "node:assert/strict";
-import type { Applied } from "../../../../core/features/apply/config_store.ts";
+import type { VersionMetadata } from "../../../../core/features/apply/config_store.ts";
 import { PeerConfigs } from "../../../../core/features/apply/peer_configs.ts";
 import { Rollout, type RolloutHost } from "../../../../core/features/apply/rollout.ts";
 import { info, type Reason, warning } from "../../../../core/cluster/reasons.ts";
@@ -12,7 +12,7 @@ import { read, yaml } from "../../config/fakes.ts";
 const OLD = await read(
   yaml({ monitors: "monitors: { m: { type: aws-az, zone: z, recovery: { target: LocalServer } } }" }),
 );
-const APPLIED: Applied = { generation: 1, digest: "new", order: ["server1"], mayMove: true, by: "test" };
+const APPLIED: VersionMetadata = { generation: 1, digest: "new", order: ["server1"], mayMove: true, by: "test" };
 
 /** Returns the configuration with a different check and with these warnings. */
 function withCheck(warnings: string[]): ClusterConfig {

@@ -20,8 +20,8 @@ Deno.test("trial: a configuration fails after three agents have died with it, an
 Deno.test("trial: a graceful exit of the agent passes it, a forced exit does not", () =>
   inFolder(async (directory) => {
     await Trial.create(directory, DIGEST);
-    await (await Trial.open(directory, DIGEST))!.settle(Promise.resolve({ status: 1 }));
-    await (await Trial.open(directory, DIGEST))!.settle(Promise.resolve({ status: 0 }));
+    await (await Trial.open(directory, DIGEST))!.passIfAgentSurvives(Promise.resolve({ status: 1 }));
+    await (await Trial.open(directory, DIGEST))!.passIfAgentSurvives(Promise.resolve({ status: 0 }));
     assert.equal(await Trial.open(directory, DIGEST), null);
   }));
 
