@@ -20,7 +20,7 @@
 import type { Event, OperatorRequest, Output } from "./events.ts";
 import { groupsToRebuild, isReloadable, specInUse } from "./reconfiguration/reload.ts";
 import { type ConfigRevisionRecord, NO_REVISION } from "./reconfiguration/revision.ts";
-import type { Proposals } from "./reconfiguration/proposals.ts";
+import type { ConfigProposals } from "./reconfiguration/proposals.ts";
 import type { Queries } from "./queries.ts";
 import { restartInPlace } from "./groups/restart_request.ts";
 import type { GroupRun } from "./groups/group.ts";
@@ -95,7 +95,7 @@ export class Engine {
   }
 
   /** Decides whether this server may apply a new configuration to the cluster, and reports the progress of that. */
-  get proposals(): Proposals {
+  get proposals(): ConfigProposals {
     return this.#parts.proposals;
   }
 
@@ -123,14 +123,14 @@ export class Engine {
    * Handles one event, after the `earlier` ones that were queued before it. `nowMs` never decreases. The order of the
    * decisions matters: each one relies on those above it.
    */
-  step(event: Event, nowMs: number, earlier: readonly Event[] = []): Output {
+  step(event: Event, nowMs: number, earlierEvents: readonly Event[] = []): Output {
     const { local } = this.#state;
     local.nowMs = Math.max(local.nowMs, nowMs);
-    const maySkipDecisions = this.#isRoutine(event) && earlier.every((one) => this.#isRoutine(one));
+    const maySkipDecisions = this.#isRoutine(event) && earlierEvents.every((one) => this.#isRoutine(one));
     // 1. Self-fence where a lease has expired, before a late heartbeat could renew it.
-    this.#enforceLeases(event, earlier);
+    this.#enforceLeases(event, earlierEvents);
     // 2. Handle the events.
-    this.#handleAll(event, earlier);
+    this.#handleAll(event, earlierEvents);
     if (maySkipDecisions && this.#isIdle()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
     // 3. Settle the configuration in use. This may replace all components.
     this.#updateConfiguration();
@@ -210,11 +210,11 @@ export class Engine {
         this.#reload(event.spec, event.rebuilt);
         return event.redefined?.forEach((group) => this.#forgetFailures(group));
       case "generation":
-        return this.#parts.editions.updateGenerations(event);
+        return this.#parts.revisions.updateGenerations(event);
       case "proposal":
-        return this.#parts.editions.propose(event.proposal);
+        return this.#parts.revisions.propose(event.proposal);
       case "vacate":
-        return this.#parts.editions.vacate(event.groups);
+        return this.#parts.revisions.vacate(event.groups);
       case "joins":
         return this.#parts.replacements.noteReplacement(event.server);
       case "gone":
@@ -222,13 +222,13 @@ export class Engine {
       case "suspended":
         return resumeCheck.handleSleep(event);
       case "copy":
-        return this.#parts.copies.observe(event);
+        return this.#parts.replicas.observe(event);
       case "verdict":
-        return this.#parts.verdicts.receive(event.monitor, event.verdict);
+        return this.#parts.verdictRouter.receive(event.monitor, event.verdict);
       case "service-report":
         return this.#parts.maintenance.handleReport(event.resource, event.report);
       case "repaired":
-        return this.#parts.verdicts.handleRepaired(event.monitor, event.tookMs);
+        return this.#parts.verdictRouter.handleRepaired(event.monitor, event.tookMs);
       case "start-time":
         return monitors.recallStartTime(event.monitor, event.tookMs);
       case "script-done":
@@ -259,28 +259,30 @@ export class Engine {
 
   /** Reloads the configuration. Throws if the change requires a restart of the engine. */
   #reload(config: ClusterSpec, alsoRebuilt: readonly string[] = []): void {
-    const { local, groups, editions: revisions, monitors } = this.#parts;
+    const { local, groups, revisions, monitors } = this.#parts;
     const resetGroups = [...alsoRebuilt, ...groupsToRebuild(this.#config.spec, config)];
     const isUp = groups.some(({ name, active }) => active && resetGroups.includes(name));
     if (isUp || !config.servers.includes(local.me) || !isReloadable(this.#config.spec, config)) {
       throw new Error("the running agent can't apply this configuration without a restart");
     }
     const isReadded = ({ name, spec }: GroupRun) => spec.removed && config.groups.some((group) => group.name === name);
-    const affected = groups.filter((run) => resetGroups.includes(run.name) || isReadded(run));
-    for (const run of affected) if (run.phase === "claiming") run.release(run.why);
+    const affectedGroups = groups.filter((run) => resetGroups.includes(run.name) || isReadded(run));
+    for (const run of affectedGroups) if (run.phase === "claiming") run.release(run.why);
     monitors.stopRemoved(config.monitors);
     revisions.vacate([]);
     // A removed group needs no startup cleanup, because it was down.
-    const toCleanUp = affected.filter(({ name }) => config.groups.some((group) => group.name === name));
+    const toCleanUp = affectedGroups.filter(({ name }) => config.groups.some((group) => group.name === name));
     this.#rebuildParts(config, toCleanUp.map(({ name }) => name));
   }
 
-  #handleAll(event: Event, earlier: readonly Event[]): void {
-    for (const [index, one] of earlier.entries()) {
+  #handleAll(event: Event, earlierEvents: readonly Event[]): void {
+    for (const [index, one] of earlierEvents.entries()) {
       this.#handle(one);
       // The event may have withdrawn the tie-breaker's vote, and the next event must start nothing under that lease.
       const mayEndLease = this.#config.spec.tieBreaker && (one.type === "heartbeat" || one.type === "tie-breaker");
-      if (mayEndLease && (earlier[index + 1] ?? event).type !== "heartbeat") this.#checkLeases(event, earlier);
+      if (mayEndLease && (earlierEvents[index + 1] ?? event).type !== "heartbeat") {
+        this.#checkLeases(event, earlierEvents);
+      }
     }
     this.#handle(event);
   }
@@ -292,7 +294,7 @@ export class Engine {
 
   /** Recreates the components for the configuration under the current revision. `resetGroups` get a fresh state. */
   #rebuildParts(config: ClusterSpec, resetGroups: readonly string[]): void {
-    const { local: { spec: before }, editions: { record }, groups, leases } = this.#parts;
+    const { local: { spec: before }, revisions: { record }, groups, leases } = this.#parts;
     const spec = specInUse(config, record);
     const isSame = config === this.#config.spec && (spec === before || JSON.stringify(spec) === JSON.stringify(before));
     this.#config = { spec: config, record };
@@ -312,7 +314,8 @@ export class Engine {
   }
 
   #handleOperatorRequest(request: OperatorRequest): void {
-    const { local, leave, fencing, monitors, intents, standing, groups, candidates, freezeRequests } = this.#parts;
+    const { local, leave, fencing, monitors, intents, standing, groups, candidateServers, freezeRequests } =
+      this.#parts;
     const { replacements, dependencies, witness } = this.#parts;
     if (isStanding(request)) return void (local.refused = standing.handleRequest(request));
     switch (request.op) {
@@ -321,10 +324,11 @@ export class Engine {
       case "confirm-stopped": {
         // If the witness has lost its record, this confirmation allows a new one. That does not help while another
         // server holds this server's vote, because that server may return with a majority.
-        const away = this.#parts.voteTransfer.explain();
-        const holder = away?.kind === "vote-given" ? away.to : undefined;
-        const isAwaited = replacements.isReplacementWaiting(request.server) || (witness.lacksRecord && !holder);
-        local.refused = fencing.confirm(request.server, request.by, isAwaited);
+        const whyNoVote = this.#parts.voteTransfer.explain();
+        const holder = whyNoVote?.kind === "vote-given" ? whyNoVote.to : undefined;
+        const isConfirmationNeeded = replacements.isReplacementWaiting(request.server) ||
+          (witness.lacksRecord && !holder);
+        local.refused = fencing.confirm(request.server, request.by, isConfirmationNeeded);
         if (local.refused?.kind === "nothing-waits" && holder) local.refused = { kind: "vote-is-away", holder };
         if (local.refused !== undefined) return;
         witness.confirmOff(request.server);
@@ -360,14 +364,15 @@ export class Engine {
         local.refused = freezeRequests.refusal(request.group);
         if (local.refused !== undefined) return;
         const run = groups.find(({ name, spec }) => name === request.group && !spec.removed);
-        const stays = !run || request.op !== "move" || [undefined, request.to].includes(candidates.online(run));
+        const staysInPlace = !run || request.op !== "move" ||
+          [undefined, request.to].includes(candidateServers.onlineServer(run));
         const obstacle = run && request.op === "move" && !request.force
-          ? candidates.obstacle(run, request.to)
+          ? candidateServers.obstacle(run, request.to)
           : undefined;
         return intents.handleRequest(
           request,
-          run && candidates.of(run),
-          stays ? undefined : dependencies.holdsBack(run),
+          run && candidateServers.of(run),
+          staysInPlace ? undefined : dependencies.whyMoveMustWait(run),
           obstacle,
         );
       }
@@ -396,7 +401,7 @@ export class Engine {
       case "unseen":
         return run.requireFullStopTime();
       case "swept":
-        return run.swept(event.failure, event.seen === true, event.resources);
+        return run.startupCleanupEnded(event.failure, event.seen === true, event.resources);
       case "activated":
         return run.activated(event.resource, event.epoch, event.failure, finalActions, event.unfinished);
       case "start-finished":
@@ -430,13 +435,13 @@ export class Engine {
       standing,
       groups,
       leases,
-      dualActive: splitBrain,
+      splitBrain,
     } = this.#parts;
     const heartbeat = peers.admit(received);
     if (!heartbeat) return;
     presence.clearSigns(heartbeat);
     this.#parts.waits.receive(heartbeat);
-    this.#parts.editions.receive(heartbeat);
+    this.#parts.revisions.receive(heartbeat);
     this.#parts.replacements.receive(heartbeat);
     fencing.markAlive(heartbeat.from);
     this.#parts.witness.cancelConfirmedOff(heartbeat.from);
@@ -471,19 +476,19 @@ export class Engine {
       this.#parts.groups.every(({ phase }) => phase === "online" || phase === "offline");
   }
 
-  #enforceLeases(event: Event, earlier: readonly Event[]): void {
+  #enforceLeases(event: Event, earlierEvents: readonly Event[]): void {
     const { resumeCheck, starts } = this.#parts;
     const sleptMs = resumeCheck.detectStall(event);
     starts.recordStep();
-    this.#checkLeases(event, earlier);
+    this.#checkLeases(event, earlierEvents);
     if (sleptMs !== undefined) resumeCheck.handleLongStall(sleptMs);
   }
 
-  #checkLeases(event: Event, earlier: readonly Event[]): void {
+  #checkLeases(event: Event, earlierEvents: readonly Event[]): void {
     const { local, groups, leases, leaseReport, lateness, finalActions } = this.#parts;
     for (const run of groups) {
       // If this step brings the report that the group is fenced, a power action could not fence it any sooner.
-      const isFenced = provesFenced(event, run) || earlier.some((answer) => provesFenced(answer, run));
+      const isFenced = provesFenced(event, run) || earlierEvents.some((answer) => provesFenced(answer, run));
       if (!isFenced) run.checkSelfFencingDeadline(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
       const untilMs = run.lease ? leases.recordImplicitVotes(run.lease) : -Infinity;
@@ -506,11 +511,11 @@ export class Engine {
    */
   #shouldPause(run: GroupRun): boolean {
     const { leave, lateness, alternatives } = this.#parts;
-    return run.canPause && !leave.leaving && !(lateness.slow && alternatives.backing(run).othersReady);
+    return run.canPause && !leave.leaving && !(lateness.slow && alternatives.statusOf(run).isStandbyReady);
   }
 
   #updateConfiguration(): void {
-    const { editions: revisions, witness, retiming } = this.#parts;
+    const { revisions, witness, retiming } = this.#parts;
     revisions.voidAbandonedStamps((key) => witness.hasStamp(key));
     retiming.advance();
     if (revisions.record !== this.#config.record) this.#rebuildParts(this.#config.spec, []);
@@ -533,12 +538,12 @@ export class Engine {
    */
   #yieldToBlindServer(): void {
     const { local, presence, groups } = this.#parts;
-    const is = presence.whyMustYield();
-    if (is === undefined) return;
+    const condition = presence.whyMustYield();
+    if (condition === undefined) return;
     for (const run of groups) {
       if (run.isPastResuming || !(run.active || run.phase === "claiming")) continue;
-      local.log(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is }));
-      run.selfFence({ kind: "server", server: local.me, is });
+      local.log(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is: condition }));
+      run.selfFence({ kind: "server", server: local.me, is: condition });
     }
   }
 
@@ -549,7 +554,7 @@ export class Engine {
     disk.logSlowness();
     lateness.measure();
     detectionPromise.expirePromises();
-    peers.logUnreachable((server) => presence.unusablePacketsFrom(server));
+    peers.logUnreachable((server) => presence.latestFrom(server));
   }
 
   #settleClaims(): void {
@@ -560,11 +565,11 @@ export class Engine {
   }
 
   #advanceFencedGroups(): void {
-    const { groups, waivers, cleanups, pauses, leave } = this.#parts;
+    const { groups, leaseWaivers, failedCleanups, pausedGroups, leave } = this.#parts;
     for (const run of groups) {
-      waivers.updateWaiver(run);
-      cleanups.retryOrEscalate(run);
-      pauses.resumeOrEnd(run, leave.leaving);
+      leaseWaivers.updateWaiver(run);
+      failedCleanups.retryOrEscalate(run);
+      pausedGroups.resumeOrEnd(run, leave.leaving);
     }
   }
 
@@ -583,7 +588,7 @@ export class Engine {
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
     for (const run of groups) {
       if (run.phase === "sweeping" && run.spec.removed) this.#awaitRemovedGroup(run);
-      if (run.phase === "sweeping") run.holdWhileSweeping();
+      if (run.phase === "sweeping") run.collectConfirmationsDuringCleanup();
       if (!leave.leaving) adoption.advance(run);
       blocks.advance(run);
       finalActions.superviseStop(run);
@@ -603,7 +608,7 @@ export class Engine {
   }
 
   #recordOutcome(): void {
-    const { copies: replicas, groups, leases, written, serving, maintenance } = this.#parts;
+    const { replicas, groups, leases, written, serving, maintenance } = this.#parts;
     replicas.update(groups, leases, written);
     serving.logChanges();
     maintenance.updateTracking();
@@ -615,7 +620,7 @@ export class Engine {
    */
   #awaitRemovedGroup(run: GroupRun): void {
     const { local, voter, waits, detectionPromise, restarts } = this.#parts;
-    if (restarts.of(run.name)?.server === local.me) return;
+    if (restarts.restartInProgress(run.name)?.server === local.me) return;
     const waitMs = waits.waitMs(run.name) + detectionPromise.excessMs;
     const mayBeUp = (!local.remembers || voter.holds(run.name)) && local.nowMs - local.startedMs < waitMs;
     if (!mayBeUp) run.release({ kind: "never-active" });
@@ -634,7 +639,7 @@ export class Engine {
       // The first heartbeat waits until this server has persisted its detection time. Before that, it could confirm
       // nothing.
       if (disk.written.detectionMs >= timing.detectionMs || heartbeats.sequence > 0) {
-        if (!this.#parts.waivers.keepsSilent) output.heartbeat = this.#heartbeat();
+        if (!this.#parts.leaseWaivers.keepsSilent) output.heartbeat = this.#heartbeat();
       }
       heartbeats.nextMs = local.nowMs + timing.intervalMs / (this.#isLeaseAtRisk() ? AT_RISK_HEARTBEAT_FACTOR : 1);
     }

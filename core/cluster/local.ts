@@ -14,7 +14,7 @@ import type { Why } from "./reasons/why.ts";
 import type { ClusterSpec } from "./spec.ts";
 
 /** The shared data that is not persisted. */
-export interface LocalState {
+export interface LocalContextState {
   me: string;
   incarnation: string;
   /** True if the agent has read its durable state at its start. False at a first start, or after a disk loss. */
@@ -44,9 +44,12 @@ export interface LocalState {
 }
 
 /** Returns the shared data of an engine that starts now. */
-export function newLocal(
-  start: Pick<LocalState, "me" | "incarnation" | "remembers" | "seed" | "nowMs"> & { noPower?: boolean; boot?: string },
-): LocalState {
+export function newLocalContext(
+  start: Pick<LocalContextState, "me" | "incarnation" | "remembers" | "seed" | "nowMs"> & {
+    noPower?: boolean;
+    boot?: string;
+  },
+): LocalContextState {
   return {
     me: start.me,
     incarnation: start.incarnation,
@@ -67,7 +70,7 @@ export function newLocal(
 }
 
 /** Access to the shared context of one engine. */
-export class Local {
+export class LocalContext {
   /** The other servers. */
   readonly others: readonly string[];
   /** The known pins: the records of which groups are frozen (in maintenance mode) on which server. */
@@ -77,7 +80,7 @@ export class Local {
 
   constructor(
     readonly spec: ClusterSpec,
-    private readonly state: LocalState,
+    private readonly state: LocalContextState,
     /**
      * The state that is persisted, including changes that are not on the disk yet. Only `voter.ts` changes vote
      * records.
@@ -163,7 +166,7 @@ export class Local {
     this.state.reasons.push(reason);
   }
 
-  order(command: Command): void {
+  issueCommand(command: Command): void {
     this.state.commands.push(command);
   }
 
@@ -173,7 +176,7 @@ export class Local {
   }
 
   /** Marks the durable state as changed. The change is persisted before any promise that depends on it is sent. */
-  remember(): void {
+  markDirty(): void {
     this.state.dirty = true;
   }
 

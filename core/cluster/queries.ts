@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Candidates } from "./groups/candidates.ts";
+import type { CandidateServers } from "./groups/candidates.ts";
 import type { GroupRun } from "./groups/group.ts";
 import type { Voter } from "./votes/voter.ts";
 import type { VoteTransfer } from "./votes/vote_transfer.ts";
@@ -14,11 +14,11 @@ import type { Intent } from "./protocol/message.ts";
 import type { Peers } from "./protocol/peers.ts";
 import type { GroupStatus } from "./groups/status.ts";
 import type { StandingRequests } from "./standing_requests.ts";
-import type { Restarts } from "./freeze/restarts.ts";
+import type { AgentRestarts } from "./freeze/restarts.ts";
 import type { EngineVerdict } from "./events.ts";
 import type { Trouble } from "./protocol/trouble.ts";
-import type { Maintenance, ServiceQuery } from "./recovery/maintenance.ts";
-import type { Serving } from "./recovery/serving.ts";
+import type { ServiceMaintenance, ServiceQuery } from "./recovery/maintenance.ts";
+import type { ServingTracker } from "./recovery/serving.ts";
 
 /** The facts from the latest heartbeat of a peer. */
 export interface LastHeard {
@@ -36,12 +36,12 @@ export class Queries {
     private readonly voter: Voter,
     private readonly voteTransfer: VoteTransfer,
     private readonly intents: Intents,
-    private readonly standing: StandingRequests,
-    private readonly candidates: Candidates,
+    private readonly standingRequests: StandingRequests,
+    private readonly candidateServers: CandidateServers,
     private readonly groups: readonly GroupRun[],
-    private readonly restarts: Restarts,
-    private readonly maintenance: Maintenance,
-    private readonly serving: Serving,
+    private readonly agentRestarts: AgentRestarts,
+    private readonly serviceMaintenance: ServiceMaintenance,
+    private readonly servingTracker: ServingTracker,
   ) {}
 
   /** Returns the state of a group here; undefined if there is no such group. */
@@ -76,7 +76,7 @@ export class Queries {
 
   /** Returns whether a group is up here with the extended lease that the next agent inherits after a restart. */
   kept(group: string): boolean {
-    return this.groups.some((run) => run.name === group && this.restarts.isReady(run));
+    return this.groups.some((run) => run.name === group && this.agentRestarts.isReady(run));
   }
 
   /** Returns the desired state of a group; undefined if there is no such group. */
@@ -87,44 +87,44 @@ export class Queries {
   /** Returns the server on which the group is online, as far as is known here. */
   online(group: string): string | undefined {
     const run = this.groups.find(({ name }) => name === group);
-    return run && this.candidates.online(run);
+    return run && this.candidateServers.onlineServer(run);
   }
 
   /** Returns whether a server other than `me` could take the group over now. */
   hasStandby(group: string, me: string): boolean {
     const run = this.groups.find(({ name }) => name === group);
     return run !== undefined &&
-      this.candidates.of(run).some(({ server, alive, ready }) => server !== me && alive && ready);
+      this.candidateServers.of(run).some(({ server, alive, ready }) => server !== me && alive && ready);
   }
 
   /** Returns the groups that another server is handing over to this one. */
   expected(): string[] {
-    return this.groups.filter((run) => this.candidates.isNextAfterHandover(run)).map(({ name }) => name);
+    return this.groups.filter((run) => this.candidateServers.isNextAfterHandover(run)).map(({ name }) => name);
   }
 
   /** Returns whether the server is drained, as far as is known here. */
   drained(server: string): boolean {
-    return this.standing.drain(server) !== undefined;
+    return this.standingRequests.drain(server) !== undefined;
   }
 
   /** Returns whether the monitor is suspended, as far as is known here. */
   suspended(monitor: string): boolean {
-    return this.standing.suspension(monitor) !== undefined;
+    return this.standingRequests.suspension(monitor) !== undefined;
   }
 
   /** Returns the services whose manager the agent has to watch. */
-  trackedServices(): ReturnType<Maintenance["tracked"]> {
-    return this.maintenance.tracked();
+  trackedServices(): ReturnType<ServiceMaintenance["tracked"]> {
+    return this.serviceMaintenance.tracked();
   }
 
   /** Returns what the agent must query from the service manager before the engine can judge a check result. */
   inquiry(monitor: string, verdict: EngineVerdict): ServiceQuery {
-    return this.maintenance.inquiry(monitor, verdict);
+    return this.serviceMaintenance.inquiry(monitor, verdict);
   }
 
   /** Returns the failing checks, missing resources and maintenance waits of the groups that run here. */
   troubles(): Trouble[] {
-    return [...this.serving.troubles(), ...this.maintenance.troubles()];
+    return [...this.servingTracker.troubles(), ...this.serviceMaintenance.troubles()];
   }
 
   /** Returns what the latest heartbeat of a peer shows; undefined if none has arrived. */

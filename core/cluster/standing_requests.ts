@@ -13,7 +13,7 @@
  * @module
  */
 import type { OperatorRequest } from "./events.ts";
-import type { Local } from "./local.ts";
+import type { LocalContext } from "./local.ts";
 import { hasNext } from "./numbers.ts";
 import type { AdmittedHeartbeat } from "./protocol/message.ts";
 import {
@@ -55,7 +55,7 @@ export interface StandingState {
 }
 
 /** Returns the state of a server that has just read its durable state. */
-export function newStanding({ durable: { standing }, nowMs }: Local): StandingState {
+export function newStanding({ durable: { standing }, nowMs }: LocalContext): StandingState {
   const ends = Object.entries(standing?.suspend ?? {}).flatMap(([monitor, { on, leftMs }]) =>
     on && leftMs ? [[monitor, nowMs + leftMs] as const] : []
   );
@@ -65,7 +65,7 @@ export function newStanding({ durable: { standing }, nowMs }: Local): StandingSt
 
 /** The standing requests, as one server knows them. */
 export class StandingRequests {
-  constructor(private readonly state: StandingState, private readonly local: Local) {}
+  constructor(private readonly state: StandingState, private readonly local: LocalContext) {}
 
   /** Returns the request by which the server is drained; undefined if it is not. */
   drain(server: string): StandingRequest | undefined {
@@ -83,10 +83,10 @@ export class StandingRequests {
 
   /** Returns the groups that were reset since the last call. */
   takeNewResets(): string[] {
-    const fresh = Object.entries(this.local.durable.standing?.reset ?? {})
+    const newResets = Object.entries(this.local.durable.standing?.reset ?? {})
       .filter(([group, { version }]) => version > (this.state.resets.get(group) ?? 0));
-    for (const [group, { version }] of fresh) this.state.resets.set(group, version);
-    return fresh.map(([group]) => group);
+    for (const [group, { version }] of newResets) this.state.resets.set(group, version);
+    return newResets.map(([group]) => group);
   }
 
   /** Returns the requests for the heartbeat; undefined if there have been none. */
@@ -142,9 +142,9 @@ export class StandingRequests {
       return { ...spec, group: "group" in target ? target.group : null };
     });
     // Make one request for each monitor, because earlier versions of Baton ignore the names of resources and groups.
-    const meant = monitorsMatching(monitors, request.monitor);
-    if (meant.length === 0) return this.#applyChange(request);
-    const changes = meant.map((monitor) => this.#changeOf(monitor, request));
+    const matchingMonitors = monitorsMatching(monitors, request.monitor);
+    if (matchingMonitors.length === 0) return this.#applyChange(request);
+    const changes = matchingMonitors.map((monitor) => this.#changeOf(monitor, request));
     return changes.map((change) => this.#applyChange(change)).find((why) => why !== undefined);
   }
 
@@ -153,16 +153,16 @@ export class StandingRequests {
     { name, group, covers }: { name: string; group: string | null; covers?: readonly string[] },
     request: Extract<StandingOperation, { monitor: string }>,
   ): Change {
-    const asked = request.monitor;
+    const requestedName = request.monitor;
     const current = this.suspension(name);
-    const isOwnResource = current?.via === undefined && asked === covers?.at(-1);
-    const endsAll = request.op === "resume" && (asked === name || asked === group || isOwnResource);
-    const others = (current && !endsAll ? current.via ?? [name] : [])
-      .filter((other) => other !== asked && this.#leftViaMs(other) > 0);
-    const via = request.op === "suspend" ? [...others, asked] : others;
-    const forMs = Math.ceil(Math.max(0, ...others.map((other) => this.#leftViaMs(other))));
-    const askedMs = request.op === "suspend" ? request.forMs ?? Infinity : 0;
-    if (!current || askedMs >= forMs) return { ...request, monitor: name, via };
+    const isOwnResource = current?.via === undefined && requestedName === covers?.at(-1);
+    const endsAll = request.op === "resume" && (requestedName === name || requestedName === group || isOwnResource);
+    const otherNames = (current && !endsAll ? current.via ?? [name] : [])
+      .filter((other) => other !== requestedName && this.#leftViaMs(other) > 0);
+    const via = request.op === "suspend" ? [...otherNames, requestedName] : otherNames;
+    const forMs = Math.ceil(Math.max(0, ...otherNames.map((other) => this.#leftViaMs(other))));
+    const requestedMs = request.op === "suspend" ? request.forMs ?? Infinity : 0;
+    if (!current || requestedMs >= forMs) return { ...request, monitor: name, via };
     const { by, reason } = current;
     return {
       op: "suspend",
@@ -235,7 +235,7 @@ export class StandingRequests {
     const { durable } = this.local;
     // Don't change the object in place: heartbeats that were already sent share it.
     durable.standing = { ...durable.standing, [kind]: { ...durable.standing?.[kind], [name]: request } };
-    this.local.remember();
+    this.local.markDirty();
   }
 
   #logRequest(kind: StandingKind, name: string, request: StandingRequest): void {

@@ -16,11 +16,11 @@
 import { newReplicas, type ReplicasState } from "./replicas/replicas.ts";
 import { copyOf } from "./copy.ts";
 import { type ConfigRevisionsState, newRevisions } from "./reconfiguration/revisions.ts";
-import { newReplacements, type ReplacementsState } from "./reconfiguration/replacements.ts";
+import { type MachineReplacementsState, newMachineReplacements } from "./reconfiguration/replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayStillRunFrozen, newFreeze } from "./freeze/freeze.ts";
 import { type AdoptionState, newAdoption, type Preexisting } from "./groups/adoption.ts";
-import { type BlocksState, newBlocks } from "./groups/blocks.ts";
+import { type BlockedGroupsState, newBlockedGroups } from "./groups/blocks.ts";
 import { type ClaimsState, newClaims } from "./groups/claims.ts";
 import { type DecisionsState, newDecisions } from "./groups/decisions.ts";
 import { type DependenciesState, newDependencies } from "./groups/dependencies.ts";
@@ -29,32 +29,36 @@ import { type ExitDelayState, newExitDelay } from "./groups/exit_delay.ts";
 import { type GroupState, newGroup } from "./groups/group_state.ts";
 import { type HeadStartState, newHeadStart } from "./groups/head_start.ts";
 import { type IntentsState, newIntents } from "./groups/intents.ts";
-import { type LeaveState, newLeave } from "./groups/leave.ts";
+import { type AgentShutdownState, newAgentShutdown } from "./groups/leave.ts";
 import { newStartThrottle, type StartThrottleState } from "./groups/start_throttle.ts";
-import { Local, type LocalState, newLocal } from "./local.ts";
+import { LocalContext, type LocalContextState, newLocalContext } from "./local.ts";
 import { type ClusterVersionState, newClusterVersion } from "./protocol/cluster_version.ts";
 import { type GroupWaitsState, newGroupWaits } from "./protocol/group_waits.ts";
-import { type LatenessState, newLateness } from "./protocol/lateness.ts";
-import { DetectionPromise, type DetectionPromiseState, newDetectionPromise } from "./protocol/detection_promise.ts";
+import { type AckLatencyState, newAckLatency } from "./protocol/lateness.ts";
+import {
+  newPromisedDetectionTime,
+  PromisedDetectionTime,
+  type PromisedDetectionTimeState,
+} from "./protocol/detection_promise.ts";
 import { newPeers, type Peer } from "./protocol/peer.ts";
-import { newPresence, type PresenceState } from "./protocol/presence.ts";
+import { newUnusablePackets, type UnusablePacketsState } from "./protocol/presence.ts";
 import { newResume, type ResumeState } from "./protocol/resume_check.ts";
 import { info } from "./reasons.ts";
 import { type FinalActionsState, newFinalActions } from "./recovery/final_actions.ts";
-import { type MaintenanceState, newMaintenance } from "./recovery/maintenance.ts";
+import { newServiceMaintenance, type ServiceMaintenanceState } from "./recovery/maintenance.ts";
 import { type MonitorState, newMonitor } from "./recovery/monitor_run.ts";
-import type { RepairsState } from "./recovery/repairs.ts";
-import type { ServingState } from "./recovery/serving.ts";
+import type { AddressRepairsState } from "./recovery/repairs.ts";
+import type { ServingTrackerState } from "./recovery/serving.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { forgetUnknown, newStanding, type StandingState } from "./standing_requests.ts";
-import { type DiskState, newDisk } from "./votes/disk.ts";
+import { newStateDisk, type StateDiskState } from "./votes/disk.ts";
 import { type DurableState, NEWEST_VERSION } from "./votes/durable.ts";
 import { newTieBreaker, type TieBreakerState } from "./votes/tie_breaker.ts";
 import { newVoterSet, type VoterSetState } from "./votes/voter_set.ts";
 import { newVoter, type VoterState } from "./votes/voter.ts";
 import { newVoteTransfer, type VoteTransferState } from "./votes/vote_transfer.ts";
 import { newRecordView, newWitness, type WitnessState } from "./votes/witness.ts";
-import { newRestarts, type RestartsState } from "./freeze/restarts.ts";
+import { type AgentRestartsState, newAgentRestarts } from "./freeze/restarts.ts";
 
 /** The values with which an engine starts. */
 export interface EngineStart {
@@ -89,28 +93,28 @@ export interface EngineStart {
 
 /** The state tree. Each branch is described in the file that uses it. */
 export interface EngineState {
-  local: LocalState;
+  local: LocalContextState;
   /** The state that is persisted, including pending changes. `disk` has what is already on the disk. */
   durable: DurableState;
-  disk: DiskState;
+  disk: StateDiskState;
   voterSet: VoterSetState;
-  detectionPromise: DetectionPromiseState;
+  detectionPromise: PromisedDetectionTimeState;
   peers: Map<string, Peer>;
-  presence: PresenceState;
+  presence: UnusablePacketsState;
   version: ClusterVersionState;
   waits: GroupWaitsState;
   editions: ConfigRevisionsState;
-  replacements: ReplacementsState;
+  replacements: MachineReplacementsState;
   resume: ResumeState;
-  lateness: LatenessState;
+  lateness: AckLatencyState;
   tieBreaker: TieBreakerState;
   witness: WitnessState;
   voter: VoterState;
   voteTransfer: VoteTransferState;
   fencing: FencingState;
   freeze: FreezeState;
-  blocks: BlocksState;
-  restarts: RestartsState;
+  blocks: BlockedGroupsState;
+  restarts: AgentRestartsState;
   copies: ReplicasState;
   groups: GroupState[];
   intents: IntentsState;
@@ -122,13 +126,13 @@ export interface EngineState {
   decisions: DecisionsState;
   dependencies: DependenciesState;
   starts: StartThrottleState;
-  leave: LeaveState;
+  leave: AgentShutdownState;
   ending: ExitDelayState;
   /** In the order of the configuration. */
   monitors: MonitorState[];
-  maintenance: MaintenanceState;
-  repairs: RepairsState;
-  serving: ServingState;
+  maintenance: ServiceMaintenanceState;
+  repairs: AddressRepairsState;
+  serving: ServingTrackerState;
   finalActions: FinalActionsState;
   /** When the next heartbeat is due, and the number of heartbeats so far. */
   heartbeats: { nextMs: number; sequence: number };
@@ -147,37 +151,37 @@ export function newState(start: EngineStart): EngineState {
     // These votes may have been returned since. Their owners will request them.
     durable.voteTransfer.held = {};
   }
-  const own = newLocal(start);
-  const local = new Local(spec, own, durable);
+  const localState = newLocalContext(start);
+  const local = new LocalContext(spec, localState, durable);
   // This must run before anything changes the state that was read.
-  const disk = newDisk(local);
+  const disk = newStateDisk(local);
   if (!start.remembers) local.data.doubt();
   forgetUnknown(durable, spec);
   const voterSet = newVoterSet(local);
-  const detectionPromise = newDetectionPromise(local);
-  own.droppedMs += new DetectionPromise(detectionPromise, local).excessMs;
+  const detectionPromise = newPromisedDetectionTime(local);
+  localState.droppedMs += new PromisedDetectionTime(detectionPromise, local).excessMs;
   const state: EngineState = {
-    local: own,
+    local: localState,
     durable,
     disk,
     voterSet,
     detectionPromise,
-    peers: newPeers(local, new DetectionPromise(detectionPromise, local)),
-    presence: newPresence(),
+    peers: newPeers(local, new PromisedDetectionTime(detectionPromise, local)),
+    presence: newUnusablePackets(),
     version: newClusterVersion(local, start.speaks ?? NEWEST_VERSION),
     waits: newGroupWaits(),
     editions: newRevisions(),
-    replacements: newReplacements(start.machine),
+    replacements: newMachineReplacements(start.machine),
     resume: newResume(),
-    lateness: newLateness(),
+    lateness: newAckLatency(),
     tieBreaker: newTieBreaker(),
     witness: newWitness(spec),
     voter: newVoter(spec.groups.map(({ name }) => name)),
     voteTransfer: newVoteTransfer(local),
     fencing: newFencing(),
     freeze: newFreeze(),
-    blocks: newBlocks(),
-    restarts: newRestarts(),
+    blocks: newBlockedGroups(),
+    restarts: newAgentRestarts(),
     copies: newReplicas(),
     groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayStillRunFrozen(local, name))),
     intents: newIntents(),
@@ -189,10 +193,10 @@ export function newState(start: EngineStart): EngineState {
     decisions: newDecisions(),
     dependencies: newDependencies(),
     starts: newStartThrottle(),
-    leave: newLeave(),
+    leave: newAgentShutdown(),
     ending: newExitDelay(),
     monitors: spec.monitors.map(({ name }) => newMonitor(name)),
-    maintenance: newMaintenance(),
+    maintenance: newServiceMaintenance(),
     repairs: new Map(),
     serving: new Map(),
     finalActions: newFinalActions(start.powerActions ?? 0, local),

@@ -142,12 +142,12 @@ class Writer {
     else if (value instanceof Map) this.#record([...value.keys()], (name) => value.get(name), place);
     else {
       const fields = value as Record<string, unknown>;
-      const whose = fields["kind"] !== undefined
+      const innerPlace = fields["kind"] !== undefined
         ? { ...place, clock: NO_CLOCK }
         : fields["incarnation"] === undefined
         ? place
         : { ...place, clock: place.under };
-      this.#record(Object.keys(fields), (name) => fields[name], whose);
+      this.#record(Object.keys(fields), (name) => fields[name], innerPlace);
     }
   }
 
@@ -234,8 +234,8 @@ export function stateLines(value: unknown, indent = ""): string[] {
     : Object.entries(value);
   return fields.flatMap(([name, field]) => {
     const line = `${indent}${name}: ${inline(field)}`;
-    const parts = typeof field === "object" && field !== null;
-    return parts && line.length > WIDTH ? [`${indent}${name}:`, ...stateLines(field, `${indent}  `)] : [line];
+    const isNested = typeof field === "object" && field !== null;
+    return isNested && line.length > WIDTH ? [`${indent}${name}:`, ...stateLines(field, `${indent}  `)] : [line];
   });
 }
 

@@ -144,8 +144,9 @@ export function groupTiming(
   promised = true,
 ): GroupTiming {
   const stopTimeMs = promised ? group.stopTimeMs ?? 0 : 0;
-  const isShort = killStopMs !== undefined && (stopTimeMs > 0 || (group.endsAtOnce && group.stopTimeMs === undefined));
-  const sparedMs = isShort ? Math.max(0, timing.stopMs - killStopMs) : 0;
+  const needsLittleStopTime = killStopMs !== undefined &&
+    (stopTimeMs > 0 || (group.endsAtOnce && group.stopTimeMs === undefined));
+  const sparedMs = needsLittleStopTime ? Math.max(0, timing.stopMs - killStopMs) : 0;
   const own = { ...timing, leaseMs: timing.leaseMs + sparedMs, stopMs: timing.stopMs - sparedMs + stopTimeMs };
   const detectionMs = Math.max(timing.detectionMs, safeDetectionMs(own));
   return { ...own, detectionMs, stopTimeMs, killsFirst: sparedMs > 0 };

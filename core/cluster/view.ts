@@ -421,7 +421,7 @@ function serverView(parts: Parts, name: string): ServerView {
     };
   }
   const heard = peers.everHeard(name);
-  const sendsUnusable = presence.unusablePacketsFrom(name) !== undefined;
+  const sendsUnusable = presence.latestFrom(name) !== undefined;
   const status = peers.isReachable(name) && !peers.left(name)
     ? "online"
     : sendsUnusable || !(heard || peers.left(name))
@@ -441,24 +441,24 @@ function serverView(parts: Parts, name: string): ServerView {
   };
 }
 
-function obstaclesOf({ candidates }: Parts, server: string): Pick<ServerView, "obstacles"> {
-  const obstacles = candidates.obstacles(server);
+function obstaclesOf({ candidateServers }: Parts, server: string): Pick<ServerView, "obstacles"> {
+  const obstacles = candidateServers.obstacles(server);
   return obstacles ? { obstacles: [...obstacles] } : {};
 }
 
 function lateOf({ local, peers, detectionPromise }: Parts, server: string): { late?: LateView } {
-  const tookMs = local.spec.tieBreaker ? detectionPromise.lateness(server) : undefined;
+  const tookMs = local.spec.tieBreaker ? detectionPromise.lateAckAgeMs(server) : undefined;
   const waitsMs = peers.heartbeat(server)?.detectionMs;
   return tookMs === undefined || waitsMs === undefined ? {} : { late: { tookMs, waitsMs } };
 }
 
 function drainOf(parts: Parts, server: string): { drained?: DrainView } {
-  const { standing, draining, candidates, groups } = parts;
+  const { standing, draining, candidateServers, groups } = parts;
   const drain = standing.drain(server);
   if (!drain) return {};
   const { by, reason = null, force = false } = drain;
   const left = groups.flatMap((run) => {
-    const status = candidates.statusOn(run, server);
+    const status = candidateServers.statusOn(run, server);
     if (status === undefined && !draining.isOnItsWay(run, server)) return [];
     if (status !== "online") return [{ group: run.name, why: null }];
     return [{
@@ -494,25 +494,28 @@ function serversUnaware({ local, peers, standing }: Parts, kind: StandingKind, n
 }
 
 function configChangeOf(
-  { editions: revisions, regrouping: { uncleared }, retiming: { awaited } }: Parts,
+  { revisions, regrouping: { uncleared }, retiming: { awaitedServers } }: Parts,
 ): Pick<View, "files"> {
-  const { removedBy = null, unknown, unknown: [stamp], record: { edition: revision }, has } = revisions;
+  const { removedBy = null, unknown, unknown: [stamp], record: { edition: revision }, has: generationOnDisk } =
+    revisions;
   const servers = [...new Set(unknown.flatMap((one) => revisions.holdersOf(one)))];
-  const lacked = has < revision.generation ? { generation: revision.generation, servers: [] } : null;
-  const later = stamp ? { generation: stamp.generation, servers } : lacked;
-  if (removedBy === null && later === null && uncleared.length + awaited.length === 0) return {};
+  const missingConfig = generationOnDisk < revision.generation
+    ? { generation: revision.generation, servers: [] }
+    : null;
+  const later = stamp ? { generation: stamp.generation, servers } : missingConfig;
+  if (removedBy === null && later === null && uncleared.length + awaitedServers.length === 0) return {};
   const givers = uncleared.filter((group) => revision.givers.includes(group));
-  return { files: { removedBy, later, uncleared, givers, retimes: awaited } };
+  return { files: { removedBy, later, uncleared, givers, retimes: awaitedServers } };
 }
 
 function groupView(parts: Parts, run: GroupRun): GroupView {
-  const { local, peers, voter, reminders, decisions, candidates } = parts;
+  const { local, peers, voter, reminders, decisions, candidateServers } = parts;
   const untilMs = parts.leases.untilMs(run.lease);
   const states = new Map<string, GroupStatus | "unknown">(local.spec.servers.map((server) => {
     if (server === local.me) return [server, run.status] as const;
     const known = peers.isReachable(server) && !peers.left(server);
-    const news = known ? peers.groupReport(server, run.name) : undefined;
-    return [server, news?.paused ? "offline-pending" : news?.status ?? "unknown"] as const;
+    const report = known ? peers.groupReport(server, run.name) : undefined;
+    return [server, report?.paused ? "offline-pending" : report?.status ?? "unknown"] as const;
   }));
   // Prefer the server that serves the group: another one may not have finished stopping yet.
   const servingServer = local.spec.servers.find((server) => states.get(server) === "online");
@@ -522,13 +525,14 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   }) ?? null;
   const absent = activeServer === null ? absentServers(parts, run) : [];
   // A frozen group keeps running although its server is unreachable.
-  const restarting = activeServer === null ? parts.restarts.of(run.name) : undefined;
-  const pinned = local.pins.holder(run.name) ?? restarting?.server;
-  const away = activeServer === null ? [pinned ?? local.me].filter((one) => isAbsent(parts, one)) : [];
+  const restarting = activeServer === null ? parts.restarts.restartInProgress(run.name) : undefined;
+  const pinnedServer = local.pins.holder(run.name) ?? restarting?.server;
+  const absentHolder = activeServer === null ? [pinnedServer ?? local.me].filter((one) => isAbsent(parts, one)) : [];
   const waiting = decisions.waitReason(run.name) ?? parts.freeze.waitsFor(run) ?? null;
   // The group's location is known if no server is absent, or if a majority rules out that an absent one runs it.
-  const seesAll = parts.votes.reachable().length >= local.majority && witnessedActiveServer(waiting) === null;
-  const known = away.length === 0 && (absent.length === 0 || (seesAll && !mayIgnoreStop(parts, run, absent)));
+  const hasFullView = parts.votes.reachable().length >= local.majority && witnessedActiveServer(waiting) === null;
+  const known = absentHolder.length === 0 &&
+    (absent.length === 0 || (hasFullView && !mayRunDespiteStop(parts, run, absent)));
   const frozen = frozenView(parts, run);
   const blockedOn = local.pins.blockedOn(run.name);
   const apartFrom = (local.spec.exclusions ?? []).filter(({ groups }) => groups.includes(run.name))
@@ -540,7 +544,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     epoch: voter.voteRecord(run.name).epoch,
     carrier: activeServer,
     known,
-    lastKnown: known ? null : lastActiveServer(parts, run, away.length > 0 ? away : absent),
+    lastKnown: known ? null : lastActiveServer(parts, run, absentHolder.length > 0 ? absentHolder : absent),
     forMs: Math.max(0, Math.round(local.nowMs - run.sinceMs)),
     leaseLeftMs: run.leased && !run.fenced && untilMs > local.nowMs ? Math.round(untilMs - local.nowMs) : null,
     took: run.lastDurations,
@@ -566,7 +570,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
       failure: run.failureOf(name),
       optional: activateFinalAction === "continue",
     })),
-    servers: candidates.of(run).map((candidate) => ({
+    servers: candidateServers.of(run).map((candidate) => ({
       name: candidate.server,
       status: states.get(candidate.server) ?? "unknown",
       ready: candidate.ready,
@@ -580,7 +584,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
  * Returns whether a group that an operator has stopped may still be running on its silent holder. No server claims a
  * stopped group, so no claim would find that out.
  */
-function mayIgnoreStop(
+function mayRunDespiteStop(
   { intents, voter, peers, waits, witness }: Parts,
   { name }: GroupRun,
   absent: readonly string[],
@@ -592,20 +596,22 @@ function mayIgnoreStop(
 
 /** Returns the server whose lease at the witness keeps this one waiting; null if there is none. */
 export function witnessedActiveServer(waiting: Why | null): string | null {
-  const third = waiting?.kind === "too-few-agree" ? waiting.third : [];
-  return third.find((why) => why.kind === "witness-waits")?.holder ?? null;
+  const externalVoteReasons = waiting?.kind === "too-few-agree" ? waiting.third : [];
+  return externalVoteReasons.find((why) => why.kind === "witness-waits")?.holder ?? null;
 }
 
 function failbackOf(parts: Parts, run: GroupRun, active: string | undefined): Pick<GroupView, "failback"> {
   if (run.spec.failback !== "auto") return {};
-  const all = parts.candidates.of(run);
+  const all = parts.candidateServers.of(run);
   const index = all.findIndex(({ server }) => server === active);
   for (const { server: to, alive, errors } of all.slice(0, Math.max(0, index))) {
     if (!alive) continue;
-    const news = to === parts.local.me ? parts.fitness.forHeartbeat(run) : parts.peers.groupReport(to, run.name);
-    const is = news?.why ?? news?.unwell;
-    if (is?.kind === "unwell") return { failback: { to, monitor: is.monitor, passesMs: null } };
-    if (is?.kind === "unchecked") return { failback: { to, monitor: is.monitor, passesMs: is.forMs ?? null } };
+    const report = to === parts.local.me ? parts.fitness.forHeartbeat(run) : parts.peers.groupReport(to, run.name);
+    const condition = report?.why ?? report?.unwell;
+    if (condition?.kind === "unwell") return { failback: { to, monitor: condition.monitor, passesMs: null } };
+    if (condition?.kind === "unchecked") {
+      return { failback: { to, monitor: condition.monitor, passesMs: condition.forMs ?? null } };
+    }
     const monitor = parts.decisions.failingCheck(run);
     if (monitor !== undefined) return { failback: { to, monitor, passesMs: null } };
     if (errors > all[index]!.errors) return { failback: { to, monitor: null, passesMs: null } };
@@ -623,8 +629,8 @@ function pauseOf({ local, peers }: Parts, run: GroupRun): Pick<GroupView, "pause
 function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun): FrozenView | undefined {
   const { pins } = local;
   const server = pins.holder(name) ?? null;
-  const wanted = pins.isFreezeRequested(name);
-  if (server === null && !wanted) return undefined;
+  const isRequested = pins.isFreezeRequested(name);
+  if (server === null && !isRequested) return undefined;
   const { number } = pins.of(name, server ?? local.me);
   const written = server === null ? undefined : disk.pins(name)[server];
   const leftMs = reminders.leftMs(name);
@@ -637,7 +643,7 @@ function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun
   // A freeze is confirmed when its pin has a boot ID. Only a persisted confirmation counts, because a holder that
   // forgets it would not leave the group running.
   const confirmed = written?.number === number && written.boot !== undefined;
-  return { server, confirmed, ending: !wanted, missing, leftMs };
+  return { server, confirmed, ending: !isRequested, missing, leftMs };
 }
 
 /** Returns whether a server's agent is unreachable or has shut down. */

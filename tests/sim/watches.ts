@@ -8,8 +8,8 @@ import {
   afterStep,
   allowsUndo,
   forHeartbeat,
+  type RollbackWatch,
   undoOf,
-  type Watch,
 } from "../../core/cluster/reconfiguration/undo.ts";
 import type { Event, Output } from "../../core/cluster/events.ts";
 import type { Heartbeat, HeartbeatConfigWatch } from "../../core/cluster/protocol/message.ts";
@@ -21,7 +21,7 @@ import type { Config } from "./edits.ts";
 
 /** A watched change. `order`: the servers that take part. */
 export interface WatchedChange {
-  watch: Watch;
+  watch: RollbackWatch;
   previous: Config;
   spec: ClusterSpec;
   generation: number;
@@ -44,11 +44,11 @@ interface WatchReport {
 interface Agent {
   runId: number;
   board: Map<string, WatchReport>;
-  own?: { change: WatchedChange; watch: Watch };
+  own?: { change: WatchedChange; watch: RollbackWatch };
 }
 
 /** Returns the watch of a change, as the server with this view plans it. */
-export function watchOf(before: ClusterSpec, after: ClusterSpec, view: View): Watch {
+export function watchOf(before: ClusterSpec, after: ClusterSpec, view: View): RollbackWatch {
   const changed = after.groups.flatMap(({ name: group, resources }) => {
     const former = before.groups.find(({ name }) => name === group)?.resources.map(({ name }) => name) ?? [];
     const names = resources.map(({ name }) => name);

@@ -5,7 +5,7 @@
  * @module
  */
 import { soon } from "../../base/callbacks.ts";
-import { type Obstacle, sharedObstacles } from "../../cluster/protocol/obstacle.ts";
+import { type Obstacle, obstaclesForHeartbeat } from "../../cluster/protocol/obstacle.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -79,7 +79,7 @@ export class Readiness implements Watcher {
 
   #obstacles(): Obstacle[] {
     const found = this.#sources.flatMap((source) => source.obstacles());
-    return sharedObstacles([...this.#votes(), ...found, ...this.#starts.obstacles()]);
+    return obstaclesForHeartbeat([...this.#votes(), ...found, ...this.#starts.obstacles()]);
   }
 
   #votes(): Obstacle[] {

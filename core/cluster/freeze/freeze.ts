@@ -23,10 +23,10 @@ import type { Event } from "../events.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Ballot } from "../votes/ballot.ts";
+import type { Election } from "../votes/ballot.ts";
 import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
@@ -64,7 +64,7 @@ export function newFreeze(): FreezeState {
  * Returns whether a previous agent may have left the frozen group running on this server: the pin was confirmed in the
  * current boot of the machine, and this server is still the group's holder.
  */
-export function mayStillRunFrozen({ me, boot, remembers, durable }: Local, group: string): boolean {
+export function mayStillRunFrozen({ me, boot, remembers, durable }: LocalContext, group: string): boolean {
   const pin = durable.pins[group]?.[me];
   const voteRecord = durable.voteRecords[group];
   if (!remembers || boot === undefined || pin === undefined) return false;
@@ -76,14 +76,14 @@ export function mayStillRunFrozen({ me, boot, remembers, durable }: Local, group
 export class Freeze {
   constructor(
     private readonly state: FreezeState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly leases: Leases,
     private readonly intents: Intents,
-    private readonly votes: PinVotes,
+    private readonly pinVotes: PinVotes,
     private readonly groups: readonly GroupRun[],
     private readonly voteTransfer: Pick<VoteTransfer, "explain">,
     private readonly revisions: Pick<ConfigRevisions, "isChanging" | "mayBeRemoved">,
-    private readonly ballot: Pick<Ballot, "reclaim">,
+    private readonly election: Pick<Election, "reclaim">,
   ) {}
 
   /** Handles the result of checking whether a frozen group that a previous agent left is still running. */
@@ -101,11 +101,11 @@ export class Freeze {
 
   /** Handles the result of the command to arm the dead man's switch. */
   handleArmResult({ group, failure }: Extract<Event, { type: "guarded" }>): void {
-    const guard = this.#switchState(group);
-    if (guard.is !== "arming") return;
-    guard.is = failure ? "off" : "armed";
+    const switchState = this.#switchState(group);
+    if (switchState.is !== "arming") return;
+    switchState.is = failure ? "off" : "armed";
     if (!failure) return;
-    guard.againMs = this.local.nowMs + REARM_DELAY_MS;
+    switchState.againMs = this.local.nowMs + REARM_DELAY_MS;
     this.local.log(warning({ kind: "not-guarded", group, failure }));
   }
 
@@ -123,7 +123,7 @@ export class Freeze {
       else if (run.active && this.#hasStableLease(run)) {
         // This server could not have won the group if a pin to another server were still in force.
         for (const server of this.local.pins.servers(run.name, me)) this.local.pins.end(run.name, server);
-        if (!leaving && this.local.pins.isFreezeRequested(run.name)) this.#begin(run);
+        if (!leaving && this.local.pins.isFreezeRequested(run.name)) this.#beginFreeze(run);
       }
     }
   }
@@ -146,18 +146,23 @@ export class Freeze {
     const thawed = !this.local.pins.isFreezeRequested(group);
     if (run.phase === "adopting") return { kind: "adoption-waits", group, thawed };
     if (run.frozen && thawed) {
-      const [vote, { others, majority }] = [this.voteTransfer.explain(), this.local];
+      const [transferStatus, { others, majority }] = [this.voteTransfer.explain(), this.local];
       const votes = run.lease ? this.leases.confirming(run.lease) : [];
       const missing = votes.length >= majority ? [] : others.filter((server) => !votes.includes(server));
-      return { kind: "thaw-waits", group, missing, ...vote?.kind === "vote-given" && { voteAt: vote.to } };
+      return {
+        kind: "thaw-waits",
+        group,
+        missing,
+        ...transferStatus?.kind === "vote-given" && { voteAt: transferStatus.to },
+      };
     }
     if (run.frozen || pin.boot !== undefined) return undefined;
-    const { votes, alone } = this.votes.of(run, pin);
+    const { votes, alone } = this.pinVotes.votesFor(run, pin);
     const needed = this.local.majority;
     return { kind: "freeze-waits", group, votes, needed, alone: alone && votes.length >= needed };
   }
 
-  #begin(run: GroupRun): void {
+  #beginFreeze(run: GroupRun): void {
     // The next agent reports an adopted group as online without a grace period, so it must be online already.
     if (run.status !== "online") return;
     const why = this.#whyNotAdoptable(run);
@@ -181,21 +186,21 @@ export class Freeze {
   /** Advances a pin that this server holds. `pin.boot` is undefined until the pin is confirmed (`pin.ts`). */
   #advanceOwnPin(run: GroupRun, pin: Pin, leaving: boolean): void {
     if (this.#mayMissFreeze(run.name)) return;
-    const wanted = this.local.pins.isFreezeRequested(run.name);
+    const isFreezeRequested = this.local.pins.isFreezeRequested(run.name);
     if (run.frozen) {
-      if (wanted || leaving) this.#disarm(run);
+      if (isFreezeRequested || leaving) this.#disarm(run);
       else this.#thaw(run);
     } else if (run.phase === "offline") {
       // All resources are down. An unconfirmed pin is ended, so that it does not hold up other servers for long.
-      if (!wanted || pin.boot === undefined) this.#end(run);
+      if (!isFreezeRequested || pin.boot === undefined) this.#endOwnPin(run);
     } else if (run.active && pin.boot === FORGOTTEN_BOOT) {
       // This server lost its state, and has since started the group again under a lease. The old pin may never have
       // been confirmed, so only a new pin, confirmed by its own majority, can replace that lease.
       this.local.pins.end(run.name, this.local.me);
     } else if (run.phase === "online") {
-      if (pin.boot === undefined && !wanted) this.local.pins.end(run.name, this.local.me);
-      else if (pin.boot === undefined) this.#confirm(run, pin);
-      else if (this.votes.isConfirmed(run.name) && !run.awaited) this.#freeze(run);
+      if (pin.boot === undefined && !isFreezeRequested) this.local.pins.end(run.name, this.local.me);
+      else if (pin.boot === undefined) this.#confirmPin(run, pin);
+      else if (this.pinVotes.isConfirmed(run.name) && !run.awaited) this.#freeze(run);
     }
   }
 
@@ -208,14 +213,15 @@ export class Freeze {
   #mayMissFreeze(group: string): boolean {
     const { durable, me, others, spec, majority } = this.local;
     if (!spec.witness || durable.voteTransfer.closed[me] !== undefined || others.length === 0) return false;
-    const vote = this.voteTransfer.explain(), unheard = vote?.kind === "vote-forgotten" ? vote.unheard : others;
+    const transferStatus = this.voteTransfer.explain(),
+      unheard = transferStatus?.kind === "vote-forgotten" ? transferStatus.unheard : others;
     return durable.intents[group] === undefined || spec.servers.length - unheard.length < majority;
   }
 
   /** Confirms the pin once a majority has persisted it, on more than this server's own disk (`alone`). */
-  #confirm(run: GroupRun, pin: Pin): void {
+  #confirmPin(run: GroupRun, pin: Pin): void {
     if (this.revisions.mayBeRemoved) return;
-    const { votes, alone } = this.votes.of(run, pin);
+    const { votes, alone } = this.pinVotes.votesFor(run, pin);
     if (this.#hasStableLease(run) && votes.length >= this.local.majority && !alone) this.local.pins.confirm(run.name);
   }
 
@@ -228,28 +234,28 @@ export class Freeze {
   }
 
   #disarm({ name: group }: GroupRun): void {
-    const guard = this.#switchState(group);
-    if (guard.is !== "armed") return;
-    guard.is = "off";
-    this.local.order({ do: "guard", group, armed: false });
+    const switchState = this.#switchState(group);
+    if (switchState.is !== "armed") return;
+    switchState.is = "off";
+    this.local.issueCommand({ do: "guard", group, armed: false });
   }
 
   /** Ends the pin of a running group, once the group has its lease and its dead man's switch again. */
   #thaw(run: GroupRun): void {
-    const { me } = this.local, peer = this.ballot.reclaim(run);
+    const { me } = this.local, peer = this.election.reclaim(run);
     if (peer !== undefined) this.local.log(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me, peer }));
     if (!this.#hasStableLease(run)) return this.#disarm(run);
-    const guard = this.#switchState(run.name);
-    if (guard.is === "armed") {
+    const switchState = this.#switchState(run.name);
+    if (switchState.is === "armed") {
       run.freeze(false);
-      return this.#end(run);
+      return this.#endOwnPin(run);
     }
-    if (guard.is === "arming" || this.local.nowMs < guard.againMs) return;
-    guard.is = "arming";
-    this.local.order({ do: "guard", group: run.name, armed: true });
+    if (switchState.is === "arming" || this.local.nowMs < switchState.againMs) return;
+    switchState.is = "arming";
+    this.local.issueCommand({ do: "guard", group: run.name, armed: true });
   }
 
-  #end(run: GroupRun): void {
+  #endOwnPin(run: GroupRun): void {
     const { boot } = this.local.pins.of(run.name, this.local.me);
     this.local.pins.end(run.name, this.local.me);
     if (boot === undefined) return;
@@ -259,18 +265,18 @@ export class Freeze {
   #switchState(group: string): FrozenSwitch {
     const known = this.state.guards.get(group);
     if (known) return known;
-    const guard: FrozenSwitch = { is: "off", againMs: -Infinity };
-    this.state.guards.set(group, guard);
-    return guard;
+    const switchState: FrozenSwitch = { is: "off", againMs: -Infinity };
+    this.state.guards.set(group, switchState);
+    return switchState;
   }
 
   /** Records how long the lease has been valid without a gap, while a freeze or a thaw waits for it. */
   #trackLease({ name, lease, frozen }: GroupRun, pin: Pin): void {
     const { nowMs, pins, me } = this.local;
-    const waits = frozen
+    const needsLease = frozen
       ? !pins.isFreezeRequested(name)
       : isInForce(pin) || pins.isFreezeRequested(name) || pins.servers(name, me).length > 0;
-    const untilMs = waits && lease !== null && isWon(lease) ? this.leases.untilMs(lease) : -Infinity;
+    const untilMs = needsLease && lease !== null && isWon(lease) ? this.leases.untilMs(lease) : -Infinity;
     const before = this.state.leased.get(name);
     if (untilMs <= nowMs) this.state.leased.delete(name);
     else this.state.leased.set(name, { sinceMs: before && before.untilMs > nowMs ? before.sinceMs : nowMs, untilMs });

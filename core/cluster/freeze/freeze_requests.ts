@@ -8,7 +8,7 @@
 import type { OperatorRequest } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
@@ -17,7 +17,7 @@ import { isInForce, isRestart, OFF_BOOT } from "./pin.ts";
 /** The requests to freeze and thaw groups, as one server handles them. */
 export class FreezeRequests {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly intents: Intents,
     private readonly groups: readonly GroupRun[],
@@ -26,16 +26,16 @@ export class FreezeRequests {
   /** Accepts or refuses a request to freeze or thaw a group. */
   handleRequest(request: Extract<OperatorRequest, { op: "freeze" | "thaw" }>): void {
     const { op, group, by } = request;
-    const known = this.groups.some(({ name }) => name === group);
-    const pinned = this.local.pins.holder(group);
+    const isKnownGroup = this.groups.some(({ name }) => name === group);
+    const pinHolder = this.local.pins.holder(group);
     // A thaw needs a group that is frozen or about to be. A freeze needs one that is online or frozen already.
-    this.local.refused = !known
+    this.local.refused = !isKnownGroup
       ? { kind: "no-group", group, groups: this.groups.map(({ name }) => name) }
       : op === "thaw"
-      ? pinned === undefined && !this.local.pins.isFreezeRequested(group)
+      ? pinHolder === undefined && !this.local.pins.isFreezeRequested(group)
         ? { kind: "not-frozen", group }
         : this.intents.refusalIfExhausted(group)
-      : pinned === undefined && !this.#isOnline(group)
+      : pinHolder === undefined && !this.#isOnline(group)
       ? { kind: "not-online", group }
       : this.intents.refusalIfExhausted(group);
     if (this.local.refused !== undefined) return;

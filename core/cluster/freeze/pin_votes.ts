@@ -5,29 +5,29 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
-import type { Disk } from "../votes/disk.ts";
-import type { WrittenVotes } from "../votes/written_votes.ts";
+import type { LocalContext } from "../local.ts";
+import type { StateDisk } from "../votes/disk.ts";
+import type { WriteQuorum } from "../votes/written_votes.ts";
 import type { Pin } from "./pin.ts";
 
 /** The votes that have persisted this server's pins. */
 export class PinVotes {
   constructor(
-    private readonly local: Local,
-    private readonly disk: Disk,
-    private readonly written: WrittenVotes,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
+    private readonly writeQuorum: WriteQuorum,
   ) {}
 
   /** Returns whether the confirmation of the current pin, which sets its `boot` field, is on this server's disk. */
   isConfirmed(group: string): boolean {
-    return this.disk.pins(group)[this.local.me]?.boot !== undefined;
+    return this.stateDisk.pins(group)[this.local.me]?.boot !== undefined;
   }
 
   /**
    * Returns the votes that have persisted the pin together with a vote record that names this server and its epoch.
    * `alone` is true if all of them are on this server's disk, and would be lost with it.
    */
-  of(run: Pick<GroupRun, "name" | "epoch">, { number }: Pin): { votes: string[]; alone: boolean } {
-    return this.written.of(run, ({ pins }) => pins?.[this.local.me]?.number === number);
+  votesFor(run: Pick<GroupRun, "name" | "epoch">, { number }: Pin): { votes: string[]; alone: boolean } {
+    return this.writeQuorum.votesWith(run, ({ pins }) => pins?.[this.local.me]?.number === number);
   }
 }

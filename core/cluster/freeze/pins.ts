@@ -93,7 +93,7 @@ export interface PinsOwner {
   readonly durable: Pick<DurableState, "pins" | "intents">;
   readonly data: { doubt(group: string): void };
   /** Marks the durable state as changed. */
-  remember(): void;
+  markDirty(): void;
 }
 
 /** The pins that this server knows. */
@@ -110,11 +110,11 @@ export class Pins {
    * configuration, only a restart pin (`restarts.ts`) counts: it extends a lease, and expires by itself.
    */
   servers(group: string, except?: string): string[] {
-    const all = this.#all(group);
-    if (all === NO_PINS) return [];
+    const merged = this.#all(group);
+    if (merged === NO_PINS) return [];
     const { servers } = this.local.spec;
-    const removed = Object.keys(all).filter((server) => !servers.includes(server) && isRestart(all[server]!));
-    return [...servers, ...removed].filter((server) => server !== except && isInForce(all[server] ?? NO_PIN));
+    const removed = Object.keys(merged).filter((server) => !servers.includes(server) && isRestart(merged[server]!));
+    return [...servers, ...removed].filter((server) => server !== except && isInForce(merged[server] ?? NO_PIN));
   }
 
   /** Returns the server on which a group is frozen; undefined if there is none. A confirmed pin takes precedence. */
@@ -165,17 +165,17 @@ export class Pins {
   merge(group: string, theirs: GroupPins | undefined): void {
     if (!theirs) return;
     const mine = this.#all(group);
-    const all = mergePins(mine, theirs);
-    if (all === mine) return;
-    this.#write(group, all);
+    const merged = mergePins(mine, theirs);
+    if (merged === mine) return;
+    this.#write(group, merged);
     // Only this server creates its own pins. So if it first learns of one from others, it has lost its state, and marks
     // the pin with `FORGOTTEN_BOOT` unless the pin already has a `boot`.
     const { me } = this.local;
     // A server that was confirmed off may have written data that no other replica has, and no voter could record that.
     // So the local replica may be outdated.
     const wasOff = ([server, pin]: [string, Pin]) => server !== me && pin !== mine[server] && pin.boot === OFF_BOOT;
-    if (Object.entries(all).some(wasOff)) this.local.data.doubt(group);
-    const own = all[me];
+    if (Object.entries(merged).some(wasOff)) this.local.data.doubt(group);
+    const own = merged[me];
     if (own && own !== mine[me] && isInForce(own)) this.#set(group, me, { boot: FORGOTTEN_BOOT, ...own });
   }
 
@@ -219,6 +219,6 @@ export class Pins {
 
   #write(group: string, pins: GroupPins): void {
     this.local.durable.pins[group] = pins;
-    this.local.remember();
+    this.local.markDirty();
   }
 }

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { MAX_CLOCK_MS } from "../numbers.ts";
 import type { AdmittedHeartbeat, Intent } from "../protocol/message.ts";
 import type { Intents } from "../groups/intents.ts";
@@ -25,11 +25,11 @@ export interface FrozenSince {
 }
 
 /** The durations of the freezes that have a planned duration. */
-export class Reminders {
+export class FreezeDurations {
   constructor(
     /** Group -> when its freeze began. */
     private readonly state: Map<string, FrozenSince>,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly intents: Intents,
   ) {}
 
@@ -83,7 +83,7 @@ export class Reminders {
       if (since?.version !== version) this.state.set(name, { version, sinceMs: nowMs - lastedMs });
       else if (nowMs - since.sinceMs - lastedMs >= PERSIST_INTERVAL_MS) {
         intents[name] = this.intent(name);
-        this.local.remember();
+        this.local.markDirty();
       }
     }
   }

@@ -28,7 +28,7 @@
 import type { Event } from "../events.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { hasNext } from "../numbers.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
@@ -44,7 +44,7 @@ import type { PinVotes } from "./pin_votes.ts";
 export const MAX_RESTART_DELAY_MS = 9_000;
 
 /** The restarts that one server knows of. */
-export interface RestartsState {
+export interface AgentRestartsState {
   /** The groups that keep running after this agent exits. */
   kept: string[];
   /** When their pins were created; null before that. */
@@ -54,7 +54,7 @@ export interface RestartsState {
 }
 
 /** Returns the state before any restart. */
-export function newRestarts(): RestartsState {
+export function newAgentRestarts(): AgentRestartsState {
   return { kept: [], pinnedMs: null, expiries: new Map() };
 }
 
@@ -64,14 +64,14 @@ export function switchWaitsMs(leaseLeftMs: number, { leaseMs = 0 }: { leaseMs?: 
 }
 
 /** The agent restarts of this server and of others. */
-export class Restarts {
+export class AgentRestarts {
   constructor(
-    private readonly state: RestartsState,
-    private readonly local: Local,
+    private readonly state: AgentRestartsState,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voter: Voter,
     private readonly leases: Leases,
-    private readonly votes: PinVotes,
+    private readonly pinVotes: PinVotes,
     private readonly groups: readonly GroupRun[],
     private readonly revisions: Pick<ConfigRevisions, "isChanging">,
   ) {}
@@ -83,7 +83,7 @@ export class Restarts {
 
   /** Returns whether the group is to keep running after this agent exits. */
   keeps(run: GroupRun): boolean {
-    return this.state.kept.includes(run.name) && isSteady(run);
+    return this.state.kept.includes(run.name) && isFullyOnline(run);
   }
 
   /** Returns whether the group is to keep running, and its lease has been extended for that. */
@@ -98,7 +98,7 @@ export class Restarts {
       const pin = pins.of(run.name, me);
       const canPin = (!isInForce(pin) || isRestart(pin)) && hasNext(pin.number + 2) &&
         !pins.isFreezeRequested(run.name);
-      return groups.includes(run.name) && isSteady(run) && canPin;
+      return groups.includes(run.name) && isFullyOnline(run) && canPin;
     }).map(({ name }) => name);
     // The next agent must find the groups with the definitions under which they were started, so none is kept during a
     // configuration change. For the same reason, an agent that is shutting down commits no configuration.
@@ -125,7 +125,7 @@ export class Restarts {
   }
 
   /** Returns the server whose agent is restarting while it runs the group, and how much longer the others wait. */
-  of(group: string): { server: string; leftMs: number } | undefined {
+  restartInProgress(group: string): { server: string; leftMs: number } | undefined {
     const { pins, nowMs } = this.local;
     const server = pins.servers(group).find((one) => isRestart(pins.of(group, one)));
     const untilMs = server === undefined ? undefined : this.state.expiries.get(`${group} ${server}`)?.untilMs;
@@ -141,10 +141,10 @@ export class Restarts {
 
   /** Extends leases, ends extensions and expires restart pins. Runs in every step. */
   advance(leaving: boolean): void {
-    if (this.keepsAny) this.#extend();
+    if (this.keepsAny) this.#extendLeases();
     for (const run of this.groups) {
       if (!leaving) this.#endExtension(run);
-      for (const server of this.local.pins.servers(run.name)) this.#expire(run, server);
+      for (const server of this.local.pins.servers(run.name)) this.#expirePin(run, server);
     }
     for (const [key, { untilMs }] of this.state.expiries) {
       if (untilMs <= this.local.nowMs) this.state.expiries.delete(key);
@@ -152,7 +152,7 @@ export class Restarts {
   }
 
   /** Creates the pins once all other groups are down, so that their stops don't use up the pins' lifetime. */
-  #extend(): void {
+  #extendLeases(): void {
     const { pins, me, nowMs, majority, spec: { timing } } = this.local;
     const kept = this.groups.filter((run) => this.keeps(run));
     if (this.state.pinnedMs === null) {
@@ -163,7 +163,7 @@ export class Restarts {
     const sinceMs = this.state.pinnedMs;
     for (const run of kept.filter((one) => !this.isReady(one))) {
       const pin = pins.of(run.name, me);
-      const { votes, alone } = this.votes.of(run, pin);
+      const { votes, alone } = this.pinVotes.votesFor(run, pin);
       if (isRestart(pin) && votes.length >= majority && !alone) {
         const fencedMs = sinceMs + lifetimeMs(pin) * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT);
         run.lease!.extension = { sinceMs, fencedMs };
@@ -195,7 +195,7 @@ export class Restarts {
   }
 
   /** Ends a restart pin once this server has known it for its lifetime, or at once if its own group is down. */
-  #expire({ name: group, phase, timing }: GroupRun, server: string): void {
+  #expirePin({ name: group, phase, timing }: GroupRun, server: string): void {
     const { pins, me, nowMs } = this.local;
     const pin = pins.of(group, server);
     if (!isRestart(pin)) return;
@@ -220,6 +220,6 @@ function firesAfterMs(pinMs: number, timing: GroupRun["timing"]): number {
  * Returns whether the group is online with all of its resources (`raised` counts those that are up), under a lease
  * whose timing is not changing.
  */
-function isSteady({ status, leased, raised, spec, lease }: GroupRun): boolean {
+function isFullyOnline({ status, leased, raised, spec, lease }: GroupRun): boolean {
   return status === "online" && leased && raised === spec.resources.length && !lease?.isStale && !lease?.bridge;
 }

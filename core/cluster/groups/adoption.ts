@@ -21,7 +21,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { HeartbeatGroup } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
@@ -37,7 +37,7 @@ export type Preexisting = "running" | "unknown";
 export type AdoptionState = Map<string, Preexisting | "stopping">;
 
 /** Returns the state of a server that has found these groups at its start. */
-export function newAdoption(local: Local, found: Readonly<Record<string, Preexisting>> = {}): AdoptionState {
+export function newAdoption(local: LocalContext, found: Readonly<Record<string, Preexisting>> = {}): AdoptionState {
   for (const [group, is] of Object.entries(found)) {
     if (is === "running") local.log(info({ kind: "preexisting-found", group, me: local.me }));
   }
@@ -48,7 +48,7 @@ export function newAdoption(local: Local, found: Readonly<Record<string, Preexis
 export class Adoption {
   constructor(
     private readonly state: AdoptionState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voter: Voter,
     private readonly intents: Intents,
@@ -56,8 +56,8 @@ export class Adoption {
 
   /** Returns the value of `preexisting` for the heartbeat. */
   forHeartbeat({ name }: GroupRun): HeartbeatGroup["preexisting"] {
-    const own = this.state.get(name);
-    return own === "stopping" ? "unknown" : own;
+    const finding = this.state.get(name);
+    return finding === "stopping" ? "unknown" : finding;
   }
 
   /** Returns whether this server keeps a running instance of the group. */
@@ -84,18 +84,18 @@ export class Adoption {
    */
   advance(run: GroupRun): void {
     const { name: group, phase } = run;
-    const own = this.state.get(group);
-    if (own === undefined || phase === "claiming") return;
+    const finding = this.state.get(group);
+    if (finding === undefined || phase === "claiming") return;
     const { me } = this.local;
-    if (phase !== "sweeping" && (own === "stopping" || phase !== "offline")) {
+    if (phase !== "sweeping" && (finding === "stopping" || phase !== "offline")) {
       this.state.delete(group);
-      if (own === "running") this.local.log(info({ kind: "preexisting-adopted", group, me }));
-    } else if (own === "stopping") return;
+      if (finding === "running") this.local.log(info({ kind: "preexisting-adopted", group, me }));
+    } else if (finding === "stopping") return;
     else if (this.#mustStop(run)) {
-      if (own === "running") this.local.log(warning({ kind: "preexisting-stopped", group, me }));
+      if (finding === "running") this.local.log(warning({ kind: "preexisting-stopped", group, me }));
       this.state.set(group, "stopping");
       run.repeatStartupCleanup();
-    } else if (own === "running" && phase === "sweeping" && this.#haveAllJoined() && !this.waitsFor(run)) {
+    } else if (finding === "running" && phase === "sweeping" && this.#haveAllJoined() && !this.waitsFor(run)) {
       run.release({ kind: "never-active" });
     }
   }

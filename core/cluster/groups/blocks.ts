@@ -28,47 +28,47 @@
  */
 import { BLOCK_BOOT, BLOCK_CONFIRMED_BOOT, isBlock, isInForce } from "../freeze/pin.ts";
 import type { PinVotes } from "../freeze/pin_votes.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Disk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/disk.ts";
 import type { Leases } from "../votes/lease.ts";
 import type { Voter } from "../votes/voter.ts";
 import type { GroupRun } from "./group.ts";
 
 /** The volatile state. The blocks themselves are pins in the durable state. */
-export interface BlocksState {
+export interface BlockedGroupsState {
   /** The new resources that have the default final action. */
   newResources: readonly string[];
 }
 
 /** Returns the state before the agent has reported any new resource. */
-export function newBlocks(): BlocksState {
+export function newBlockedGroups(): BlockedGroupsState {
   return { newResources: [] };
 }
 
 /** The blocked groups of one server. */
-export class Blocks {
+export class BlockedGroups {
   constructor(
-    private readonly state: BlocksState,
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly state: BlockedGroupsState,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly voter: Voter,
     private readonly leases: Leases,
-    private readonly votes: PinVotes,
+    private readonly pinVotes: PinVotes,
   ) {}
 
   /**
    * Returns whether only new resources hold up the group's stop or cleanup. `unswept` are the resources that the
    * cleanup has failed to stop, and `raised` is the number of resources that may be up.
    */
-  isHeldUpByNew({ phase, unswept, spec, raised }: GroupRun): boolean {
+  isHeldUpByNewResources({ phase, unswept, spec, raised }: GroupRun): boolean {
     const names = phase === "sweeping" ? unswept : spec.resources.slice(0, raised).slice(-1).map(({ name }) => name);
     return names.length > 0 && names.every((name) => this.state.newResources.includes(name));
   }
 
   /** Returns whether a new resource of the group may be up. */
-  hasNew({ spec, raised }: GroupRun): boolean {
+  hasNewResource({ spec, raised }: GroupRun): boolean {
     return spec.resources.slice(0, raised).some(({ name }) => this.state.newResources.includes(name));
   }
 
@@ -77,7 +77,7 @@ export class Blocks {
    * server has started is seen running.
    */
   mayRedefine(run: GroupRun): boolean {
-    return this.isHeldUpByNew(run) &&
+    return this.isHeldUpByNewResources(run) &&
       (run.leftover === "unseen" || (run.leftover === "seen" && !this.voter.holds(run.name)));
   }
 
@@ -91,8 +91,8 @@ export class Blocks {
 
   /** Returns whether the machine may stay on although the group's cleanup fails. */
   avoidsPowerAction(run: GroupRun): boolean {
-    if (this.#isConfirmed(run)) return true;
-    if (!this.isHeldUpByNew(run)) return false;
+    if (this.#isBlockConfirmed(run)) return true;
+    if (!this.isHeldUpByNewResources(run)) return false;
     // A standby may stay on. But a server that has lost its state may have been the active one, which it can rule out
     // only once it has the heartbeats of the others.
     if (!this.voter.holds(run.name)) return this.voter.awaitedServers().length === 0;
@@ -103,7 +103,7 @@ export class Blocks {
   advance(run: GroupRun): void {
     const { me, pins, nowMs } = this.local;
     const { name: group, lease } = run;
-    if (run.leftover !== null && this.isHeldUpByNew(run) && this.avoidsPowerAction(run)) {
+    if (run.leftover !== null && this.isHeldUpByNewResources(run) && this.avoidsPowerAction(run)) {
       if (lease !== null || this.voter.voteRecord(group).released) this.block(run);
     }
     const pin = pins.of(group, me);
@@ -113,10 +113,10 @@ export class Blocks {
       pins.end(group, me);
       return this.local.log(info({ kind: "unblocked", group }));
     }
-    if (this.#isConfirmed(run)) {
-      if (run.phase === "stuck" && !run.lost) run.startupCleanupBlocked();
+    if (this.#isBlockConfirmed(run)) {
+      if (run.phase === "stuck" && !run.lost) run.handOverToStartupCleanup();
     } else if (pin.boot !== BLOCK_CONFIRMED_BOOT && lease !== null && nowMs < this.leases.untilMs(lease)) {
-      const { votes, alone } = this.votes.of({ name: group, epoch: lease.epoch }, pin);
+      const { votes, alone } = this.pinVotes.votesFor({ name: group, epoch: lease.epoch }, pin);
       if (votes.length >= this.local.majority && !alone) pins.confirm(group, BLOCK_CONFIRMED_BOOT);
     }
   }
@@ -134,9 +134,9 @@ export class Blocks {
   }
 
   /** Only a persisted confirmation counts, because the next agent relies on it. */
-  #isConfirmed({ name }: GroupRun): boolean {
+  #isBlockConfirmed({ name }: GroupRun): boolean {
     const { me, pins } = this.local;
-    const written = this.disk.pins(name)[me];
+    const written = this.stateDisk.pins(name)[me];
     return written?.boot === BLOCK_CONFIRMED_BOOT && written.number === pins.of(name, me).number;
   }
 }

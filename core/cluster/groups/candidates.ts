@@ -7,26 +7,26 @@
  */
 import { blockingObstacle, type Obstacle } from "../protocol/obstacle.ts";
 import type { Adoption } from "./adoption.ts";
-import type { Fitness } from "./fitness.ts";
+import type { LocalEligibility } from "./fitness.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { PeerCandidates } from "./peer_candidates.ts";
 import { type Candidate, place, type Placement } from "./placement.ts";
-import type { Precedence } from "./precedence.ts";
+import type { PreferredServerWait } from "./precedence.ts";
 import type { Why } from "../reasons/why.ts";
 import { type GroupStatus, mayBeActive } from "./status.ts";
 import type { Voter } from "../votes/voter.ts";
 
 /** The candidates for the groups of one server. */
-export class Candidates {
+export class CandidateServers {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly voter: Voter,
     private readonly intents: Intents,
-    private readonly fitness: Fitness,
-    private readonly others: PeerCandidates,
-    private readonly precedence: Precedence,
+    private readonly localEligibility: LocalEligibility,
+    private readonly peerCandidates: PeerCandidates,
+    private readonly preferredServerWait: PreferredServerWait,
     private readonly adoption: Adoption,
   ) {}
 
@@ -35,14 +35,14 @@ export class Candidates {
     const { holder, won } = this.voter.voteRecord(run.name);
     return run.spec.servers.map((server): Candidate => {
       const last = won && holder === server;
-      if (server === this.local.me) return { server, alive: true, last, ...this.fitness.eligibility(run) };
-      return this.others.candidate(server, run.name, last);
+      if (server === this.local.me) return { server, alive: true, last, ...this.localEligibility.of(run) };
+      return this.peerCandidates.candidate(server, run.name, last);
     });
   }
 
   /** Returns all obstacles of a server; undefined if they are not known. */
   obstacles(server: string): readonly Obstacle[] | undefined {
-    return server === this.local.me ? this.local.obstacles : this.others.obstacles(server);
+    return server === this.local.me ? this.local.obstacles : this.peerCandidates.obstacles(server);
   }
 
   /** Returns why no planned change should send the group to `server`; undefined if nothing is known against it. */
@@ -55,8 +55,8 @@ export class Candidates {
   }
 
   /** Returns whether `server` should not receive a failback of a group that is healthy here. */
-  isUnsuited(run: GroupRun, server: string): boolean {
-    return this.others.isLeaving(server) || this.obstacle(run, server)?.kind === "preflight";
+  isUnsuitedForFailback(run: GroupRun, server: string): boolean {
+    return this.peerCandidates.isLeaving(server) || this.obstacle(run, server)?.kind === "preflight";
   }
 
   /** Returns the server that should run the group. */
@@ -72,24 +72,26 @@ export class Candidates {
 
   /** Returns the group's status on `server` if it may be active there; otherwise undefined. */
   statusOn({ name, status }: GroupRun, server: string): GroupStatus | undefined {
-    if (server !== this.local.me) return this.others.status(server, name);
+    if (server !== this.local.me) return this.peerCandidates.status(server, name);
     return mayBeActive(status) ? status : undefined;
   }
 
   /** Returns the server on which the group is online; undefined if none is known. */
-  online(run: GroupRun): string | undefined {
+  onlineServer(run: GroupRun): string | undefined {
     return run.spec.servers.find((server) => this.statusOn(run, server) === "online");
   }
 
   /** Returns whether the group may be active on another server, fully or in part. */
   isActiveElsewhere({ name }: GroupRun): boolean {
-    return this.others.activeServer(name, null) !== undefined;
+    return this.peerCandidates.activeServer(name, null) !== undefined;
   }
 
   /** Returns whether another server is handing the group over, and this one is next. */
   isNextAfterHandover(run: GroupRun): boolean {
     const { holder } = this.voter.voteRecord(run.name);
-    if (holder === null || !this.others.handsOver(holder, run.name) || !this.intents.of(run.name).run) return false;
+    if (holder === null || !this.peerCandidates.handsOver(holder, run.name) || !this.intents.of(run.name).run) {
+      return false;
+    }
     const others = this.of(run).filter(({ server }) => server !== holder);
     return place(others, { policy: run.spec.policy, wanted: this.intents.pendingMoveTarget(run.name) }).server ===
       this.local.me;
@@ -101,11 +103,11 @@ export class Candidates {
   }
 
   /** Returns why this server should not run the group now; undefined if it should. */
-  whyNot(run: GroupRun): Why | undefined {
+  whyNotHere(run: GroupRun): Why | undefined {
     const { me } = this.local;
-    const unready = this.fitness.unready(run);
+    const unready = this.localEligibility.whyNotReady(run);
     if (unready !== undefined) return { kind: "server", server: me, is: unready };
-    const activeServer = this.others.activeServer(run.name, this.voter.voteRecord(run.name).holder);
+    const activeServer = this.peerCandidates.activeServer(run.name, this.voter.voteRecord(run.name).holder);
     if (activeServer !== undefined) return { kind: "carried", ...activeServer };
     if (this.needsOperator(run)) return { kind: "manual-failover" };
     const preexisting = this.adoption.waitsFor(run);
@@ -119,7 +121,7 @@ export class Candidates {
    * not wait. Placement has chosen this server since `chosenMs`.
    */
   whyWait(run: GroupRun, chosenMs: number): Why | undefined {
-    return this.precedence.whyWait(run, chosenMs);
+    return this.preferredServerWait.whyWait(run, chosenMs);
   }
 
   /** Returns whether another server was the last to run or claim the group, and no operator has moved it since. */

@@ -11,21 +11,21 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import type { Discards } from "../replicas/discards.ts";
+import type { DiscardRequests } from "../replicas/discards.ts";
 import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
-import type { Regrouping } from "../reconfiguration/regrouping.ts";
+import type { OldConfigGuard } from "../reconfiguration/regrouping.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { hasNext } from "../numbers.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Ballot } from "../votes/ballot.ts";
+import type { Election } from "../votes/ballot.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
 import type { StartThrottle } from "./start_throttle.ts";
-import type { Succession } from "./succession.ts";
+import type { TakeoverChecks } from "./succession.ts";
 
 /** The facts that are needed when a claim is won. */
 export interface ClaimsState {
@@ -44,15 +44,15 @@ export function newClaims(): ClaimsState {
 export class Claims {
   constructor(
     private readonly state: ClaimsState,
-    private readonly local: Local,
-    private readonly ballot: Ballot,
-    private readonly succession: Succession,
+    private readonly local: LocalContext,
+    private readonly election: Election,
+    private readonly takeoverChecks: TakeoverChecks,
     private readonly intents: Intents,
-    private readonly starts: StartThrottle,
+    private readonly startThrottle: StartThrottle,
     private readonly replicas: ReplicaFitness,
-    private readonly discards: Discards,
+    private readonly discardRequests: DiscardRequests,
     private readonly revisions: ConfigRevisions,
-    private readonly regrouping: Regrouping,
+    private readonly oldConfigGuard: OldConfigGuard,
   ) {}
 
   /**
@@ -65,20 +65,21 @@ export class Claims {
       const { lease } = run;
       if (run.phase !== "claiming" || !lease) continue;
       const onlyClears = this.isClearing(run);
-      const unfit = this.revisions.whyNotReady(run.name) ?? (onlyClears ? undefined : this.replicas.whyNotReady(run));
-      const blockedBy = onlyClears ? undefined : this.regrouping.waitsFor(run.name);
-      if (!this.ballot.hasOwnVote(run)) {
+      const notReady = this.revisions.whyNotReady(run.name) ??
+        (onlyClears ? undefined : this.replicas.whyNotReady(run));
+      const blockedBy = onlyClears ? undefined : this.oldConfigGuard.waitsFor(run.name);
+      if (!this.election.hasOwnVote(run)) {
         this.withdraw(run, { kind: "outvoted" });
-      } else if (unfit !== undefined) {
-        this.withdraw(run, { kind: "server", server: this.local.me, is: unfit });
+      } else if (notReady !== undefined) {
+        this.withdraw(run, { kind: "server", server: this.local.me, is: notReady });
       } else if (blockedBy !== undefined) this.withdraw(run, blockedBy);
-      else if (!this.ballot.isRequested(run)) continue;
+      else if (!this.election.isRequested(run)) continue;
       else {
         lease.askedMs = Math.min(lease.askedMs, nowMs);
-        if (this.ballot.isAgreed(lease) && onlyClears) this.#clear(run, lease);
-        else if (this.ballot.isAgreed(lease)) {
-          if (!isPoweringOff && !this.starts.isAtLimit(run)) this.#win(run);
-        } else if (nowMs >= lease.askedMs + timing.leaseMs / 2 && !this.ballot.isInFlight(lease)) {
+        if (this.election.isAgreed(lease) && onlyClears) this.#winToClear(run, lease);
+        else if (this.election.isAgreed(lease)) {
+          if (!isPoweringOff && !this.startThrottle.isAtLimit(run)) this.#win(run);
+        } else if (nowMs >= lease.askedMs + timing.leaseMs / 2 && !this.election.isInFlight(lease)) {
           this.withdraw(run, { kind: "not-agreed", withinMs: Math.round(nowMs - lease.askedMs) });
         }
       }
@@ -87,37 +88,41 @@ export class Claims {
 
   /** Returns why a group that this server should run can't be claimed now; undefined if it can. */
   waitsFor(run: GroupRun): Why | undefined {
-    const latest = this.ballot.latestEpoch(run.name);
+    const latest = this.election.latestEpoch(run.name);
     if (!hasNext(latest)) return { kind: "epochs-ended", epoch: latest };
     if (this.local.nowMs < run.nextClaimMs) return { kind: "claim-pause" };
-    return this.succession.waitsFor(run) ?? this.starts.waitsFor(run);
+    return this.takeoverChecks.waitsFor(run) ?? this.startThrottle.waitsFor(run);
   }
 
   /** Notes that another server runs the group, so that a later start here is a failover. */
   runsElsewhere(run: GroupRun): void {
-    this.starts.recordRunning(run);
+    this.startThrottle.recordRunning(run);
   }
 
   /** Returns why a claim is stuck on this server's slow disk, before any vote was requested; undefined if it is not. */
-  stuckOnDisk(run: GroupRun): ReturnType<Ballot["stuckOnDisk"]> {
-    return this.ballot.stuckOnDisk(run);
+  stuckOnDisk(run: GroupRun): ReturnType<Election["stuckOnDisk"]> {
+    return this.election.stuckOnDisk(run);
   }
 
   /** Claims a group. `placement` is the reason why this server was chosen. */
   claim(run: GroupRun, placement: Why): void {
     assert(!run.spec.removed, "a server must not request votes to start a group that is no longer configured");
-    const { epoch, before } = this.ballot.claim(run.name);
+    const { epoch, before } = this.election.claim(run.name);
     this.state.before.set(run.name, before);
     this.state.clearing.delete(run.name);
-    this.starts.recordClaim();
-    run.claim(epoch, { kind: "chosen", placement, before: this.succession.previousHolderStatus(before, placement) });
+    this.startThrottle.recordClaim();
+    run.claim(epoch, {
+      kind: "chosen",
+      placement,
+      before: this.takeoverChecks.previousHolderStatus(before, placement),
+    });
     this.local.log(info({ kind: "claim", group: run.name, epoch, me: this.local.me, why: run.why }));
   }
 
   /** Claims a group only to prove that it runs nowhere under an earlier configuration. */
   claimToClear(run: GroupRun): void {
     this.state.clearing.add(run.name);
-    run.claim(this.ballot.claim(run.name).epoch, { kind: "to-clear" });
+    run.claim(this.election.claim(run.name).epoch, { kind: "to-clear" });
   }
 
   /** Returns whether the group's current claim only clears it. */
@@ -126,17 +131,17 @@ export class Claims {
   }
 
   /** Wins a claim that only clears the group, and releases the group at once. Gives up after one lease time. */
-  #clear(run: GroupRun, lease: Lease): void {
+  #winToClear(run: GroupRun, lease: Lease): void {
     const withinMs = Math.round(this.local.nowMs - lease.askedMs);
-    if (this.regrouping.clear(run)) {
-      this.ballot.win(lease);
+    if (this.oldConfigGuard.clearIfProven(run)) {
+      this.election.win(lease);
       run.release(run.why);
     } else if (withinMs >= lease.timing.leaseMs) this.withdraw(run, { kind: "not-agreed", withinMs });
   }
 
   /** Continues under a later epoch if the other server has recorded one of its own (see `Election.raiseEpoch`). */
   raiseEpoch(run: GroupRun): void {
-    const peer = this.ballot.raiseEpoch(run);
+    const peer = this.election.raiseEpoch(run);
     if (peer === undefined) return;
     this.local.log(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me: this.local.me, peer }));
   }
@@ -154,20 +159,21 @@ export class Claims {
       run.phase === "claiming" && run.lease !== null,
       "a server must request votes for a group before it acquires the group",
     );
-    assert(this.ballot.hasOwnVote(run), "a server that acquires a group must still be voting for itself");
+    assert(this.election.hasOwnVote(run), "a server that acquires a group must still be voting for itself");
     const before = this.state.before.get(run.name);
-    const votes = this.ballot.win(run.lease);
+    const votes = this.election.win(run.lease);
     const { version, by, to, recovery } = this.intents.of(run.name);
-    const moved = this.intents.pendingMoveTarget(run.name) === this.local.me && !recovery;
+    const isMove = this.intents.pendingMoveTarget(run.name) === this.local.me && !recovery;
     const isOperatorStart = version > 0 && version > this.intents.served(run.name) && typeof by === "string" && !to;
     this.intents.markServed(run.name);
     const { me, totalVotes: total } = this.local;
-    const fromOther = before !== undefined && before.holder !== null && before.holder !== this.local.me && before.won;
-    const cause = moved ? "move" : fromOther && !(isOperatorStart && before.released) ? "failover" : "start";
+    const wasWonByOther = before !== undefined && before.holder !== null && before.holder !== this.local.me &&
+      before.won;
+    const cause = isMove ? "move" : wasWonByOther && !(isOperatorStart && before.released) ? "failover" : "start";
     this.local.log(info({ kind: "won", group: run.name, epoch: run.epoch, me, why: run.why, votes, total, cause }));
-    const lost = fromOther && !before.released && before.holder ? before.holder : undefined;
-    if (lost !== undefined) this.succession.recordTakeover(run, lost);
-    this.starts.recordRunning(run);
-    run.activate(cause, lost, this.discards.of(run.name));
+    const failedHolder = wasWonByOther && !before.released && before.holder ? before.holder : undefined;
+    if (failedHolder !== undefined) this.takeoverChecks.recordTakeover(run, failedHolder);
+    this.startThrottle.recordRunning(run);
+    run.activate(cause, failedHolder, this.discardRequests.of(run.name));
   }
 }

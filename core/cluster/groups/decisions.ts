@@ -11,8 +11,8 @@
  * @module
  */
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
-import type { Regrouping } from "../reconfiguration/regrouping.ts";
-import type { Candidates } from "./candidates.ts";
+import type { OldConfigGuard } from "../reconfiguration/regrouping.ts";
+import type { CandidateServers } from "./candidates.ts";
 import type { Claims } from "./claims.ts";
 import type { Dependencies } from "./dependencies.ts";
 import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
@@ -21,7 +21,7 @@ import { groupOf } from "../recovery/grace.ts";
 import type { MonitorState } from "../recovery/monitor_run.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";
@@ -63,14 +63,14 @@ interface FailoverRequest {
 export class Decisions {
   constructor(
     private readonly state: DecisionsState,
-    private readonly local: Local,
-    private readonly candidates: Candidates,
+    private readonly local: LocalContext,
+    private readonly candidateServers: CandidateServers,
     private readonly intents: Intents,
     private readonly dependencies: Dependencies,
     private readonly claims: Claims,
     private readonly replicas: ReplicaFitness,
     private readonly revisions: ConfigRevisions,
-    private readonly regrouping: Regrouping,
+    private readonly oldConfigGuard: OldConfigGuard,
     private readonly monitors: readonly MonitorState[],
   ) {}
 
@@ -95,7 +95,7 @@ export class Decisions {
     }
     if (run.awaited) this.state.waitsFor.set(run.name, { kind: "awaits-monitors", monitors: run.awaited.monitors });
     if (run.phase === "online") this.claims.raiseEpoch(run);
-    if (run.phase === "online" && this.local.pins.holder(run.name) === undefined) this.#reconsider(run);
+    if (run.phase === "online" && this.local.pins.holder(run.name) === undefined) this.#moveOrStopIfWanted(run);
     const { run: wanted, by } = this.intents.of(run.name);
     if (run.phase === "activating") {
       // Stop a start whose replica turns out to be unusable, unless an operator has discarded other servers' writes.
@@ -110,8 +110,8 @@ export class Decisions {
     if (run.phase === "claiming" && !this.intents.of(run.name).run) this.claims.withdraw(run, { kind: "not-wanted" });
     if (run.phase === "claiming") this.#withdrawStuckClaim(run);
     if (run.phase !== "offline") return;
-    const why = this.#waitsFor(run);
-    if (why === undefined) this.claims.claim(run, this.candidates.place(run).why);
+    const why = this.#whyNotClaim(run);
+    if (why === undefined) this.claims.claim(run, this.candidateServers.place(run).why);
     else if (this.#shouldClear(run, why)) this.claims.claimToClear(run);
     else this.state.waitsFor.set(run.name, why);
   }
@@ -121,22 +121,22 @@ export class Decisions {
     const { nowMs, me, spec: { timing } } = this.local;
     const sinceMs = this.state.unclearedMs.get(run.name) ?? nowMs;
     this.state.unclearedMs.delete(run.name);
-    if (!this.regrouping.mayClear(run) || this.candidates.isActiveElsewhere(run)) return false;
+    if (!this.oldConfigGuard.mayClaimToClear(run) || this.candidateServers.isActiveElsewhere(run)) return false;
     this.state.unclearedMs.set(run.name, sinceMs);
     // Don't clear a `failover: manual` group: the claim would make this server its last holder, and the group would
     // then start here without an operator.
-    if (why.kind !== "stopped" && this.candidates.needsOperator(run)) return false;
-    if (this.#leavesToOthers(run)) return false;
+    if (why.kind !== "stopped" && this.candidateServers.needsOperator(run)) return false;
+    if (this.#leavesClearingToOthers(run)) return false;
     const staysDown = !this.intents.of(run.name).run;
-    const last = staysDown
-      ? this.candidates.of(run).find(({ last, alive, ready }) => last && alive && ready)
+    const lastHolder = staysDown
+      ? this.candidateServers.of(run).find(({ last, alive, ready }) => last && alive && ready)
       : undefined;
-    const server = last?.server ?? this.candidates.place(run).server;
+    const server = lastHolder?.server ?? this.candidateServers.place(run).server;
     // The servers may disagree about which one placement has chosen. So the chosen one only gets a head start of one
     // detection time, after which any server may clear the group.
     const mayAnyServerClear = server === undefined || nowMs - sinceMs >= timing.detectionMs;
-    const isMine = server === me || (mayAnyServerClear && !this.replicas.isBehind(run));
-    return isMine && this.claims.waitsFor(run) === undefined;
+    const isThisServersTurn = server === me || (mayAnyServerClear && !this.replicas.isBehind(run));
+    return isThisServersTurn && this.claims.waitsFor(run) === undefined;
   }
 
   /**
@@ -144,9 +144,9 @@ export class Decisions {
    * drained server may start a group that it held last. So a drained server clears another server's group only if no
    * undrained server is reachable.
    */
-  #leavesToOthers(run: GroupRun): boolean {
+  #leavesClearingToOthers(run: GroupRun): boolean {
     const { me } = this.local;
-    const all = this.candidates.of(run);
+    const all = this.candidateServers.of(run);
     return all.some(({ server, crowded, last }) => server === me && crowded?.kind === "drained" && !last) &&
       all.some(({ alive, crowded }) => alive && crowded?.kind !== "drained");
   }
@@ -157,7 +157,7 @@ export class Decisions {
   #withdrawStuckClaim(run: GroupRun): void {
     const { me } = this.local;
     const condition = this.claims.stuckOnDisk(run);
-    const better = condition && this.candidates.place(run).server;
+    const better = condition && this.candidateServers.place(run).server;
     if (better && better !== me) this.claims.withdraw(run, { kind: "steps-aside", server: me, is: condition, better });
   }
 
@@ -179,7 +179,9 @@ export class Decisions {
   /** Returns the server to which a failover would move the group; undefined if there is none. */
   failoverTarget(run: GroupRun, policy: "stable" | "priority", except: readonly string[] = []): string | undefined {
     if (run.spec.failover === "manual") return undefined;
-    const others = this.candidates.of(run).filter(({ server }) => server !== this.local.me && !except.includes(server));
+    const others = this.candidateServers.of(run).filter(({ server }) =>
+      server !== this.local.me && !except.includes(server)
+    );
     return place(others, { policy }).server;
   }
 
@@ -199,7 +201,7 @@ export class Decisions {
   }
 
   /** Checks whether an operator or the policy wants an online group elsewhere. */
-  #reconsider(run: GroupRun): void {
+  #moveOrStopIfWanted(run: GroupRun): void {
     const intent = this.intents.of(run.name);
     if (!intent.run) return this.#stop(run, intent.by);
     const condition = this.replicas.whyUnusable(run);
@@ -210,8 +212,8 @@ export class Decisions {
     }
     const to = this.intents.pendingMoveTarget(run.name);
     if (to !== undefined && to !== this.local.me) {
-      const target = this.candidates.of(run).find(({ server }) => server === to);
-      const why = this.dependencies.holdsBack(run);
+      const target = this.candidateServers.of(run).find(({ server }) => server === to);
+      const why = this.dependencies.whyMoveMustWait(run);
       if (why === undefined && target?.alive && target.ready && target.slow === undefined) {
         return run.stop("move", { kind: "moved", by: intent.by, to });
       }
@@ -223,7 +225,7 @@ export class Decisions {
   }
 
   #hasReadyStandby(run: GroupRun): boolean {
-    return this.candidates.of(run).some(({ server, alive, ready }) => server !== this.local.me && alive && ready);
+    return this.candidateServers.of(run).some(({ server, alive, ready }) => server !== this.local.me && alive && ready);
   }
 
   /** Stops a group whose stop was requested. Other groups may have to stop first. */
@@ -246,13 +248,15 @@ export class Decisions {
   /** Moves the group back to a preferred server that has been healthy for the detection time. */
   #failBack(run: GroupRun): void {
     if (run.spec.failback !== "auto") return;
-    const candidates = this.candidates.of(run);
-    const mine = candidates.findIndex(({ server }) => server === this.local.me);
-    const preferred = candidates.slice(0, mine).filter(({ server }) => !this.candidates.isUnsuited(run, server));
+    const candidates = this.candidateServers.of(run);
+    const ownIndex = candidates.findIndex(({ server }) => server === this.local.me);
+    const preferred = candidates.slice(0, ownIndex).filter(({ server }) =>
+      !this.candidateServers.isUnsuitedForFailback(run, server)
+    );
     const better = preferred.find(({ alive, ready, crowded, unwell, unchecked, slow, errors }) =>
       alive && ready && !crowded && !unwell && !unchecked && !slow && errors <= run.errors
     );
-    if (!better || this.failingCheck(run) !== undefined || this.dependencies.holdsBack(run) !== undefined) {
+    if (!better || this.failingCheck(run) !== undefined || this.dependencies.whyMoveMustWait(run) !== undefined) {
       this.state.failbackSinceMs.delete(run.name);
       return;
     }
@@ -265,7 +269,7 @@ export class Decisions {
   }
 
   /** Returns why this server does not claim the group; undefined if it should. */
-  #waitsFor(run: GroupRun): Why | undefined {
+  #whyNotClaim(run: GroupRun): Why | undefined {
     const chosenMs = this.state.chosenMs.get(run.name) ?? this.local.nowMs;
     this.state.chosenMs.delete(run.name);
     const intent = this.intents.of(run.name);
@@ -279,11 +283,11 @@ export class Decisions {
       return { kind: "frozen", group: run.name, server };
     }
     if (!run.spec.servers.includes(me)) return { kind: "not-its-server", server: me };
-    const whyNot = this.candidates.whyNot(run);
+    const whyNot = this.candidateServers.whyNotHere(run);
     if (whyNot?.kind === "carried") this.claims.runsElsewhere(run);
     if (whyNot !== undefined) return whyNot;
     this.state.chosenMs.set(run.name, chosenMs);
-    return this.regrouping.waitsFor(run.name) ?? this.candidates.whyWait(run, chosenMs) ??
+    return this.oldConfigGuard.waitsFor(run.name) ?? this.candidateServers.whyWait(run, chosenMs) ??
       this.dependencies.startWait(run, chosenMs) ?? this.claims.waitsFor(run);
   }
 }

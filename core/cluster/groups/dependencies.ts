@@ -5,11 +5,11 @@
  *
  * @module
  */
-import type { Regrouping } from "../reconfiguration/regrouping.ts";
-import type { Candidates } from "./candidates.ts";
+import type { OldConfigGuard } from "../reconfiguration/regrouping.ts";
+import type { CandidateServers } from "./candidates.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";
@@ -37,11 +37,11 @@ export function newDependencies(): DependenciesState {
 export class Dependencies {
   constructor(
     private readonly state: DependenciesState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly intents: Intents,
-    private readonly candidates: Candidates,
-    private readonly regrouping: Regrouping,
+    private readonly candidateServers: CandidateServers,
+    private readonly oldConfigGuard: OldConfigGuard,
     private readonly groups: readonly GroupRun[],
   ) {}
 
@@ -76,11 +76,11 @@ export class Dependencies {
    * Returns what would keep the group from starting on any server now; undefined if nothing would. A running group is
    * not moved meanwhile.
    */
-  holdsBack(run: GroupRun): Why | undefined {
+  whyMoveMustWait(run: GroupRun): Why | undefined {
     const missing = run.spec.startAfter?.filter(({ sameServer }) => !sameServer).map((after) =>
       this.#unmetDependency(after)
     );
-    return this.regrouping.waitsFor(run.name) ?? missing?.find((why) => why !== undefined);
+    return this.oldConfigGuard.waitsFor(run.name) ?? missing?.find((why) => why !== undefined);
   }
 
   /**
@@ -90,15 +90,15 @@ export class Dependencies {
   stopWait(run: GroupRun, occasion: StopOccasion): Why | undefined {
     const { stopAfter } = run.spec;
     // Groups that an operator stops together stop in the same order as when the whole cluster stops.
-    const counts = (group: string) =>
+    const mustStopFirst = (group: string) =>
       stopAfter?.at[occasion] || (occasion === "group" && stopAfter?.at.cluster && !this.intents.of(group).run);
-    const up = stopAfter?.groups.filter((group) => counts(group) && this.#isUp(group, occasion)) ?? [];
-    if (!stopAfter || up.length === 0) {
+    const stillUp = stopAfter?.groups.filter((group) => mustStopFirst(group) && this.#isUp(group, occasion)) ?? [];
+    if (!stopAfter || stillUp.length === 0) {
       this.state.stopSinceMs.delete(run.name);
       this.state.stopGiven.delete(run.name);
       return undefined;
     }
-    const facts = { group: run.name, after: up };
+    const facts = { group: run.name, after: stillUp };
     const sinceMs = this.state.stopSinceMs.get(run.name);
     if (sinceMs === undefined) {
       this.state.stopSinceMs.set(run.name, this.local.nowMs);
@@ -110,7 +110,7 @@ export class Dependencies {
       this.state.stopGiven.add(run.name);
       return undefined;
     }
-    return { kind: "stops-after", groups: up };
+    return { kind: "stops-after", groups: stillUp };
   }
 
   /** Returns why this `startAfter` dependency still has to be waited for; undefined if it does not. */
@@ -121,15 +121,16 @@ export class Dependencies {
       return this.#statuses(group).includes("online") ? undefined : { kind: "starts-after", group, on: null };
     }
     // Don't wait for a group that will start on another server, or not at all.
-    const coming = run.phase === "claiming" || run.phase === "activating" || run.awaited !== null ||
-      (run.phase === "offline" && this.intents.of(group).run && this.candidates.place(run).server === this.local.me &&
+    const isStartingHere = run.phase === "claiming" || run.phase === "activating" || run.awaited !== null ||
+      (run.phase === "offline" && this.intents.of(group).run &&
+        this.candidateServers.place(run).server === this.local.me &&
         !this.#isActiveElsewhere(group));
-    return coming ? { kind: "starts-after", group, on: this.local.me } : undefined;
+    return isStartingHere ? { kind: "starts-after", group, on: this.local.me } : undefined;
   }
 
   #isUp(group: string, occasion: StopOccasion): boolean {
-    const here = this.groups.find(({ name }) => name === group)?.active ?? false;
-    return here || (occasion !== "server" && this.#isActiveElsewhere(group));
+    const isActiveHere = this.groups.find(({ name }) => name === group)?.active ?? false;
+    return isActiveHere || (occasion !== "server" && this.#isActiveElsewhere(group));
   }
 
   /** Returns whether the group may be active on another server, fully or in part. */
@@ -138,15 +139,15 @@ export class Dependencies {
   }
 
   /** Returns the group's status on each server that is present. */
-  #statuses(group: string, here = true): string[] {
+  #statuses(group: string, includeThisServer = true): string[] {
     const others = this.local.others.filter((server) => this.peers.isReachable(server) && !this.peers.left(server))
       .map((server) => this.peers.groupReport(server, group)?.status ?? "offline");
     // A frozen group keeps running while its agent is down.
-    const pinned = this.local.pins.holder(group);
-    const isAway = pinned !== undefined && pinned !== this.local.me &&
-      (!this.peers.isReachable(pinned) || this.peers.left(pinned));
-    if (isAway) others.push("online");
+    const frozenOn = this.local.pins.holder(group);
+    const isAgentDown = frozenOn !== undefined && frozenOn !== this.local.me &&
+      (!this.peers.isReachable(frozenOn) || this.peers.left(frozenOn));
+    if (isAgentDown) others.push("online");
     const mine = this.groups.find(({ name }) => name === group)?.status;
-    return here && mine !== undefined ? [mine, ...others] : others;
+    return includeThisServer && mine !== undefined ? [mine, ...others] : others;
   }
 }

@@ -9,11 +9,11 @@
  * @module
  */
 import type { Obstacle } from "../protocol/obstacle.ts";
-import type { Candidates } from "./candidates.ts";
+import type { CandidateServers } from "./candidates.ts";
 import type { Dependencies } from "./dependencies.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { type Candidate, place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
 import type { PassedOver, Requester, Why } from "../reasons/why.ts";
@@ -34,23 +34,23 @@ export function newDraining(): DrainingState {
 export class Draining {
   constructor(
     private readonly state: DrainingState,
-    private readonly local: Local,
-    private readonly standing: StandingRequests,
+    private readonly local: LocalContext,
+    private readonly standingRequests: StandingRequests,
     private readonly intents: Intents,
-    private readonly candidates: Candidates,
+    private readonly candidateServers: CandidateServers,
     private readonly dependencies: Dependencies,
     private readonly groups: readonly GroupRun[],
   ) {}
 
   /** Clears `sentAway`, the note that the drain has moved the group off this server, once the group is online again. */
   trackArrival(run: GroupRun): void {
-    if (run.sentAway && this.candidates.online(run) !== undefined) run.setSentAway(false);
+    if (run.sentAway && this.candidateServers.onlineServer(run) !== undefined) run.setSentAway(false);
   }
 
   /** If this server is drained, moves a group that is online here to another server. */
   moveIfDrained(run: GroupRun): void {
     const { me } = this.local;
-    const drain = this.standing.drain(me);
+    const drain = this.standingRequests.drain(me);
     if (this.frozenOn(run, me)) return;
     if (run.phase !== "online" || !this.intents.of(run.name).run) return;
     const why = drain && !drain.force ? this.whyStays(run, me) : undefined;
@@ -59,7 +59,7 @@ export class Draining {
       this.state.told.add(run.name);
       this.local.log(warning({ kind: "drain-waits", group: run.name, drained: me, why }));
     }
-    if (drain && why === undefined) this.#send(run, drain.by, this.#target(run, me, drain.force ?? false));
+    if (drain && why === undefined) this.#moveAway(run, drain.by, this.#target(run, me, drain.force ?? false));
   }
 
   /** Returns the freeze that keeps a group on `server` until the thaw, even in a forced drain. */
@@ -72,11 +72,11 @@ export class Draining {
 
   /** Returns why a group stays on the drained `server` for now; undefined if it can move. */
   whyStays(run: GroupRun, server: string): Why | undefined {
-    const first = this.groups.find((other) => other !== run && this.isOnItsWay(other, server));
-    if (first) return { kind: "drains-after", group: first.name };
-    if (this.#target(run, server, false) !== undefined) return this.dependencies.holdsBack(run);
-    const before = this.#others(run, server).map((other) =>
-      whyPassedOver(other, this.candidates.obstacle(run, other.server))
+    const movingGroup = this.groups.find((other) => other !== run && this.isOnItsWay(other, server));
+    if (movingGroup) return { kind: "drains-after", group: movingGroup.name };
+    if (this.#target(run, server, false) !== undefined) return this.dependencies.whyMoveMustWait(run);
+    const before = this.#otherCandidates(run, server).map((other) =>
+      whyPassedOver(other, this.candidateServers.obstacle(run, other.server))
     );
     return { kind: "no-other-able", before };
   }
@@ -85,7 +85,7 @@ export class Draining {
   isOnItsWay(run: GroupRun, server: string): boolean {
     const { run: wanted, to, by } = this.intents.of(run.name);
     const drained = typeof by !== "string" && by.kind === "drain" && by.server === server;
-    return wanted && to !== undefined && drained && this.candidates.online(run) === undefined;
+    return wanted && to !== undefined && drained && this.candidateServers.onlineServer(run) === undefined;
   }
 
   /**
@@ -95,19 +95,19 @@ export class Draining {
   #target(run: GroupRun, server: string, force: boolean): string | undefined {
     // Skip other drained servers, which would only send the group here again. They may report themselves ready, because
     // they can take back a group that fails to start elsewhere.
-    const others = this.#others(run, server).filter((other) => !this.standing.drain(other.server));
+    const others = this.#otherCandidates(run, server).filter((other) => !this.standingRequests.drain(other.server));
     const healthy = others.filter(({ slow, unwell, errors }) =>
       slow === undefined && unwell === undefined && errors === 0
     )
-      .filter((other) => !this.candidates.obstacle(run, other.server));
+      .filter((other) => !this.candidateServers.obstacle(run, other.server));
     return place(force ? others : healthy, { policy: run.spec.policy }).server;
   }
 
-  #others(run: GroupRun, server: string): Candidate[] {
-    return this.candidates.of(run).filter((candidate) => candidate.server !== server);
+  #otherCandidates(run: GroupRun, server: string): Candidate[] {
+    return this.candidateServers.of(run).filter((candidate) => candidate.server !== server);
   }
 
-  #send(run: GroupRun, operator: string, to: string | undefined): void {
+  #moveAway(run: GroupRun, operator: string, to: string | undefined): void {
     const by: Requester = { kind: "drain", server: this.local.me, by: operator };
     // Record an intent even without a target, so that a server that joins later takes the group, even with `failover:
     // manual`.

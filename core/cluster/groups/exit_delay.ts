@@ -6,10 +6,10 @@
  *
  * @module
  */
-import type { Disk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/disk.ts";
 import type { Command } from "../events.ts";
 import type { GroupRun } from "./group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 
 /** The state of the delayed exit. */
 export interface ExitDelayState {
@@ -26,8 +26,8 @@ export function newExitDelay(): ExitDelayState {
 export class ExitDelay {
   constructor(
     private readonly state: ExitDelayState,
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly groups: readonly GroupRun[],
   ) {}
 
@@ -41,7 +41,7 @@ export class ExitDelay {
     const { command, sinceMs } = this.state.waiting;
     const hasTimedOut = nowMs >= sinceMs + timing.leaseMs;
     if (
-      !this.disk.isFlushed && !hasTimedOut &&
+      !this.stateDisk.isFlushed && !hasTimedOut &&
       this.groups.every(({ leased, phase, lease }) => !leased || (phase === "online" && lease?.extension))
     ) return otherCommands;
     this.state.waiting = null;

@@ -8,53 +8,53 @@
 import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Candidate } from "./placement.ts";
-import type { Lateness } from "../protocol/lateness.ts";
-import type { Presence } from "../protocol/presence.ts";
-import type { Restraints } from "./restraints.ts";
+import type { AckLatency } from "../protocol/lateness.ts";
+import type { UnusablePackets } from "../protocol/presence.ts";
+import type { PlacementConstraints } from "./restraints.ts";
 import type { Condition } from "../reasons/why.ts";
 import { isUnproven, type MonitorState } from "../recovery/monitor_run.ts";
 import { probationMs } from "../recovery/probation.ts";
-import type { Disk } from "../votes/disk.ts";
-import type { Votes } from "../votes/votes.ts";
+import type { StateDisk } from "../votes/disk.ts";
+import type { VoteCounter } from "../votes/votes.ts";
 
 /** A server's own report of its eligibility for a group. */
 export type Eligibility = Pick<Candidate, "ready" | "why" | "crowded" | "unwell" | "slow" | "hangs" | "errors">;
 
 /** Copies the eligibility fields, omitting those that are not set. */
 export function pickEligibility({ ready, errors, why, crowded, unwell, slow, hangs }: Eligibility): Eligibility {
-  const self: Eligibility = { ready, errors };
-  if (why !== undefined) self.why = why;
-  if (crowded !== undefined) self.crowded = crowded;
-  if (unwell !== undefined) self.unwell = unwell;
-  if (slow !== undefined) self.slow = slow;
-  if (hangs) self.hangs = hangs;
-  return self;
+  const eligibility: Eligibility = { ready, errors };
+  if (why !== undefined) eligibility.why = why;
+  if (crowded !== undefined) eligibility.crowded = crowded;
+  if (unwell !== undefined) eligibility.unwell = unwell;
+  if (slow !== undefined) eligibility.slow = slow;
+  if (hangs) eligibility.hangs = hangs;
+  return eligibility;
 }
 
 /** The eligibility of this server for its groups. */
-export class Fitness {
+export class LocalEligibility {
   constructor(
-    private readonly local: Local,
-    private readonly disk: Disk,
-    private readonly presence: Presence,
-    private readonly lateness: Lateness,
-    private readonly votes: Votes,
-    private readonly restraints: Restraints,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
+    private readonly unusablePackets: UnusablePackets,
+    private readonly ackLatency: AckLatency,
+    private readonly voteCounter: VoteCounter,
+    private readonly placementConstraints: PlacementConstraints,
     private readonly replicas: ReplicaFitness,
     private readonly revisions: ConfigRevisions,
     private readonly monitors: readonly MonitorState[],
-    private readonly leave: { readonly evacuationEndsMs: number | null },
+    private readonly shutdownState: { readonly evacuationEndsMs: number | null },
   ) {}
 
   /** Describes this server as a candidate. */
-  eligibility(run: GroupRun): Eligibility {
-    const why = this.unready(run);
-    const { crowded } = this.restraints.of(run);
+  of(run: GroupRun): Eligibility {
+    const why = this.whyNotReady(run);
+    const { crowded } = this.placementConstraints.of(run);
     const unwell = run.spec.healthy?.otherwise === "any" ? this.#unhealthyMonitor(run) : undefined;
-    const late = this.lateness.slow;
-    const { slow, hangs } = late === undefined ? this.disk : { slow: late, hangs: true as const };
+    const lateAcks = this.ackLatency.slow;
+    const { slow, hangs } = lateAcks === undefined ? this.stateDisk : { slow: lateAcks, hangs: true as const };
     return pickEligibility({ ready: why === undefined, errors: run.errors, why, crowded, unwell, slow, hangs });
   }
 
@@ -64,22 +64,22 @@ export class Fitness {
    * Baton release delay its failback.
    */
   forHeartbeat(run: GroupRun): Eligibility {
-    const self = this.eligibility(run);
+    const eligibility = this.of(run);
     const { failback, healthy } = run.spec;
-    if (failback !== "auto" || !self.ready || self.unwell) return self;
+    if (failback !== "auto" || !eligibility.ready || eligibility.unwell) return eligibility;
     const onProbation = this.monitors.find(({ probation }) => probation.groups.includes(run.name));
     if (onProbation) {
       return {
-        ...self,
+        ...eligibility,
         unwell: { kind: "unchecked", monitor: onProbation.name, forMs: probationMs(onProbation.probation) },
       };
     }
     const unproven = this.monitors.find((monitor) => healthy?.monitors.includes(monitor.name) && isUnproven(monitor));
-    return unproven ? { ...self, unwell: { kind: "unchecked", monitor: unproven.name } } : self;
+    return unproven ? { ...eligibility, unwell: { kind: "unchecked", monitor: unproven.name } } : eligibility;
   }
 
   /** Returns why this server could not run the group; undefined if it could. */
-  unready(run: GroupRun): Condition | undefined {
+  whyNotReady(run: GroupRun): Condition | undefined {
     if (run.leftover !== null || (run.blocked && run.why.kind === "stop-failed")) {
       return { kind: "stuck", why: run.why };
     }
@@ -88,9 +88,9 @@ export class Fitness {
     if (run.phase === "stuck" || run.failedCleanup) return { kind: "stuck", why: run.why };
     // This server is stopping its groups before a shutdown or reboot (`leave.ts`), and will never announce that it has
     // left. If it reported itself ready, the others would wait for it to start the groups that it has released.
-    if (this.leave.evacuationEndsMs !== null) return { kind: "not-ready" };
-    const yields = this.presence.whyMustYield();
-    if (yields !== undefined) return yields;
+    if (this.shutdownState.evacuationEndsMs !== null) return { kind: "not-ready" };
+    const mustYield = this.unusablePackets.whyMustYield();
+    if (mustYield !== undefined) return mustYield;
     const configProblem = run.active ? undefined : this.revisions.whyNotReady(run.name);
     if (configProblem !== undefined) return configProblem;
     if (this.local.nowMs < run.coolUntilMs) {
@@ -98,13 +98,13 @@ export class Fitness {
     }
     const replicaProblem = run.active ? undefined : this.replicas.whyNotReady(run);
     if (replicaProblem !== undefined) return replicaProblem;
-    const { forbidden } = this.restraints.of(run);
+    const { forbidden } = this.placementConstraints.of(run);
     if (forbidden !== undefined && !run.active) return forbidden;
     if (run.spec.healthy?.otherwise === "none" && !run.active) {
       const unwell = this.#unhealthyMonitor(run);
       if (unwell !== undefined) return unwell;
     }
-    return this.votes.whyNoQuorum(run.name);
+    return this.voteCounter.whyNoQuorum(run.name);
   }
 
   /** Returns a monitor from the group's `healthy` list that is in error here, or can't determine a standby's role. */

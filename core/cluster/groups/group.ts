@@ -18,7 +18,7 @@ import { assert } from "../assert.ts";
 import { isWon, type Lease, type LeaseExtension, markTimingStale, newLease, waive } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import { isBlock } from "../freeze/pin.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { type GroupHooks, type Phase, STATUS } from "./phase.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import { checkOf, monitorsAfterStart } from "../recovery/grace.ts";
@@ -44,22 +44,22 @@ export const MAX_COOL_DOWN_MS = 300_000;
 
 /** One group on this server. */
 export class GroupRun extends GroupFacts {
-  readonly #emergency: SelfFencing;
+  readonly #selfFencing: SelfFencing;
 
   constructor(
     spec: GroupSpec,
     state: GroupState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly voter: Voter,
-    private readonly waits: GroupWaits,
+    private readonly groupWaits: GroupWaits,
   ) {
     super(spec, state);
-    this.#emergency = new SelfFencing(state.emergency, local, () => this.timing);
+    this.#selfFencing = new SelfFencing(state.emergency, local, () => this.timing);
   }
 
   /** The timing of its lease, or of a lease that would begin now. */
   get timing(): GroupTiming {
-    return this.lease?.timing ?? this.waits.timing(this.spec);
+    return this.lease?.timing ?? this.groupWaits.timing(this.spec);
   }
 
   /**
@@ -67,7 +67,7 @@ export class GroupRun extends GroupFacts {
    * `requireFullStopTime`.
    */
   get configuredTiming(): GroupTiming {
-    const timing = this.waits.timing(this.spec);
+    const timing = this.groupWaits.timing(this.spec);
     return this.lease?.isUnseen && timing.stopTimeMs === 0 ? groupTiming(this.local.spec, {}) : timing;
   }
 
@@ -105,7 +105,7 @@ export class GroupRun extends GroupFacts {
     this.state.phase = "claiming";
     this.state.sinceMs = this.local.nowMs;
     this.state.epoch = epoch;
-    this.state.lease = newLease(this.name, epoch, this.waits.timing(this.spec));
+    this.state.lease = newLease(this.name, epoch, this.groupWaits.timing(this.spec));
     this.state.why = why;
   }
 
@@ -178,13 +178,13 @@ export class GroupRun extends GroupFacts {
    * Starts the resources, from the first one that is down, once the claim is won. `lost` is the server that failed
    * while it ran the group. `discards` are the servers whose writes an operator has discarded.
    */
-  activate(cause: Cause, lost?: string, discards: readonly string[] = []): void {
+  activate(cause: Cause, lostServer?: string, discards: readonly string[] = []): void {
     assert(this.lease !== null, "a group starts only under a lease");
     assert(!this.lost, "a group that could not be stopped does not start again");
     this.state.cause = cause;
-    this.state.lostServer = lost;
+    this.state.lostServer = lostServer;
     this.state.discards = discards;
-    this.#enter("activating", this.why);
+    this.#enterPhase("activating", this.why);
     this.failures.forget(this.spec.resources.slice(this.raised).map(({ name }) => name));
     this.state.attempt = 0;
     this.#startNext();
@@ -210,7 +210,7 @@ export class GroupRun extends GroupFacts {
     this.state.kept = this.state.kept.filter((name) => name !== resource);
     if (unfinished) this.state.unfinished = [...this.state.unfinished, { resource, failure: null }];
     const check = failure ? undefined : checkOf(this.local.spec, this.name, resource);
-    if (!check) return this.#started(spec, failure, hooks, spec.activateRetries + 1);
+    if (!check) return this.#handleStartResult(spec, failure, hooks, spec.activateRetries + 1);
     this.state.awaited = { resource, monitors: [check.name], told: false, beganMs: this.sinceMs };
   }
 
@@ -222,7 +222,7 @@ export class GroupRun extends GroupFacts {
       // No later resource has been started, so this one can be retried.
       this.state.awaited = null;
       const spec = this.spec.resources[this.raised - 1]!;
-      return this.#started(spec, failure, hooks, spec.activateRetries + 1);
+      return this.#handleStartResult(spec, failure, hooks, spec.activateRetries + 1);
     }
     if (failure) this.state.unfinished = [...this.state.unfinished, { resource, failure }];
     if (this.state.finishing) this.#continueStart(hooks);
@@ -239,11 +239,11 @@ export class GroupRun extends GroupFacts {
     if (awaited.resource === null) return this.#markOnline(awaited.beganMs);
     const spec = this.spec.resources[this.raised - 1]!;
     // The start command has succeeded, so another attempt would change nothing.
-    this.#started(spec, failure, hooks, this.state.attempt);
+    this.#handleStartResult(spec, failure, hooks, this.state.attempt);
   }
 
   /** Continues after the start of a resource has succeeded or failed. The resource gets `tries` attempts in total. */
-  #started(spec: ResourceSpec, failure: Failure | undefined, hooks: GroupHooks, tries: number): void {
+  #handleStartResult(spec: ResourceSpec, failure: Failure | undefined, hooks: GroupHooks, tries: number): void {
     const { epoch } = this, resource = spec.name;
     this.failures.recordStart(resource, failure);
     if (!failure) {
@@ -271,7 +271,12 @@ export class GroupRun extends GroupFacts {
     this.state.attempt = failed ? 1 : 0;
     if (!failed) return this.#startNext();
     this.state.unfinished = this.state.unfinished.filter((one) => one !== failed);
-    this.#started(this.spec.resources.find(({ name }) => name === failed.resource)!, failed.failure!, hooks, 1);
+    this.#handleStartResult(
+      this.spec.resources.find(({ name }) => name === failed.resource)!,
+      failed.failure!,
+      hooks,
+      1,
+    );
   }
 
   /** Handles a start whose retries are used up: fails over as often as allowed, and then takes the final action. */
@@ -310,16 +315,16 @@ export class GroupRun extends GroupFacts {
     }
     const why: Why = { kind: "stop-failed", resource, failure };
     const facts = { kind: "deactivation-failed", group: this.name, resource, epoch, failure } as const;
-    const stall = failure.timedOut ? spec.deactivateStallAction : undefined;
-    if (stall === undefined && this.state.attempt <= spec.deactivateRetries) {
+    const stallAction = failure.timedOut ? spec.deactivateStallAction : undefined;
+    if (stallAction === undefined && this.state.attempt <= spec.deactivateRetries) {
       this.local.log(warning({ ...facts, again: true }));
       this.#commandStop(spec);
       return;
     }
     this.local.log(error({ ...facts, again: false }));
-    this.#enter("stuck", why);
-    if (stall === undefined && hooks.block(this.name)) return;
-    hooks.resourceFailed(this.name, stall ?? spec.deactivateFinalAction, "deactivation", why);
+    this.#enterPhase("stuck", why);
+    if (stallAction === undefined && hooks.block(this.name)) return;
+    hooks.resourceFailed(this.name, stallAction ?? spec.deactivateFinalAction, "deactivation", why);
   }
 
   /** Stops all resources gracefully, then releases the group. */
@@ -366,8 +371,8 @@ export class GroupRun extends GroupFacts {
     if (!this.active) return this.release(why);
     const pauses = pause && this.canPause;
     if (this.paused && !pauses) this.#endPause(why);
-    this.#enter("emergency-stop", why);
-    this.#emergency.begin(this.lease, pauses);
+    this.#enterPhase("emergency-stop", why);
+    this.#selfFencing.begin(this.lease, pauses);
     this.#orderSelfFencing();
   }
 
@@ -379,13 +384,13 @@ export class GroupRun extends GroupFacts {
 
   /** Handles the agent's report that nothing of the group can act any more. */
   selfFenced(epoch: number): void {
-    if (this.phase === "emergency-stop" && epoch === this.epoch) this.#emergency.markFenced();
+    if (this.phase === "emergency-stop" && epoch === this.epoch) this.#selfFencing.markFenced();
   }
 
   /** Handles the agent's report that the group's processes are paused. */
   pauseHeld(epoch: number): void {
     if (!this.pauseState || epoch !== this.epoch) return;
-    this.#emergency.markFenced();
+    this.#selfFencing.markFenced();
     this.pauseState.isHeld = true;
     this.local.log(warning({ kind: "paused", group: this.name, epoch, limitMs: this.spec.maxPauseMs ?? 0 }));
   }
@@ -409,8 +414,8 @@ export class GroupRun extends GroupFacts {
   /** Lets a paused group run again. From now on it needs its lease. */
   unpause(): void {
     assert(this.pauseState?.isHeld === true, "a group must still be paused when it is resumed");
-    this.#enter("resuming", this.why);
-    this.local.order({ do: "resume", group: this.name, epoch: this.epoch });
+    this.#enterPhase("resuming", this.why);
+    this.local.issueCommand({ do: "resume", group: this.name, epoch: this.epoch });
   }
 
   resumed(epoch: number, failure: Failure | undefined): void {
@@ -421,7 +426,7 @@ export class GroupRun extends GroupFacts {
     delete this.lease.next;
     const forMs = Math.round(this.local.nowMs - this.state.emergency.sinceMs);
     this.local.log(info({ kind: "resumed", group: this.name, epoch, forMs }));
-    this.#enter("online", { kind: "resumed", forMs });
+    this.#enterPhase("online", { kind: "resumed", forMs });
     // A start that was still waiting for its monitors gets a new grace period.
     if (this.state.startedFrom !== Infinity) this.#finishStart();
   }
@@ -441,8 +446,8 @@ export class GroupRun extends GroupFacts {
   /** Abandons the cleanup of a fenced group, because the agent is exiting. */
   giveUpCleanup(): void {
     this.state.lost = true;
-    this.#enter("stuck", this.why);
-    this.#emergency.markFenced();
+    this.#enterPhase("stuck", this.why);
+    this.#selfFencing.markFenced();
   }
 
   /**
@@ -471,7 +476,12 @@ export class GroupRun extends GroupFacts {
   }
 
   #orderSelfFencing(): void {
-    this.local.order({ do: "emergency-stop", group: this.name, epoch: this.epoch, ...this.#emergency.order });
+    this.local.issueCommand({
+      do: "emergency-stop",
+      group: this.name,
+      epoch: this.epoch,
+      ...this.#selfFencing.commandFields,
+    });
   }
 
   /** Handles the result of self-fencing. If the group is fenced for good (`final`), only its cleanup has failed. */
@@ -480,7 +490,7 @@ export class GroupRun extends GroupFacts {
     if (failure && this.state.emergency.fence === "final") {
       this.state.why = { kind: "cleanup-failed", group: this.name, failure };
       this.local.urgent = true;
-      return this.#emergency.cleanupFailed(this.why, { group: this.name, epoch });
+      return this.#selfFencing.cleanupFailed(this.why, { group: this.name, epoch });
     }
     if (failure) {
       return this.#selfFencingFailed({ kind: "left-over", group: this.name, failure }, hooks);
@@ -493,7 +503,7 @@ export class GroupRun extends GroupFacts {
   checkSelfFencingDeadline(hooks: GroupHooks): void {
     const { deadlineMs, failure } = this.state.emergency;
     if (this.phase !== "emergency-stop" || this.local.nowMs < deadlineMs) return;
-    const { budgetMs: withinMs } = this.#emergency;
+    const { budgetMs: withinMs } = this.#selfFencing;
     this.#selfFencingFailed(failure ?? { kind: "stop-timeout", group: this.name, withinMs }, hooks);
   }
 
@@ -509,7 +519,7 @@ export class GroupRun extends GroupFacts {
     this.state.lease = null;
     this.state.emergency.relaxedMs = Infinity;
     this.state.emergency.relaxations = 0;
-    this.#enter("offline", why);
+    this.#enterPhase("offline", why);
     const epoch = this.voter.release(this.name);
     if (epoch === undefined) return;
     this.local.log(info({ kind: "released", group: this.name, epoch }));
@@ -521,13 +531,13 @@ export class GroupRun extends GroupFacts {
    */
   adopt(epoch: number, failure?: Failure): void {
     assert(this.raised === 0, "an agent must not adopt a group that it has started itself");
-    if (failure) return this.#enter("sweeping", { kind: "not-adopted", failure });
+    if (failure) return this.#enterPhase("sweeping", { kind: "not-adopted", failure });
     this.state.raised = this.spec.resources.length;
     this.state.epoch = epoch;
     // The previous agent may have exited during a claim for a thaw (`votes/ballot.ts`).
     const wonMs = this.voter.voteRecord(this.name).won ? this.local.nowMs : null;
-    this.state.lease = { ...newLease(this.name, epoch, this.waits.timing(this.spec)), wonMs };
-    this.#enter("online", { kind: "adopted" });
+    this.state.lease = { ...newLease(this.name, epoch, this.groupWaits.timing(this.spec)), wonMs };
+    this.#enterPhase("online", { kind: "adopted" });
     this.freeze(true);
   }
 
@@ -549,7 +559,7 @@ export class GroupRun extends GroupFacts {
    * Keeps an expired lease during the startup cleanup if this server's vote record names it as the holder, so that
    * confirmations are collected. They let the machine stay on if the cleanup fails (`stopping/last_resort.ts`).
    */
-  holdWhileSweeping(): void {
+  collectConfirmationsDuringCleanup(): void {
     const { epoch, won, under } = this.voter.voteRecord(this.name);
     const { nowMs } = this.local;
     if (!this.voter.holds(this.name) || !won || under !== undefined) this.state.lease = null;
@@ -559,12 +569,12 @@ export class GroupRun extends GroupFacts {
   /** Triggers the last-resort action, because the leftovers of a previous agent can't be stopped. */
   triggerLastResort(hooks: GroupHooks): void {
     this.state.lost = true;
-    this.#enter("stuck", this.why);
+    this.#enterPhase("stuck", this.why);
     hooks.selfFencingFailed(this.name, this.local.spec.emergencyStop, this.why);
   }
 
   /** Hands the rest of a blocked group over to the startup cleanup. The confirmed block replaces the lease. */
-  startupCleanupBlocked(): void {
+  handOverToStartupCleanup(): void {
     assert(this.blocked, "a group must be blocked by a failed stop to give up its lease before it is down");
     this.state.raised = 0;
     this.state.lease = null;
@@ -573,8 +583,8 @@ export class GroupRun extends GroupFacts {
 
   /** Commands another startup cleanup of a group that has no lease. */
   repeatStartupCleanup(): void {
-    this.#enter("sweeping", this.why);
-    this.local.order({ do: "sweep", group: this.name });
+    this.#enterPhase("sweeping", this.why);
+    this.local.issueCommand({ do: "sweep", group: this.name });
   }
 
   /**
@@ -589,7 +599,7 @@ export class GroupRun extends GroupFacts {
    * Handles the result of the startup cleanup. After a failure, `seen` is true if part of the group is seen running,
    * and `resources` are those that failed to stop.
    */
-  swept(failure: Failure | undefined, seen: boolean, resources: readonly string[] = []): void {
+  startupCleanupEnded(failure: Failure | undefined, seen: boolean, resources: readonly string[] = []): void {
     if (this.phase !== "sweeping") return;
     if (failure ? this.state.excused && resources.length > 0 : this.blocked) return this.release({ kind: "unblocked" });
     if (failure) {
@@ -604,13 +614,13 @@ export class GroupRun extends GroupFacts {
     this.release({ kind: "never-active" });
   }
 
-  #enter(phase: Phase, why: Why): void {
+  #enterPhase(phase: Phase, why: Why): void {
     this.state.phase = phase;
     this.state.awaited = null;
     this.state.unfinished = [];
     this.state.finishing = false;
     if (phase !== "activating" && phase !== "deactivating") this.state.kept = [];
-    this.#emergency.unfence();
+    this.#selfFencing.unfence();
     if (phase !== "online") this.state.frozen = false;
     this.state.leftover = null;
     this.state.unswept = [];
@@ -640,7 +650,7 @@ export class GroupRun extends GroupFacts {
     const started = this.spec.resources.slice(this.state.startedFrom, this.raised).map(({ name }) => name);
     const monitors = monitorsAfterStart(this.local.spec, this.name, started).map(({ name }) => name);
     if (monitors.length === 0) return this.#markOnline(beganMs);
-    this.#enter("online", this.why);
+    this.#enterPhase("online", this.why);
     this.state.awaited = { resource: null, monitors, told: false, beganMs };
   }
 
@@ -648,7 +658,7 @@ export class GroupRun extends GroupFacts {
   #markOnline(beganMs: number): void {
     const { name: group, epoch } = this;
     this.state.startedFrom = Infinity;
-    this.#enter("online", this.why);
+    this.#enterPhase("online", this.why);
     // With the cause `stop`, only some of the resources were stopped, and the rest stays online.
     if (this.state.cause === "stop") {
       const without = this.spec.resources.slice(this.raised).map(({ name }) => name);
@@ -669,7 +679,7 @@ export class GroupRun extends GroupFacts {
     assert(isWon(this.lease), "a resource must start only after a majority has granted its group's lease");
     this.state.attempt += 1;
     const preactivates = toPreactivate(this.spec.resources, this.state);
-    this.local.order({
+    this.local.issueCommand({
       do: "activate",
       group: this.name,
       resource: resource.name,
@@ -691,14 +701,14 @@ export class GroupRun extends GroupFacts {
     this.state.again = again;
     this.state.cause = cause;
     this.state.attempt = 0;
-    this.#enter("deactivating", why);
+    this.#enterPhase("deactivating", why);
     this.local.log(info({ kind: "deactivating", group: this.name, epoch: this.epoch, again, why }));
     this.#stopNext();
   }
 
   #stopNext(): void {
-    const top = this.spec.resources[this.raised - 1];
-    if (this.raised > this.state.floor && top) return this.#commandStop(top);
+    const lastActive = this.spec.resources[this.raised - 1];
+    if (this.raised > this.state.floor && lastActive) return this.#commandStop(lastActive);
     if (this.state.again) return this.activate("recover");
     if (this.raised > 0) return this.#finishStart();
     this.state.stopTookMs = Math.round(this.local.nowMs - this.sinceMs);
@@ -707,7 +717,7 @@ export class GroupRun extends GroupFacts {
 
   #commandStop(resource: ResourceSpec): void {
     this.state.attempt += 1;
-    this.local.order({
+    this.local.issueCommand({
       do: "deactivate",
       group: this.name,
       resource: resource.name,
@@ -731,19 +741,19 @@ export class GroupRun extends GroupFacts {
     // If the group counted as fenced by its pause, that is over: the processes are no longer held paused, and the kill
     // has failed. The stop time has long passed, so the deadline is now.
     if (this.fenced) this.state.emergency.deadlineMs = this.local.nowMs;
-    this.#emergency.unfence();
-    const again = hooks.selfFencingAgain(this.name, this.state.emergency.tries);
-    if (again !== undefined) {
+    this.#selfFencing.unfence();
+    const retry = hooks.selfFencingAgain(this.name, this.state.emergency.tries);
+    if (retry !== undefined) {
       // An attempt that fails early is handled only at its deadline. Otherwise it would be repeated in a tight loop.
       if (this.local.nowMs < this.state.emergency.deadlineMs) return void (this.state.emergency.failure = why);
-      this.#emergency.logFailure(why, again, { group: this.name, epoch: this.epoch });
-      if (again.withheld) this.state.why = { kind: "stop-again", failure: why, again: again.why };
-      this.#emergency.nextAttempt();
+      this.#selfFencing.logFailure(why, retry, { group: this.name, epoch: this.epoch });
+      if (retry.withheld) this.state.why = { kind: "stop-again", failure: why, again: retry.why };
+      this.#selfFencing.nextAttempt();
       return this.#orderSelfFencing();
     }
     this.state.emergency.deadlineMs = Infinity;
     this.state.lost = true;
-    this.#enter("stuck", why);
+    this.#enterPhase("stuck", why);
     this.local.log(error({ kind: "emergency-stop-failed", group: this.name, epoch: this.epoch, why }));
     hooks.selfFencingFailed(this.name, this.local.spec.emergencyStop, why);
   }

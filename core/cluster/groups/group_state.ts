@@ -8,14 +8,14 @@
 import type { Lease } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import { type FailedCleanup, newSelfFencing, type Pause, type SelfFencingState } from "../stopping/self_fencing.ts";
-import { Failures, type FailuresState, newFailures } from "../recovery/failures.ts";
+import { newResourceFailures, ResourceFailures, type ResourceFailuresState } from "../recovery/failures.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupSpec } from "../spec.ts";
 import type { Phase } from "./phase.ts";
 import type { GroupStatus } from "./status.ts";
 
 /** A start that waits for monitors (`recovery/grace.ts`). */
-export interface Awaited {
+export interface MonitorWait {
   /** The resource that waits for its check; null if all are up, and the group waits. */
   resource: string | null;
   /** The monitors that have not passed yet. */
@@ -29,7 +29,7 @@ export interface Awaited {
 /**
  * A resource that was reported started while its start job still ran. The job is running or has failed (`overlap.ts`).
  */
-export interface Unfinished {
+export interface UnfinishedStart {
   resource: string;
   failure: Failure | null;
 }
@@ -48,8 +48,8 @@ export interface GroupState {
   /** Resources from this index on have been started since the group was last reported online. */
   startedFrom: number;
   /** Null if no start waits for monitors. */
-  awaited: Awaited | null;
-  unfinished: readonly Unfinished[];
+  awaited: MonitorWait | null;
+  unfinished: readonly UnfinishedStart[];
   /** True while the start of the group waits only for the jobs in `unfinished`. */
   finishing: boolean;
   /** The addresses that stay on this server during the current restart (`overlap.ts`). */
@@ -96,7 +96,7 @@ export interface GroupState {
   excused: boolean;
   /** The progress of self-fencing. */
   emergency: SelfFencingState;
-  failures: FailuresState;
+  failures: ResourceFailuresState;
 }
 
 /** Returns the initial state of a group, which may have leftovers. With `adopts`, it is frozen and may keep running. */
@@ -135,16 +135,16 @@ export function newGroup(name: string, nowMs: number, adopts = false): GroupStat
     unswept: [],
     excused: false,
     emergency: newSelfFencing(),
-    failures: newFailures(),
+    failures: newResourceFailures(),
   };
 }
 
 /** The read-only view of a group. */
 export class GroupFacts {
-  protected readonly failures: Failures;
+  protected readonly failures: ResourceFailures;
 
   constructor(readonly spec: GroupSpec, protected readonly state: GroupState) {
-    this.failures = new Failures(state.failures);
+    this.failures = new ResourceFailures(state.failures);
   }
 
   get name(): string {
@@ -171,14 +171,14 @@ export class GroupFacts {
     return this.state.raised;
   }
 
-  get awaited(): Readonly<Awaited> | null {
+  get awaited(): Readonly<MonitorWait> | null {
     return this.state.awaited;
   }
 
   /** The resource that is currently being started; undefined if there is none. */
   get starting(): string | undefined {
-    const isOrdered = this.phase === "activating" && !this.state.finishing;
-    return isOrdered ? this.spec.resources[this.raised - 1]?.name : undefined;
+    const isStartInFlight = this.phase === "activating" && !this.state.finishing;
+    return isStartInFlight ? this.spec.resources[this.raised - 1]?.name : undefined;
   }
 
   isUnfinished(resource: string | null | undefined): boolean {

@@ -8,13 +8,13 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import { LOST_HEARTBEATS } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
-import type { Votes } from "../votes/votes.ts";
+import type { VoteCounter } from "../votes/votes.ts";
 import type { GroupRun } from "./group.ts";
 import { mayBeActive } from "./status.ts";
 
@@ -38,10 +38,10 @@ export function newHeadStart(): HeadStartState {
 export class HeadStart {
   constructor(
     private readonly state: HeadStartState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voter: Voter,
-    private readonly votes: Votes,
+    private readonly voteCounter: VoteCounter,
     private readonly fencing: Fencing,
   ) {}
 
@@ -51,7 +51,7 @@ export class HeadStart {
     // No head start where fencing replaces a vote (two servers and no third vote), because there every failover begins
     // without quorum. Nor is one needed if no group can be paused.
     if (this.fencing.countsVotes || !groups.some(({ maxPauseMs }) => maxPauseMs)) return;
-    if (this.votes.reachable(undefined, majority).length < majority) return void (this.state.lostMs ??= nowMs);
+    if (this.voteCounter.reachable(undefined, majority).length < majority) return void (this.state.lostMs ??= nowMs);
     // Ignore a brief loss of quorum. A slow witness appears unreachable between its responses, which would otherwise
     // postpone a takeover again and again.
     if (nowMs - (this.state.lostMs ?? nowMs) >= LOST_HEARTBEATS * timing.intervalMs) {

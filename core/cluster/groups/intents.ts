@@ -6,7 +6,7 @@
  * @module
  */
 import type { OperatorRequest } from "../events.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { type AdmittedHeartbeat, type Intent, overrules } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
 import type { Obstacle } from "../protocol/obstacle.ts";
@@ -31,14 +31,17 @@ export function newIntents(): IntentsState {
 
 /** The intents of all groups, and which moves have been executed. */
 export class Intents {
-  readonly #manual: ReadonlySet<string>;
+  readonly #manualStartGroups: ReadonlySet<string>;
 
-  constructor(private readonly state: IntentsState, private readonly local: Local) {
-    this.#manual = new Set(local.spec.groups.filter(({ startup }) => startup === "manual").map(({ name }) => name));
+  constructor(private readonly state: IntentsState, private readonly local: LocalContext) {
+    this.#manualStartGroups = new Set(
+      local.spec.groups.filter(({ startup }) => startup === "manual").map(({ name }) => name),
+    );
   }
 
   of(group: string): Intent {
-    return this.local.durable.intents[group] ?? (this.#manual.has(group) ? DEFAULT_MANUAL_START : DEFAULT_AUTO_START);
+    return this.local.durable.intents[group] ??
+      (this.#manualStartGroups.has(group) ? DEFAULT_MANUAL_START : DEFAULT_AUTO_START);
   }
 
   /** Returns the latest version whose move has been executed, as far as this server knows. */
@@ -66,14 +69,14 @@ export class Intents {
       if (served <= theirs.version) this.#recordServed(name, served);
       if (!overrules(theirs, this.of(name))) continue;
       this.local.durable.intents[name] = theirs;
-      this.local.remember();
+      this.local.markDirty();
     }
   }
 
   #recordServed(group: string, version: number): void {
     if (version <= this.served(group)) return;
     this.local.durable.served[group] = version;
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /** Records a new intent, unless the version counter is exhausted (`numbers.ts`). */
@@ -84,7 +87,7 @@ export class Intents {
       return;
     }
     this.local.durable.intents[group] = { version: this.of(group).version + 1, by, ...change };
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /**
@@ -95,7 +98,7 @@ export class Intents {
   handleRequest(
     request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>,
     candidates: readonly Candidate[] | undefined,
-    held?: Why,
+    moveBlocker?: Why,
     obstacle?: Obstacle,
   ): void {
     const { op, group, by } = request;
@@ -118,7 +121,7 @@ export class Intents {
         this.local.refused = { kind: "target-not-ready", group, server: request.to, is: condition };
         return;
       }
-      if (held !== undefined) return void (this.local.refused = { kind: "move-held", group, why: held });
+      if (moveBlocker !== undefined) return void (this.local.refused = { kind: "move-held", group, why: moveBlocker });
       if (obstacle) return void (this.local.refused = { kind: "target-unfit", group, server: request.to, obstacle });
       this.record(group, { run: true, to: request.to }, by);
       this.local.log(info({ kind: "operator-moves", group, by, to: request.to }));

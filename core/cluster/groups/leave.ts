@@ -17,14 +17,14 @@ import type { Dependencies } from "./dependencies.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { StopOccasion } from "../spec.ts";
 import type { Leases } from "../votes/lease.ts";
-import type { Restarts } from "../freeze/restarts.ts";
+import type { AgentRestarts } from "../freeze/restarts.ts";
 
 /** The longest evacuation, unless a group has a longer `stopTime`. The stuck group is down meanwhile. */
 const EVACUATION_MS = 60_000;
@@ -35,18 +35,18 @@ const EVACUATION_MS = 60_000;
 const RELEASE_INTERVALS = 2;
 
 /** A power action on this machine. */
-export interface Power {
+export interface PowerRequest {
   action: "shutdown" | "reboot";
   /** True if the action counts towards the limit on the number of reboots and shutdowns. */
   counts: boolean;
 }
 
 /** The progress of the shutdown. */
-export interface LeaveState {
+export interface AgentShutdownState {
   /** Why the server leaves; null if it stays. */
   reason: Why | null;
   /** The power action that follows; null if the machine stays on. Its reason may be more recent than `reason`. */
-  power: (Power & { reason: Why }) | null;
+  power: (PowerRequest & { reason: Why }) | null;
   /** When the evacuation ends; null if none has begun. */
   evacuationEndsMs: number | null;
   /** True for a final action, which waits for nothing. */
@@ -61,7 +61,7 @@ export interface LeaveState {
 }
 
 /** Returns the state of a server that stays. */
-export function newLeave(): LeaveState {
+export function newAgentShutdown(): AgentShutdownState {
   return {
     reason: null,
     power: null,
@@ -75,17 +75,17 @@ export function newLeave(): LeaveState {
 }
 
 /** The graceful shutdown of one agent. */
-export class Leave {
+export class AgentShutdown {
   constructor(
-    private readonly state: LeaveState,
-    private readonly local: Local,
+    private readonly state: AgentShutdownState,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly waits: GroupWaits,
+    private readonly groupWaits: GroupWaits,
     private readonly voteTransfer: VoteTransfer,
     private readonly dependencies: Dependencies,
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
-    private readonly restarts: Restarts,
+    private readonly agentRestarts: AgentRestarts,
     private readonly revisions: Pick<ConfigRevisions, "mayGetVote">,
   ) {}
 
@@ -106,18 +106,18 @@ export class Leave {
   /** Begins the shutdown. `keep` lists the groups that should keep running because the agent restarts. */
   begin(why: Why, keep: readonly string[] = []): void {
     if (this.state.reason !== null) return;
-    this.restarts.keepRunning(keep);
+    this.agentRestarts.keepRunning(keep);
     this.state.reason = why;
     this.local.log(info({ kind: "leaving", me: this.local.me, why }));
     this.local.urgent = true;
   }
 
   /** Leaves because of a final action. If `power` is null, the machine stays on. With `final`, the agent stays down. */
-  force(why: Why, power: Power | null, final = false): void {
+  force(why: Why, power: PowerRequest | null, final = false): void {
     if (power) this.state.power = { ...power, reason: why };
     this.state.final ||= final;
     this.state.forced = true;
-    this.restarts.cancel();
+    this.agentRestarts.cancel();
     // Waiting does not help a group that can't be stopped. Powering the machine off stops it.
     if (this.groups.some(({ phase }) => phase === "stuck")) {
       this.state.reason ??= why;
@@ -130,24 +130,24 @@ export class Leave {
     if (this.state.reason === null || this.state.exited) return;
     const isStuck = this.groups.some((run) => run.phase === "stuck");
     if (this.state.evacuationEndsMs !== null || (isStuck && this.state.power)) return this.#evacuate();
-    const skipsWaits = this.state.forced || this.restarts.keepsAny;
+    const skipsWaits = this.state.forced || this.agentRestarts.keepsAny;
     for (const run of this.groups) {
       if (run.frozen || run.blocked) continue;
-      if (this.restarts.keeps(run)) continue;
-      const waits = !skipsWaits && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
-      if (!waits) run.stop("stop", { kind: "leaves", server: this.local.me });
+      if (this.agentRestarts.keeps(run)) continue;
+      const stopWait = !skipsWaits && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
+      if (!stopWait) run.stop("stop", { kind: "leaves", server: this.local.me });
     }
     if (this.groups.some((run) => run.phase === "stuck")) return;
     // A blocked group (`blocks.ts`) has a resource that failed to stop. Wait for its first cleanup, which stops its
     // other resources.
     if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
-    if (this.groups.some((run) => (run.leased && !this.restarts.isReady(run)) || run.phase === "claiming")) return;
+    if (this.groups.some((run) => (run.leased && !this.agentRestarts.isReady(run)) || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
       this.state.downMs = this.local.nowMs;
       this.local.urgent = true;
       this.#transferVoteIfNeeded();
     }
-    const waitMs = this.local.spec.timing.leaseMs / (this.restarts.keepsAny ? 2 : 1);
+    const waitMs = this.local.spec.timing.leaseMs / (this.agentRestarts.keepsAny ? 2 : 1);
     if (!this.state.voteTransferDone && !this.voteTransfer.given && this.local.nowMs - this.state.downMs < waitMs) {
       return;
     }
@@ -164,16 +164,16 @@ export class Leave {
     // Exit now unless every group may stay up for another heartbeat interval, because the next step may be that far
     // away.
     if (!state.power || !this.groups.every((run) => this.#mayStayUpUntil(run, nowMs + intervalMs))) return this.#exit();
-    const others = this.groups.filter((run) => run.leased && run.phase !== "stuck");
+    const groupsToStop = this.groups.filter((run) => run.leased && run.phase !== "stuck");
     if (state.evacuationEndsMs === null) {
-      if (others.length === 0) return this.#exit();
-      const withinMs = Math.max(EVACUATION_MS, ...others.map(({ timing }) => timing.stopTimeMs));
+      if (groupsToStop.length === 0) return this.#exit();
+      const withinMs = Math.max(EVACUATION_MS, ...groupsToStop.map(({ timing }) => timing.stopTimeMs));
       state.evacuationEndsMs = nowMs + withinMs;
-      const groups = others.map(({ name }) => name);
+      const groups = groupsToStop.map(({ name }) => name);
       this.local.log(warning({ kind: "evacuating", groups, action: state.power.action, withinMs }));
     }
-    for (const run of others) run.stop("failover", { kind: "leaves", server: me });
-    if (others.length === 0) {
+    for (const run of groupsToStop) run.stop("failover", { kind: "leaves", server: me });
+    if (groupsToStop.length === 0) {
       state.evacuationEndsMs = Math.min(state.evacuationEndsMs, nowMs + RELEASE_INTERVALS * intervalMs);
     }
     if (nowMs >= state.evacuationEndsMs) this.#exit();
@@ -202,10 +202,10 @@ export class Leave {
 
   /** Returns the occasion of the stop. If no server stays, the whole cluster stops. */
   #occasion(): StopOccasion {
-    const stays = this.local.others.some((server) =>
+    const anotherServerStays = this.local.others.some((server) =>
       this.peers.isReachable(server) && !this.peers.left(server) && !this.peers.heartbeat(server)?.leaving
     );
-    return stays ? "server" : "cluster";
+    return anotherServerStays ? "server" : "cluster";
   }
 
   /** Transfers this server's vote if the remaining servers would have no majority without it. */
@@ -216,12 +216,12 @@ export class Leave {
       this.groups.some(({ name }) => this.peers.groupReport(server, name)?.status === "online")
     );
     const taker = [activeServer, ...remaining].find((server) =>
-      server !== undefined && this.waits.canKeepPromises(server) && this.revisions.mayGetVote(server)
+      server !== undefined && this.groupWaits.canKeepPromises(server) && this.revisions.mayGetVote(server)
     );
     // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has
     // just started may reach it without having its vote yet.
-    const third = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;
-    if (taker === undefined || votes.size + third >= this.local.majority) {
+    const externalVotes = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;
+    if (taker === undefined || votes.size + externalVotes >= this.local.majority) {
       this.state.voteTransferDone = true;
       return;
     }
@@ -242,7 +242,7 @@ export class Leave {
     const facts = { me: this.local.me, why: reason };
     this.local.log(this.left ? info({ kind: "left", ...facts }) : warning({ kind: "left-at-once", ...facts }));
     this.local.urgent = true;
-    if (this.state.power) this.local.order({ do: "power", ...this.state.power });
-    this.local.order({ do: "exit", reason, ...(this.state.final ? { final: true } : {}) });
+    if (this.state.power) this.local.issueCommand({ do: "power", ...this.state.power });
+    this.local.issueCommand({ do: "exit", reason, ...(this.state.final ? { final: true } : {}) });
   }
 }

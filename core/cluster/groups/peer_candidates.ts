@@ -6,15 +6,19 @@
  */
 import type { Obstacle } from "../protocol/obstacle.ts";
 import { pickEligibility } from "./fitness.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Candidate } from "./placement.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { type GroupStatus, mayBeActive } from "./status.ts";
-import type { Absence } from "../votes/absence.ts";
+import type { AbsenceReasons } from "../votes/absence.ts";
 
 /** The other servers, as one server knows them. */
 export class PeerCandidates {
-  constructor(private readonly local: Local, private readonly peers: Peers, private readonly absence: Absence) {}
+  constructor(
+    private readonly local: LocalContext,
+    private readonly peers: Peers,
+    private readonly absenceReasons: AbsenceReasons,
+  ) {}
 
   /** Describes another server as a candidate for a group. `last` is true if it was the last to run the group. */
   candidate(server: string, group: string, last: boolean): Candidate {
@@ -26,7 +30,7 @@ export class PeerCandidates {
       delete candidate.unwell;
       return { ...candidate, unchecked: true };
     }
-    const why = isReachable ? { kind: "has-other-file", group } as const : this.absence.of(server);
+    const why = isReachable ? { kind: "has-other-file", group } as const : this.absenceReasons.of(server);
     return { server, alive: false, last, ready: false, why, errors: report?.errors ?? 0 };
   }
 
@@ -35,8 +39,10 @@ export class PeerCandidates {
    * server that has waived its lease (`votes/waivers.ts`) is skipped, because it does not block a takeover.
    */
   activeServer(group: string, holder: string | null): { server: string; status: GroupStatus } | undefined {
-    const held = holder === null ? undefined : this.status(holder, group);
-    if (held !== undefined && !this.peers.groupReport(holder!, group)?.waives) return { server: holder!, status: held };
+    const holderStatus = holder === null ? undefined : this.status(holder, group);
+    if (holderStatus !== undefined && !this.peers.groupReport(holder!, group)?.waives) {
+      return { server: holder!, status: holderStatus };
+    }
     for (const server of this.local.others) {
       const status = this.status(server, group);
       if (status !== undefined && !this.peers.groupReport(server, group)?.waives) return { server, status };

@@ -72,21 +72,23 @@ export function place(candidates: readonly Candidate[], request: PlacementReques
   if (eligible.length === 0) {
     return { server: undefined, why: { kind: "none-able", before: whyPassedOver(candidates) } };
   }
-  const choice = prefer(
+  const shortlist = prefer(
     prefer(responsive, ({ unwell }) => unwell === undefined),
     ({ crowded }) => crowded === undefined,
   );
-  const fewest = Math.min(...choice.map(({ errors }) => errors));
-  const leastFailing = request.policy === "priority" ? choice : choice.filter(({ errors }) => errors === fewest);
+  const fewestErrors = Math.min(...shortlist.map(({ errors }) => errors));
+  const leastFailing = request.policy === "priority"
+    ? shortlist
+    : shortlist.filter(({ errors }) => errors === fewestErrors);
   const fast = prefer(leastFailing, ({ slow }) => slow === undefined);
   const last = request.policy === "last" ? fast.find((candidate) => candidate.last) : undefined;
   if (last) return { server: last.server, why: { kind: "had-it-last", server: last.server } };
   // There always is one: `choice` is not empty, and at least one candidate has the fewest errors.
   const best = fast[0]!;
   const { server } = best;
-  const before = candidates.slice(0, candidates.indexOf(best));
-  if (before.length === 0) return { server, why: { kind: "first", server } };
-  return { server, why: { kind: "next", server, before: whyPassedOver(before, best, fewest) } };
+  const passedOver = candidates.slice(0, candidates.indexOf(best));
+  if (passedOver.length === 0) return { server, why: { kind: "first", server } };
+  return { server, why: { kind: "next", server, before: whyPassedOver(passedOver, best, fewestErrors) } };
 }
 
 /** Returns whether there is a fast candidate with the same number of errors as this one, or fewer. */
@@ -96,8 +98,8 @@ function hasFasterAlternative({ errors }: Candidate, candidates: readonly Candid
 
 /** Returns the candidates that match, or all of them if none does. */
 function prefer(candidates: readonly Candidate[], matches: (candidate: Candidate) => boolean): readonly Candidate[] {
-  const some = candidates.filter(matches);
-  return some.length > 0 ? some : candidates;
+  const matching = candidates.filter(matches);
+  return matching.length > 0 ? matching : candidates;
 }
 
 /** Returns, for each of `candidates`, why it was passed over in favour of `best`. */

@@ -7,20 +7,20 @@
 import type { GroupRun } from "./group.ts";
 import type { HeadStart } from "./head_start.ts";
 import type { Intents } from "./intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { Restraints } from "./restraints.ts";
+import type { PlacementConstraints } from "./restraints.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Voter } from "../votes/voter.ts";
 
 /** The waits of this server for preferred servers. */
-export class Precedence {
+export class PreferredServerWait {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voter: Voter,
     private readonly intents: Intents,
-    private readonly restraints: Restraints,
+    private readonly placementConstraints: PlacementConstraints,
     private readonly headStart: HeadStart,
   ) {}
 
@@ -35,12 +35,14 @@ export class Precedence {
    */
   #preferredServers(run: GroupRun): string[] {
     const { me } = this.local;
-    const { crowded } = this.restraints.of(run);
+    const { crowded } = this.placementConstraints.of(run);
     if (crowded !== undefined) return run.spec.servers.filter((server) => server !== me);
-    const last = run.spec.policy === "last" ? this.voter.voteRecord(run.name) : undefined;
-    if (last?.won && last.holder === me) return [];
-    const mine = run.spec.servers.indexOf(me);
-    return run.spec.servers.filter((server, index) => index < mine || (last?.won && last.holder === server));
+    const lastVoteRecord = run.spec.policy === "last" ? this.voter.voteRecord(run.name) : undefined;
+    if (lastVoteRecord?.won && lastVoteRecord.holder === me) return [];
+    const ownIndex = run.spec.servers.indexOf(me);
+    return run.spec.servers.filter((server, index) =>
+      index < ownIndex || (lastVoteRecord?.won && lastVoteRecord.holder === server)
+    );
   }
 
   /** After this server's start, waits for preferred servers to become reachable and ready. */
@@ -50,10 +52,10 @@ export class Precedence {
     // configuration has added, which other servers may apply a moment later.
     const untilMs = run.bornMs + detectionMs;
     if (this.local.nowMs >= untilMs || this.intents.pendingMoveTarget(run.name) === this.local.me) return undefined;
-    const before = this.#preferredServers(run);
+    const preferred = this.#preferredServers(run);
     const leftMs = Math.ceil(untilMs - this.local.nowMs);
     const wait = { kind: "comes-before", group: run.name, leftMs } as const;
-    for (const server of before) {
+    for (const server of preferred) {
       if (!this.peers.everHeard(server)) {
         if (this.local.nowMs >= startedMs + detectionMs) continue;
         return { ...wait, server, for: "to-be-heard" };
@@ -62,8 +64,8 @@ export class Precedence {
       if (!report && this.peers.isReachable(server) && !this.peers.left(server)) {
         return { ...wait, server, for: "to-hear" };
       }
-      const sweeping = report && !report.ready && !report.idle && report.status === "offline";
-      if (sweeping) return { ...wait, server, for: "to-get-ready" };
+      const isInStartupCleanup = report && !report.ready && !report.idle && report.status === "offline";
+      if (isInStartupCleanup) return { ...wait, server, for: "to-get-ready" };
     }
     return undefined;
   }
@@ -73,11 +75,11 @@ export class Precedence {
    */
   #waitAfterPartition(run: GroupRun, chosenMs: number): Why | undefined {
     if (this.local.nowMs - chosenMs >= this.local.spec.timing.intervalMs) return undefined;
-    const unsettled = this.#preferredServers(run).find((server) => {
+    const notReadyYet = this.#preferredServers(run).find((server) => {
       const isReachable = this.peers.isReachable(server) && !this.peers.left(server) && !this.peers.died(server);
       const report = isReachable && this.peers.groupReport(server, run.name);
       return report && !report.ready && report.status === "offline";
     });
-    return unsettled === undefined ? undefined : { kind: "comes-before-soon", server: unsettled };
+    return notReadyYet === undefined ? undefined : { kind: "comes-before-soon", server: notReadyYet };
   }
 }

@@ -6,23 +6,23 @@
  */
 import type { OperatorRequest } from "../events.ts";
 import type { FreezeRequests } from "../freeze/freeze_requests.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Candidates } from "./candidates.ts";
+import type { CandidateServers } from "./candidates.ts";
 import type { GroupRun } from "./group.ts";
 
 /** The parts of the engine that a restart needs. */
 interface RestartParts {
-  local: Local;
+  local: LocalContext;
   groups: readonly GroupRun[];
-  candidates: Pick<Candidates, "online">;
+  candidateServers: Pick<CandidateServers, "onlineServer">;
   freezeRequests: Pick<FreezeRequests, "refusal">;
 }
 
 /** Begins the restart. Returns the reason if it is refused. */
 export function restartInPlace(
-  { local, groups, candidates, freezeRequests }: RestartParts,
+  { local, groups, candidateServers, freezeRequests }: RestartParts,
   { target, by }: Extract<OperatorRequest, { op: "restart" }>,
 ): Why | undefined {
   const namesOf = ({ name, spec }: GroupRun): string[] => [name, ...spec.resources.map((resource) => resource.name)];
@@ -31,7 +31,9 @@ export function restartInPlace(
   const group = run.name;
   const refusal = freezeRequests.refusal(group);
   if (refusal !== undefined) return refusal;
-  if (run.status !== "online") return { kind: "not-online-here", group, server: candidates.online(run) ?? null };
+  if (run.status !== "online") {
+    return { kind: "not-online-here", group, server: candidateServers.onlineServer(run) ?? null };
+  }
   const resource = target === group ? undefined : target;
   if (resource !== undefined && !run.isResourceUp(resource)) return { kind: "not-whole", resources: [resource] };
   local.log(info({ kind: "operator-restarts", group, target, by }));

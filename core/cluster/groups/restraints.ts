@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { ExclusionSpec } from "../spec.ts";
@@ -17,19 +17,19 @@ import type { Voter } from "../votes/voter.ts";
 import type { GroupRun } from "./group.ts";
 
 /** The placement constraints on this server. */
-export class Restraints {
+export class PlacementConstraints {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voter: Voter,
-    private readonly standing: StandingRequests,
+    private readonly standingRequests: StandingRequests,
     private readonly groups: readonly GroupRun[],
   ) {}
 
   /** Returns what forbids the group here, and why it should preferably run elsewhere. */
-  of(run: GroupRun): Exclusion {
+  of(run: GroupRun): Constraints {
     const exclusion = exclusionOf(run, this.groups, this.local.spec.exclusions);
-    const drain = this.standing.drain(this.local.me);
+    const drain = this.standingRequests.drain(this.local.me);
     if (!drain) return exclusion;
     const drained = { kind: "drained", by: drain.by, reason: drain.reason ?? null } as const;
     const mayStart = !drain.force && this.#ranHereLast(run);
@@ -52,7 +52,7 @@ export class Restraints {
 // (`absolute`). With a normal rule, two of them share a server only if no other server could take one.
 
 /** The constraints against running a group on a server. */
-interface Exclusion {
+interface Constraints {
   /** Why the group must not run there. */
   forbidden?: Condition;
   /** Why the group should preferably run elsewhere. `crowded` is the name of this field in the heartbeat. */
@@ -64,15 +64,15 @@ function exclusionOf(
   run: GroupRun,
   groups: readonly GroupRun[],
   rules: readonly ExclusionSpec[] | undefined,
-): Exclusion {
-  const exclusion: Exclusion = {};
+): Constraints {
+  const exclusion: Constraints = {};
   for (const rule of rules ?? []) {
     if (!rule.groups.includes(run.name)) continue;
-    const here = groups.filter((other) =>
+    const excludingGroups = groups.filter((other) =>
       other !== run && rule.groups.includes(other.name) && other.phase !== "offline" && other.phase !== "sweeping"
     );
-    if (here.length === 0) continue;
-    const found = { groups: here.map(({ name }) => name), rule: rule.name };
+    if (excludingGroups.length === 0) continue;
+    const found = { groups: excludingGroups.map(({ name }) => name), rule: rule.name };
     if (rule.kind === "absolute") exclusion.forbidden ??= { kind: "excluded", group: run.name, ...found };
     else exclusion.crowded ??= { kind: "crowded", ...found };
   }

@@ -21,8 +21,8 @@
  */
 import { isWon } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
-import type { Local } from "../local.ts";
-import type { Lateness } from "../protocol/lateness.ts";
+import type { LocalContext } from "../local.ts";
+import type { AckLatency } from "../protocol/lateness.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Leases } from "../votes/lease.ts";
 
@@ -68,10 +68,10 @@ export function newStartThrottle(): StartThrottleState {
 export class StartThrottle {
   constructor(
     private readonly state: StartThrottleState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
-    private readonly lateness: Lateness,
+    private readonly ackLatency: AckLatency,
   ) {}
 
   /** Records whether this step is late. Runs at the beginning of each step. */
@@ -139,11 +139,11 @@ export class StartThrottle {
     );
     const limit = this.#limit(run);
     if (starting.length >= limit) return { kind: "starts-at-once", server: me, limit };
-    const coldMs = this.#coldStartLeftMs(run, 1);
-    if (coldMs > 0) return { kind: "cluster-busy", server: me, leftMs: coldMs };
+    const coldStartWaitMs = this.#coldStartLeftMs(run, 1);
+    if (coldStartWaitMs > 0) return { kind: "cluster-busy", server: me, leftMs: coldStartWaitMs };
     const leftMs = Math.ceil(this.state.latestMs + detectionMs - nowMs);
     if (leftMs <= 0 || !others.some(({ active, phase }) => active || phase === "claiming")) return undefined;
-    return this.#lateness(leftMs);
+    return this.#whyLate(leftMs);
   }
 
   /**
@@ -152,13 +152,13 @@ export class StartThrottle {
    */
   #coldStartLeftMs({ name }: GroupRun, detectionTimes: number): number {
     const { nowMs, startedMs, spec: { timing } } = this.local;
-    if (this.lateness.laggedAgoMs >= detectionTimes * timing.detectionMs) return 0;
+    if (this.ackLatency.laggedAgoMs >= detectionTimes * timing.detectionMs) return 0;
     if (this.groups.length <= INITIAL_START_LIMIT || this.state.seenRunning.has(name)) return 0;
     return Math.ceil(startedMs + this.groups.length * COLD_START_WAIT_SHARE * timing.detectionMs - nowMs);
   }
 
   /** Returns how this server is late, which may hold a group back for `leftMs` more; undefined if it is not late. */
-  #lateness(leftMs: number): Why | undefined {
+  #whyLate(leftMs: number): Why | undefined {
     const { nowMs, me } = this.local;
     if (this.isLate) {
       return { kind: "late", server: me, byMs: Math.round(this.state.lateByMs), leftMs };

@@ -7,38 +7,38 @@
  */
 import { isRestart, OFF_BOOT } from "../freeze/pin.ts";
 import type { GroupRun } from "./group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import type { Absence } from "../votes/absence.ts";
+import type { AbsenceReasons } from "../votes/absence.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
-import type { Votes } from "../votes/votes.ts";
+import type { VoteCounter } from "../votes/votes.ts";
 
 /** The preconditions for a takeover by this server. */
-export class Succession {
+export class TakeoverChecks {
   constructor(
-    private readonly local: Local,
-    private readonly votes: Votes,
+    private readonly local: LocalContext,
+    private readonly voteCounter: VoteCounter,
     private readonly fencing: Fencing,
-    private readonly absence: Absence,
+    private readonly absenceReasons: AbsenceReasons,
   ) {}
 
   /** Returns why a claim would not win now; undefined if it would. */
   waitsFor(run: GroupRun): Why | undefined {
-    const pinned = this.#waitForPins(run);
-    if (pinned !== undefined) return pinned;
+    const pinWait = this.#waitForPins(run);
+    if (pinWait !== undefined) return pinWait;
     // First count the votes as if fencing had succeeded, so that only a server that would win fences others. The claim
     // itself waits until there are enough votes without that assumption.
-    const presumed = this.votes.agreement(run.name, true);
-    if (!presumed.enough) return presumed.missing;
+    const withFencing = this.voteCounter.agreement(run.name, true);
+    if (!withFencing.enough) return withFencing.missing;
     // With strong votes (fencing is not `contested`), fencing is only a second safeguard against a silent holder. So it
     // is skipped for a released group, which has no holder.
-    const isFree = this.fencing.required && !this.fencing.contested &&
-      this.votes.showsReleased(run.name, presumed.votes);
-    const unfenced = isFree ? undefined : this.fencing.fenceBeforeClaim(run);
-    if (unfenced !== undefined) return unfenced;
-    const agreement = this.votes.agreement(run.name);
+    const needsNoFencing = this.fencing.required && !this.fencing.contested &&
+      this.voteCounter.showsReleased(run.name, withFencing.votes);
+    const fencingWait = needsNoFencing ? undefined : this.fencing.fenceBeforeClaim(run);
+    if (fencingWait !== undefined) return fencingWait;
+    const agreement = this.voteCounter.agreement(run.name);
     return agreement.enough ? undefined : agreement.missing;
   }
 
@@ -50,8 +50,8 @@ export class Succession {
     const { pins } = this.local;
     for (const server of pins.servers(group)) {
       if (isRestart(pins.of(group, server))) return { kind: "agent-restarts", server };
-      const waits = this.fencing.ensureOff(server, group);
-      if (waits !== undefined) return waits;
+      const fencingWait = this.fencing.ensureOff(server, group);
+      if (fencingWait !== undefined) return fencingWait;
       pins.end(group, server, OFF_BOOT);
       this.local.data.doubt(group);
       const by = this.fencing.terminatedServers().includes(server) ? "EC2" : "The fence";
@@ -61,8 +61,8 @@ export class Succession {
   }
 
   /** Notes that this server has taken the group from `failedHolder`, which has not released it. */
-  recordTakeover(run: GroupRun, lost: string): void {
-    this.fencing.fenceFormerHolder(run, lost);
+  recordTakeover(run: GroupRun, failedHolder: string): void {
+    this.fencing.fenceFormerHolder(run, failedHolder);
   }
 
   /** Returns what became of the former holder; null if `placement` already says so. */
@@ -72,7 +72,7 @@ export class Succession {
       return won ? { kind: "carried-before", server: holder, epoch } : { kind: "not-carried" };
     }
     if (released) return { kind: "released", server: holder, epoch };
-    const condition = this.absence.of(holder);
+    const condition = this.absenceReasons.of(holder);
     // Don't repeat what the placement's reason says about the holder. That includes `sees-minority`: a holder without
     // quorum is not silent, but has waived its lease (`votes/waivers.ts`).
     const isExplained = placement.kind === "next" &&

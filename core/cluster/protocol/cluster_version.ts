@@ -30,12 +30,12 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { HeartbeatVersion } from "./message.ts";
 import type { Peers } from "./peers.ts";
-import type { Disk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/disk.ts";
 import { FIRST_VERSION, STOP_TIME_VERSION, versionOf } from "../votes/durable.ts";
 
 /** The volatile state. The version in use is in the durable state. */
@@ -60,7 +60,10 @@ export interface VersionView {
  * Returns the state at the agent's start. A server has its own entry in `voteTransfer.closed` once it has been in
  * contact with all the others.
  */
-export function newClusterVersion({ durable, me, others, remembers }: Local, speaks: number): ClusterVersionState {
+export function newClusterVersion(
+  { durable, me, others, remembers }: LocalContext,
+  speaks: number,
+): ClusterVersionState {
   const isNew = others.length === 0 ? !remembers : durable.voteTransfer.closed[me] === undefined;
   return { speaks, founding: isNew && durable.version === undefined };
 }
@@ -69,8 +72,8 @@ export function newClusterVersion({ durable, me, others, remembers }: Local, spe
 export class ClusterVersion {
   constructor(
     private readonly state: ClusterVersionState,
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly peers: Peers,
   ) {}
 
@@ -95,7 +98,7 @@ export class ClusterVersion {
   forHeartbeat(): HeartbeatVersion | undefined {
     const { speaks, founding } = this.state;
     if (speaks === FIRST_VERSION) return undefined;
-    const uses = versionOf(this.disk.written);
+    const uses = versionOf(this.stateDisk.written);
     return founding || uses < this.uses ? { speaks } : { speaks, uses };
   }
 
@@ -107,25 +110,27 @@ export class ClusterVersion {
     const { others, durable: { vouched } } = this.local;
     if (this.uses >= this.state.speaks) return;
     const heartbeats = others.flatMap((server) => this.peers.heartbeat(server) ?? []);
-    const used = heartbeats.flatMap(({ version }) => version === undefined ? FIRST_VERSION : version.uses ?? []);
+    const versionsInUse = heartbeats.flatMap(({ version }) =>
+      version === undefined ? FIRST_VERSION : version.uses ?? []
+    );
     if (this.state.founding) {
       if (heartbeats.length < others.length && vouched === undefined) return;
       // No server reports a version in use, so the cluster is new. A server that an operator has confirmed to be off
       // (`vouched`) counts as supporting only the first version.
-      if (used.length === 0) return this.#use(this.#common);
+      if (versionsInUse.length === 0) return this.#use(this.#commonVersion);
     }
     if (this.local.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined)) {
-      this.#use(Math.min(this.#common, STOP_TIME_VERSION));
+      this.#use(Math.min(this.#commonVersion, STOP_TIME_VERSION));
     }
-    this.#use(Math.max(...used.filter((version) => version <= this.state.speaks)));
+    this.#use(Math.max(...versionsInUse.filter((version) => version <= this.state.speaks)));
   }
 
   /** Raises the cluster to this agent's newest version at an operator's request. Returns the reason if it refuses. */
   raise(by: string): Why | undefined {
     const version = this.state.speaks;
     if (this.uses >= version) return undefined;
-    const lacking = (speaks: number | undefined) => (speaks ?? FIRST_VERSION) < version;
-    const behind = this.local.others.filter((server) => lacking(this.speaks(server)));
+    const isTooOld = (speaks: number | undefined) => (speaks ?? FIRST_VERSION) < version;
+    const behind = this.local.others.filter((server) => isTooOld(this.speaks(server)));
     if (behind.length > 0) {
       const unheard = behind.filter((server) => !this.peers.everHeard(server));
       return { kind: "version-held-back", version, old: behind.filter((one) => !unheard.includes(one)), unheard };
@@ -147,11 +152,11 @@ export class ClusterVersion {
 
   view(): VersionView {
     const { uses } = this;
-    return { uses, couldUse: !this.state.founding && this.#common > uses ? this.#common : null };
+    return { uses, couldUse: !this.state.founding && this.#commonVersion > uses ? this.#commonVersion : null };
   }
 
   /** The newest version that all servers are known to support. */
-  get #common(): number {
+  get #commonVersion(): number {
     return Math.min(...this.local.spec.servers.map((server) => this.speaks(server) ?? FIRST_VERSION));
   }
 
@@ -159,6 +164,6 @@ export class ClusterVersion {
     this.state.founding = false;
     if (version <= this.uses) return;
     this.local.durable.version = version;
-    this.local.remember();
+    this.local.markDirty();
   }
 }

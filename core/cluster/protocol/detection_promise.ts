@@ -32,7 +32,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { info } from "../reasons.ts";
 import { LOST_HEARTBEATS, MAX_DETECTION_MS, worstConfirmationMs } from "../timing.ts";
 
@@ -55,7 +55,7 @@ interface AckDelay {
 }
 
 /** The volatile state. The longest promise is in the durable state. */
-export interface DetectionPromiseState {
+export interface PromisedDetectionTimeState {
   /** An earlier promise may be binding until this time. */
   bindsUntilMs: number;
   /** How much longer than its detection time this server waits, because acknowledgements are late. */
@@ -67,7 +67,7 @@ export interface DetectionPromiseState {
 }
 
 /** Returns the state at the agent's start, and records the configured detection time as a promise. */
-export function newDetectionPromise(local: Local): DetectionPromiseState {
+export function newPromisedDetectionTime(local: LocalContext): PromisedDetectionTimeState {
   const { startedMs, durable, spec: { tieBreaker, timing } } = local;
   // Assume that acknowledgements that were late before a restart are still late.
   const lateByMs = tieBreaker
@@ -81,19 +81,19 @@ export function newDetectionPromise(local: Local): DetectionPromiseState {
   };
   if (timing.detectionMs > durable.detectionMs) {
     durable.detectionMs = timing.detectionMs;
-    local.remember();
+    local.markDirty();
   }
   return state;
 }
 
 /** Returns the largest extension. Other servers would reject a promise longer than `MAX_DETECTION_MS`. */
-function maxExtensionMs({ spec: { timing: { detectionMs } } }: Local): number {
+function maxExtensionMs({ spec: { timing: { detectionMs } } }: LocalContext): number {
   return Math.min(LONGEST_EXTENSION * detectionMs, MAX_DETECTION_MS - detectionMs);
 }
 
 /** The promises of one server. */
-export class DetectionPromise {
-  constructor(private readonly state: DetectionPromiseState, private readonly local: Local) {}
+export class PromisedDetectionTime {
+  constructor(private readonly state: PromisedDetectionTimeState, private readonly local: LocalContext) {}
 
   /** By how much the promises made so far exceed this server's configured detection time. */
   get excessMs(): number {
@@ -113,14 +113,14 @@ export class DetectionPromise {
   /** Applies a changed detection time. Returns whether an earlier promise is longer. */
   retime(): boolean {
     this.inherit(this.local.durable.detectionMs);
-    if (this.waitsMs > this.local.durable.detectionMs) this.#promise(this.waitsMs);
+    if (this.waitsMs > this.local.durable.detectionMs) this.#recordPromise(this.waitsMs);
     return this.excessMs > 0;
   }
 
   /** Takes over the promises of another server, whose `detectionMs` counts from now. */
   inherit(detectionMs: number): void {
     this.state.bindsUntilMs = Math.max(this.state.bindsUntilMs, this.local.nowMs + detectionMs);
-    if (detectionMs > this.local.durable.detectionMs) this.#promise(detectionMs);
+    if (detectionMs > this.local.durable.detectionMs) this.#recordPromise(detectionMs);
   }
 
   /**
@@ -135,7 +135,7 @@ export class DetectionPromise {
     const before = answers.get(server);
     // The acknowledgement is prompt, or its delay is unknown (Infinity), as for the first one after an agent's start.
     if (tookMs <= worstConfirmationMs(timing) || tookMs === Infinity) {
-      if (this.lateness(server) === undefined) answers.delete(server);
+      if (this.lateAckAgeMs(server) === undefined) answers.delete(server);
       else if (before) before.sinceMs = Infinity;
       return;
     }
@@ -149,28 +149,28 @@ export class DetectionPromise {
       // A larger value would not lengthen the wait any further.
       const capMs = worstConfirmationMs(timing) + maxExtensionMs(this.local);
       answers.set(server, { tookMs: Math.round(Math.min(tookMs, capMs)), sinceMs, lateMs: nowMs });
-      this.#extend(server, Math.min(tookMs, before?.tookMs ?? Infinity));
+      this.#extendWait(server, Math.min(tookMs, before?.tookMs ?? Infinity));
     }
   }
 
   /** Lengthens this server's wait by as much as an acknowledgement that took `tookMs` needs. */
-  #extend(peer: string, tookMs: number): void {
+  #extendWait(peer: string, tookMs: number): void {
     const { me, nowMs, spec: { timing } } = this.local;
     this.state.lateMs = nowMs;
     // Round up to whole leases, so that the promise seldom changes. A lease keeps its slack for lost heartbeats.
-    const leases = Math.ceil((tookMs - worstConfirmationMs(timing)) / timing.leaseMs);
-    const lateByMs = Math.min(leases * timing.leaseMs, maxExtensionMs(this.local));
+    const extraLeases = Math.ceil((tookMs - worstConfirmationMs(timing)) / timing.leaseMs);
+    const lateByMs = Math.min(extraLeases * timing.leaseMs, maxExtensionMs(this.local));
     if (lateByMs <= this.state.lateByMs) return;
     this.state.lateByMs = lateByMs;
-    if (this.waitsMs > this.local.durable.detectionMs) this.#promise(this.waitsMs);
+    if (this.waitsMs > this.local.durable.detectionMs) this.#recordPromise(this.waitsMs);
     this.local.log(info({ kind: "peer-late", me, peer, tookMs: Math.round(tookMs), detectionMs: this.waitsMs }));
   }
 
   /** Returns the age of the heartbeats that `server` acknowledges, if it is late; undefined if it is prompt. */
-  lateness(server: string): number | undefined {
-    const answers = this.state.answers.get(server);
-    if (!answers || this.local.nowMs - answers.lateMs >= this.#configuredMs) return undefined;
-    return answers.tookMs;
+  lateAckAgeMs(server: string): number | undefined {
+    const delay = this.state.answers.get(server);
+    if (!delay || this.local.nowMs - delay.lateMs >= this.#configuredMs) return undefined;
+    return delay.tookMs;
   }
 
   /** Drops promises that are no longer binding. */
@@ -183,15 +183,15 @@ export class DetectionPromise {
         this.state.lateMs = -Infinity;
       }
     }
-    if (this.excessMs > 0 && nowMs >= this.state.bindsUntilMs) this.#promise(this.#configuredMs);
+    if (this.excessMs > 0 && nowMs >= this.state.bindsUntilMs) this.#recordPromise(this.#configuredMs);
   }
 
   get #configuredMs(): number {
     return this.local.spec.timing.detectionMs;
   }
 
-  #promise(detectionMs: number): void {
+  #recordPromise(detectionMs: number): void {
     this.local.durable.detectionMs = detectionMs;
-    this.local.remember();
+    this.local.markDirty();
   }
 }

@@ -24,10 +24,10 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { GroupSpec } from "../spec.ts";
 import { type GroupTiming, groupTiming, neededWaitMs, safeDetectionMs } from "../timing.ts";
-import type { Disk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/disk.ts";
 import { STOP_TIME_VERSION } from "../votes/durable.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { ClusterVersion } from "./cluster_version.ts";
@@ -50,20 +50,22 @@ export function newGroupWaits(): GroupWaitsState {
 /** The waits of one server for its groups. */
 export class GroupWaits {
   /** Group -> the wait that this server's configuration needs. Only groups with a `stopTime` have an entry. */
-  readonly #own: ReadonlyMap<string, number>;
+  readonly #configuredWaitMs: ReadonlyMap<string, number>;
   /** The wait that the configured cluster-wide timing needs. */
   readonly #clusterWaitMs: number;
 
   constructor(
     private readonly state: GroupWaitsState,
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly peers: Peers,
-    private readonly version: ClusterVersion,
+    private readonly clusterVersion: ClusterVersion,
   ) {
     this.#clusterWaitMs = safeDetectionMs(local.spec.timing);
-    const slow = local.spec.groups.filter(({ stopTimeMs }) => stopTimeMs !== undefined);
-    this.#own = new Map(slow.map((group) => [group.name, neededWaitMs(groupTiming(local.spec, group))]));
+    const withStopTime = local.spec.groups.filter(({ stopTimeMs }) => stopTimeMs !== undefined);
+    this.#configuredWaitMs = new Map(
+      withStopTime.map((group) => [group.name, neededWaitMs(groupTiming(local.spec, group))]),
+    );
   }
 
   /** Returns how long this server waits for a silent holder of the group, in milliseconds. */
@@ -75,13 +77,15 @@ export class GroupWaits {
   /** Returns the timing for a lease that begins now. */
   timing(group: GroupSpec): GroupTiming {
     const { spec, others } = this.local;
-    const long = groupTiming(spec, group);
-    if (long.stopTimeMs === 0) return long;
+    const fullTiming = groupTiming(spec, group);
+    if (fullTiming.stopTimeMs === 0) return fullTiming;
     const willEcho = (server: string) => {
       const isReachable = this.peers.isReachable(server) && !this.peers.left(server);
-      return isReachable ? this.#supportsStopTime(server) : !spec.tieBreaker || this.isEchoed(server, group.name, long);
+      return isReachable
+        ? this.#supportsStopTime(server)
+        : !spec.tieBreaker || this.isEchoed(server, group.name, fullTiming);
     };
-    return this.#isInUse && others.every(willEcho) ? long : groupTiming(spec, group, false);
+    return this.#clusterSupportsStopTime && others.every(willEcho) ? fullTiming : groupTiming(spec, group, false);
   }
 
   /** Returns whether `server` waits long enough for a lease with this timing, by its latest heartbeat. */
@@ -101,12 +105,12 @@ export class GroupWaits {
 
   /** Adds the wait that this server announces, and the one that it echoes, to a group's entry in the heartbeat. */
   addToHeartbeat({ name: group, lease }: { name: string; lease: Lease | null }, report: HeartbeatGroup): void {
-    let needsMs = this.#own.get(group) ?? 0;
-    for (let one = lease ?? undefined; one; one = one.next) {
-      if (this.#needsAnnouncing(one.timing)) needsMs = Math.max(needsMs, neededWaitMs(one.timing));
+    let needsMs = this.#configuredWaitMs.get(group) ?? 0;
+    for (let current = lease ?? undefined; current; current = current.next) {
+      if (this.#needsAnnouncing(current.timing)) needsMs = Math.max(needsMs, neededWaitMs(current.timing));
     }
-    if (needsMs > 0 && this.#isInUse) report.needsMs = needsMs;
-    const waitsMs = Math.min(this.disk.written.waitsMs?.[group] ?? 0, this.local.durable.waitsMs?.[group] ?? 0);
+    if (needsMs > 0 && this.#clusterSupportsStopTime) report.needsMs = needsMs;
+    const waitsMs = Math.min(this.stateDisk.written.waitsMs?.[group] ?? 0, this.local.durable.waitsMs?.[group] ?? 0);
     if (waitsMs > 0) report.waitsMs = waitsMs;
   }
 
@@ -129,19 +133,19 @@ export class GroupWaits {
 
   /** Promises the waits that are needed, and drops promises that are no longer binding. */
   updatePromises(): void {
-    if (!this.#isInUse) return;
+    if (!this.#clusterSupportsStopTime) return;
     const { wantedWaitMs, bindsUntilMs } = this.state;
     const { durable, nowMs, others } = this.local;
-    for (const [group, ms] of this.#own) this.#requestWait(group, ms);
-    for (const [group, ms] of wantedWaitMs) this.#promise(group, ms);
+    for (const [group, ms] of this.#configuredWaitMs) this.#requestWait(group, ms);
+    for (const [group, ms] of wantedWaitMs) this.#recordPromise(group, ms);
     wantedWaitMs.clear();
     for (const [group, ms] of Object.entries(durable.waitsMs ?? {})) {
       const announcedMs = (server: string) =>
         this.peers.everHeard(server) ? this.peers.groupReport(server, group)?.needsMs ?? 0 : ms;
-      const neededMs = Math.max(this.#own.get(group) ?? 0, ...others.map(announcedMs));
+      const neededMs = Math.max(this.#configuredWaitMs.get(group) ?? 0, ...others.map(announcedMs));
       if (neededMs >= ms) bindsUntilMs.delete(group);
       else if (!bindsUntilMs.has(group)) bindsUntilMs.set(group, nowMs + ms);
-      else if (nowMs >= bindsUntilMs.get(group)!) this.#promise(group, neededMs);
+      else if (nowMs >= bindsUntilMs.get(group)!) this.#recordPromise(group, neededMs);
     }
   }
 
@@ -150,12 +154,12 @@ export class GroupWaits {
     return timing.stopTimeMs > 0 || neededWaitMs(timing) > this.local.spec.timing.detectionMs;
   }
 
-  get #isInUse(): boolean {
-    return this.version.uses >= STOP_TIME_VERSION;
+  get #clusterSupportsStopTime(): boolean {
+    return this.clusterVersion.uses >= STOP_TIME_VERSION;
   }
 
   #supportsStopTime(server: string): boolean {
-    return (this.version.speaks(server) ?? 0) >= STOP_TIME_VERSION;
+    return (this.clusterVersion.speaks(server) ?? 0) >= STOP_TIME_VERSION;
   }
 
   #requestWait(group: string, ms = 0): void {
@@ -164,12 +168,12 @@ export class GroupWaits {
   }
 
   /** Records a promise in the durable state; 0 ends it. */
-  #promise(group: string, ms: number): void {
+  #recordPromise(group: string, ms: number): void {
     const { durable } = this.local;
     const { [group]: _, ...waitsMs } = durable.waitsMs ?? {};
     durable.waitsMs = ms > 0 ? { ...waitsMs, [group]: ms } : waitsMs;
     if (Object.keys(durable.waitsMs).length === 0) delete durable.waitsMs;
     this.state.bindsUntilMs.delete(group);
-    this.local.remember();
+    this.local.markDirty();
   }
 }

@@ -22,9 +22,9 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
   }
   const groups: Heartbeat["groups"] = {};
   for (const run of parts.groups) groups[run.name] = groupReportOf(parts, run);
-  const standingRequests = standing.forHeartbeat();
+  const requestsInForce = standing.forHeartbeat();
   const version = parts.version.forHeartbeat();
-  const revisions = parts.editions.forHeartbeat();
+  const revisions = parts.revisions.forHeartbeat();
   return {
     from: local.me,
     incarnation: local.incarnation,
@@ -37,12 +37,12 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
     leaving: leave.leaving,
     left: leave.left,
     voteTransfer: voteTransfer.forHeartbeat(),
-    third: furtherVote.supports,
+    third: furtherVote.wouldSupportClaim,
     detectionMs: Math.min(detectionPromise.waitsMs, disk.written.detectionMs),
     signs: presence.forHeartbeat(),
     waivers: true,
     ...(local.noPower ? { noPower: true } : {}),
-    ...(standingRequests === undefined ? {} : { standing: standingRequests }),
+    ...(requestsInForce === undefined ? {} : { standing: requestsInForce }),
     ...(version === undefined ? {} : { version }),
     ...(revisions === undefined ? {} : { editions: { ...revisions, stage: parts.retiming.stage } }),
     ...parts.replacements.forHeartbeat(),
@@ -61,7 +61,7 @@ function statusOf({ local, leases }: Parts, run: GroupRun): GroupStatus {
 }
 
 function groupReportOf(parts: Parts, run: GroupRun): HeartbeatGroup {
-  const { voter, disk, voteTransfer, fitness, ballot, intents, reminders, copies: replicas } = parts;
+  const { voter, disk, voteTransfer, fitness, ballot, intents, reminders, replicas } = parts;
   const inMemoryRecord = voter.voteRecord(run.name);
   const voteRecord = disk.voteRecord(run.name);
   const report: HeartbeatGroup = {

@@ -23,7 +23,7 @@
 import type { Lease } from "../votes/lease_record.ts";
 import type { ExternalVote } from "../votes/external_vote.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "./peers.ts";
 import type { Leases } from "../votes/lease.ts";
 import type { Condition } from "../reasons/why.ts";
@@ -33,7 +33,7 @@ import { LOST_HEARTBEATS, ROUND_TRIP_MS, type Timing, worstConfirmationMs } from
  * Returns the longest time without a confirmation that a server sees if nothing is late and one heartbeat is lost, in
  * milliseconds.
  */
-function promptMs({ intervalMs }: Pick<Timing, "intervalMs">): number {
+function maxPromptAgeMs({ intervalMs }: Pick<Timing, "intervalMs">): number {
   return 2 * intervalMs + ROUND_TRIP_MS;
 }
 
@@ -44,10 +44,10 @@ function promptMs({ intervalMs }: Pick<Timing, "intervalMs">): number {
 const LAG_INTERVALS = 0.5;
 
 /** A lease that lasted fewer detection times than this counts as lost soon after it was won. */
-const SHORT_DETECTION_TIMES = 2;
+const SHORT_LEASE_DETECTION_TIMES = 2;
 
 /** The measured lateness of the acknowledgements to this server. */
-export interface LatenessState {
+export interface AckLatencyState {
   /** When the current unbroken lateness began; Infinity if this server is not late. */
   sinceMs: number;
   /** When it was last late, and by how many milliseconds. */
@@ -66,7 +66,7 @@ export interface LatenessState {
 }
 
 /** Returns the state of a server that was never late. */
-export function newLateness(): LatenessState {
+export function newAckLatency(): AckLatencyState {
   return {
     sinceMs: Infinity,
     latestMs: -Infinity,
@@ -80,13 +80,13 @@ export function newLateness(): LatenessState {
 }
 
 /** Detects late acknowledgements to this server. */
-export class Lateness {
+export class AckLatency {
   constructor(
-    private readonly state: LatenessState,
-    private readonly local: Local,
+    private readonly state: AckLatencyState,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voteTransfer: VoteTransfer,
-    private readonly furtherVote: ExternalVote,
+    private readonly externalVote: ExternalVote,
     private readonly leases: Leases,
   ) {}
 
@@ -98,10 +98,10 @@ export class Lateness {
     if (byMs !== undefined && nowMs - this.state.sinceMs >= LOST_HEARTBEATS * timing.intervalMs) {
       this.#recordLateness(byMs);
     }
-    if (this.#lags()) this.state.laggedMs = nowMs;
+    if (this.#majorityLags()) this.state.laggedMs = nowMs;
     if (!this.state.lost) return;
-    const prompt = this.#countVotes((server) => this.#ageMs(server) <= promptMs(timing));
-    this.state.promptMs = prompt < this.local.majority ? Infinity : Math.min(this.state.promptMs, nowMs);
+    const promptVotes = this.#countVotes((server) => this.#ackAgeMs(server) <= maxPromptAgeMs(timing));
+    this.state.promptMs = promptVotes < this.local.majority ? Infinity : Math.min(this.state.promptMs, nowMs);
     this.state.lost = nowMs - this.state.promptMs < timing.detectionMs;
   }
 
@@ -127,8 +127,8 @@ export class Lateness {
    */
   #lostAgain({ wonMs }: Lease): boolean {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
-    if (wonMs === null || nowMs - wonMs >= SHORT_DETECTION_TIMES * detectionMs) return false;
-    const again = wonMs - this.state.shortMs < SHORT_DETECTION_TIMES * detectionMs;
+    if (wonMs === null || nowMs - wonMs >= SHORT_LEASE_DETECTION_TIMES * detectionMs) return false;
+    const again = wonMs - this.state.shortMs < SHORT_LEASE_DETECTION_TIMES * detectionMs;
     this.state.shortMs = nowMs;
     return again;
   }
@@ -152,31 +152,33 @@ export class Lateness {
     const { majority, others, spec: { timing } } = this.local;
     const limitMs = worstConfirmationMs(timing);
     // A server with a slow disk does not count as prompt, because it would still answer a claim late.
-    if (this.#countVotes((server) => this.#ageMs(server) <= limitMs && !this.peers.hasSlowDisk(server)) >= majority) {
+    if (
+      this.#countVotes((server) => this.#ackAgeMs(server) <= limitMs && !this.peers.hasSlowDisk(server)) >= majority
+    ) {
       return undefined;
     }
     if (this.#countVotes((server) => this.#isSteadilyReachable(server)) < majority) return undefined;
     let byMs = Infinity;
     for (const server of others) {
-      const ageMs = this.#ageMs(server);
+      const ageMs = this.#ackAgeMs(server);
       if (ageMs > limitMs && !this.peers.left(server)) byMs = Math.min(byMs, ageMs);
     }
     return byMs === Infinity ? undefined : byMs;
   }
 
   /** Returns whether a majority is reachable, but lags with its acknowledgements (`LAG_INTERVALS`). */
-  #lags(): boolean {
+  #majorityLags(): boolean {
     const { majority, spec: { timing: { intervalMs } } } = this.local;
     const keepsUp = (server: string) =>
-      this.#ageMs(server) <= (2 + LAG_INTERVALS) * intervalMs &&
-      this.#ageMs(server) - this.peers.sinceLastHeartbeatMs(server) <= (1 + LAG_INTERVALS) * intervalMs;
+      this.#ackAgeMs(server) <= (2 + LAG_INTERVALS) * intervalMs &&
+      this.#ackAgeMs(server) - this.peers.sinceLastHeartbeatMs(server) <= (1 + LAG_INTERVALS) * intervalMs;
     return this.#countVotes(keepsUp) < majority &&
       this.#countVotes((server) => this.peers.isMutuallyReachable(server)) >= majority;
   }
 
   /** Counts the votes of this server, of the witness or tie-breaker, and of the servers that match. */
   #countVotes(matches: (server: string) => boolean): number {
-    let votes = this.voteTransfer.votes.length + (this.furtherVote.reachableVote() === undefined ? 0 : 1);
+    let votes = this.voteTransfer.votes.length + (this.externalVote.reachableVote() === undefined ? 0 : 1);
     for (const server of this.local.others) {
       if (!this.peers.left(server) && matches(server)) votes += this.peers.heartbeat(server)?.votes.length ?? 0;
     }
@@ -184,7 +186,7 @@ export class Lateness {
   }
 
   /** Returns how long ago this server sent the latest heartbeat that `server` has confirmed. */
-  #ageMs(server: string): number {
+  #ackAgeMs(server: string): number {
     return this.local.nowMs - this.peers.confirmedMs(server);
   }
 

@@ -10,7 +10,7 @@
  * @module
  */
 import type { DataRecord, OwnReplica } from "../replicas/data_record.ts";
-import type { FailedChange, UndoBar } from "../reasons/configuration.ts";
+import type { FailedChange, UndoBlocker } from "../reasons/configuration.ts";
 import type { ConfigRevisionRecord } from "../reconfiguration/revision.ts";
 import type { KnownMachine } from "../reconfiguration/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
@@ -171,7 +171,7 @@ export interface HeartbeatConfigWatch {
   /** Each entry is a group that has not served with the configuration yet. */
   groups: readonly string[];
   /** Why Baton does not undo the change by itself; absent if it may. */
-  bar?: UndoBar;
+  bar?: UndoBlocker;
   /** The failed start for which the change is to be undone; absent if there is none. */
   failure?: FailedChange;
 }

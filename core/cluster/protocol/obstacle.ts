@@ -40,7 +40,7 @@ const MAX_MESSAGES = 4;
 const MAX_MESSAGE_LENGTH = 600;
 
 /** Trims the obstacles to fit into a heartbeat. Those that affect all groups come first, then the blocking ones. */
-export function sharedObstacles(obstacles: readonly Obstacle[]): Obstacle[] {
+export function obstaclesForHeartbeat(obstacles: readonly Obstacle[]): Obstacle[] {
   const rank = ({ group, blocks }: Obstacle): number => group === undefined ? 0 : blocks ? 1 : 2;
   return obstacles.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_OBSTACLES).map(({ message, ...rest }, index) => {
     if (message === undefined || index >= MAX_MESSAGES) return rest;

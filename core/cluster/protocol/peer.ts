@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
-import type { DetectionPromise } from "./detection_promise.ts";
+import type { LocalContext } from "../local.ts";
+import type { PromisedDetectionTime } from "./detection_promise.ts";
 import type { Ack, AdmittedHeartbeat } from "./message.ts";
 
 /** This server's knowledge of one other server. */
@@ -54,9 +54,9 @@ interface UnverifiedHeartbeats {
   latestMs: number;
 }
 
-/** Returns the peers of a server that has just started. `detectionPromise` is that server's own. */
-export function newPeers(local: Local, detectionPromise: DetectionPromise): Map<string, Peer> {
-  return new Map(local.others.map((name) => [name, newPeer(name, local.startedMs, detectionPromise.excessMs)]));
+/** Returns the peers of a server that has just started. `promisedDetectionTime` is that server's own. */
+export function newPeers(local: LocalContext, promisedDetectionTime: PromisedDetectionTime): Map<string, Peer> {
+  return new Map(local.others.map((name) => [name, newPeer(name, local.startedMs, promisedDetectionTime.excessMs)]));
 }
 
 /** Returns a peer from which no heartbeat has arrived yet. Its silence counts from `extraWaitMs` after `bornMs`. */

@@ -26,9 +26,9 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Ack, AdmittedHeartbeat, Heartbeat, HeartbeatGroup } from "./message.ts";
-import type { DetectionPromise } from "./detection_promise.ts";
+import type { PromisedDetectionTime } from "./detection_promise.ts";
 import { newPeer, type Peer } from "./peer.ts";
 import { info, warning } from "../reasons.ts";
 import type { VoterSet } from "../votes/voter_set.ts";
@@ -42,9 +42,9 @@ const MAX_FORMER_INCARNATIONS = 64;
 export class Peers {
   constructor(
     private readonly peers: Map<string, Peer>,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly voterSet: VoterSet,
-    private readonly detectionPromise: DetectionPromise,
+    private readonly promisedDetectionTime: PromisedDetectionTime,
   ) {}
 
   /**
@@ -76,21 +76,21 @@ export class Peers {
         name
       );
       const restarts = frozen.some((name) => isRestart(heartbeat.groups[name]?.pins?.[heartbeat.from] ?? NO_PIN));
-      const stays = restarts ? { restarts } : frozen.length > 0 ? { frozen } : {};
-      this.local.log(info({ kind: "peer-left", peer: heartbeat.from, ...stays }));
+      const keptRunning = restarts ? { restarts } : frozen.length > 0 ? { frozen } : {};
+      this.local.log(info({ kind: "peer-left", peer: heartbeat.from, ...keptRunning }));
     }
     if (peer.heartbeat?.incarnation !== heartbeat.incarnation || !this.isReachable(peer.name)) {
       peer.sinceMs = this.local.nowMs;
     }
-    const before = this.confirmedMs(peer.name);
+    const previouslyConfirmedMs = this.confirmedMs(peer.name);
     if (peer.heartbeat && peer.heartbeat.incarnation !== heartbeat.incarnation) {
       peer.former = [...peer.former, peer.heartbeat.incarnation].slice(-MAX_FORMER_INCARNATIONS);
     }
     this.#trackPausesAndWaivers(peer, heartbeat);
     peer.heartbeat = heartbeat;
-    if (this.confirmedMs(peer.name) > before) {
+    if (this.confirmedMs(peer.name) > previouslyConfirmedMs) {
       peer.advancedMs = this.local.nowMs;
-      this.detectionPromise.recordAck(peer.name, this.local.nowMs - before);
+      this.promisedDetectionTime.recordAck(peer.name, this.local.nowMs - previouslyConfirmedMs);
     }
     peer.candidate = null;
     peer.knock = null;
@@ -135,7 +135,7 @@ export class Peers {
    * (`detection_promise.ts`).
    */
   #applyPromisedWait(): void {
-    const { lateByMs } = this.detectionPromise;
+    const { lateByMs } = this.promisedDetectionTime;
     for (const peer of this.peers.values()) peer.heardMs = Math.max(peer.heardMs, peer.takenMs + lateByMs);
   }
 
@@ -244,7 +244,7 @@ export class Peers {
   /** Applies a new configuration: its list of servers, and the votes that count. */
   applyConfiguration(): void {
     const { others, nowMs } = this.local;
-    const { excessMs } = this.detectionPromise;
+    const { excessMs } = this.promisedDetectionTime;
     for (const [name, peer] of this.peers) {
       if (!others.includes(name)) {
         this.local.droppedMs = Math.max(this.local.droppedMs, peer.heardMs);
@@ -402,9 +402,9 @@ export class Peers {
 
   /** Resets the silence of all peers. Every earlier confirmation to any of them counts as given just now. */
   resetSilence(): void {
-    this.local.droppedMs = this.local.nowMs + this.detectionPromise.excessMs;
+    this.local.droppedMs = this.local.nowMs + this.promisedDetectionTime.excessMs;
     for (const peer of this.peers.values()) {
-      peer.heardMs = this.local.nowMs + this.detectionPromise.excessMs;
+      peer.heardMs = this.local.nowMs + this.promisedDetectionTime.excessMs;
       peer.lost = true;
       peer.anewMs = this.local.nowMs;
     }
@@ -415,7 +415,7 @@ export class Peers {
 function isFormerIncarnation(
   { heartbeat, former }: Peer,
   { incarnation, acks }: Heartbeat,
-  { me, incarnation: mine }: Local,
+  { me, incarnation: mine }: LocalContext,
 ): boolean {
   if (former.includes(incarnation)) return true;
   const ack = acks[me];

@@ -59,7 +59,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { WARNING_OFFSET } from "../numbers.ts";
 import type { AdmittedHeartbeat, Moment } from "./message.ts";
 import type { Peers } from "./peers.ts";
@@ -86,7 +86,7 @@ interface Sign {
 }
 
 /** The signs of servers that are not understood. */
-export interface PresenceState {
+export interface UnusablePacketsState {
   signs: Map<string, Sign>;
   /** Server -> when the latest packet arrived from its agent, if that is too old to notice signs. */
   blindMs: Map<string, number>;
@@ -97,13 +97,17 @@ export interface PresenceState {
 }
 
 /** Returns the state before the first sign. */
-export function newPresence(): PresenceState {
+export function newUnusablePackets(): UnusablePacketsState {
   return { signs: new Map(), blindMs: new Map(), toldMs: new Map(), excused: new Set() };
 }
 
 /** The presence of servers that are not understood. */
-export class Presence {
-  constructor(private readonly state: PresenceState, private readonly local: Local, private readonly peers: Peers) {}
+export class UnusablePackets {
+  constructor(
+    private readonly state: UnusablePacketsState,
+    private readonly local: LocalContext,
+    private readonly peers: Peers,
+  ) {}
 
   /** Notes a packet that was not understood. */
   recordSign({ server, cause, message, moment, echo, blind }: Extract<Event, { type: "unclear" }>): void {
@@ -120,7 +124,7 @@ export class Presence {
       const unclear = { code: UNCLEAR_CODE + WARNING_OFFSET, cause, message };
       this.local.log(warning({ kind: "peer-unclear", peer: server, unclear }));
     }
-    const proven = this.#isProof(echo);
+    const proven = this.#echoesRecentPacket(echo);
     this.state.signs.set(server, {
       cause,
       message,
@@ -145,7 +149,7 @@ export class Presence {
   }
 
   /** Returns whether the packet echoes something that this server has sent recently, which rules out a replay. */
-  #isProof(echo: Moment | undefined): boolean {
+  #echoesRecentPacket(echo: Moment | undefined): boolean {
     const { incarnation, sentMs, nowMs, spec: { timing } } = this.local;
     return echo !== undefined && echo.incarnation === incarnation && echo.sentMs <= sentMs &&
       nowMs - echo.sentMs < timing.detectionMs;
@@ -155,7 +159,7 @@ export class Presence {
    * Returns why `server` counts as present although none of its packets can be used; undefined if it is silent or
    * reachable. A sign counts for `waitMs`.
    */
-  unusablePacketsFrom(server: string, waitMs = this.local.spec.timing.detectionMs): UnusablePacket | undefined {
+  latestFrom(server: string, waitMs = this.local.spec.timing.detectionMs): UnusablePacket | undefined {
     if (this.state.excused.has(server) || this.peers.isReachable(server)) return undefined;
     const { nowMs, spec: { timing, killStopMs } } = this.local;
     if (nowMs - this.peers.lastInvalidMs(server) < waitMs) return { cause: "impossible" };
@@ -192,7 +196,7 @@ export class Presence {
 
   /** Records an operator's confirmation that the server is off. Returns false if nothing was waiting for that. */
   confirmOff(server: string): boolean {
-    if (this.unusablePacketsFrom(server) === undefined) return false;
+    if (this.latestFrom(server) === undefined) return false;
     this.state.excused.add(server);
     return true;
   }

@@ -22,7 +22,7 @@
  */
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "./peers.ts";
 import { error, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
@@ -50,7 +50,7 @@ export function newResume(): ResumeState {
 export class ResumeCheck {
   constructor(
     private readonly state: ResumeState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Pick<Peers, "resetSilence" | "discountStall">,
     private readonly groups: readonly GroupRun[],
   ) {}
@@ -58,13 +58,13 @@ export class ResumeCheck {
   /** Runs at the beginning of each step. Returns the time since the previous step if it exceeds a lease. */
   detectStall(event: Event): number | undefined {
     const { nowMs, spec: { timing, tieBreaker } } = this.local;
-    const awayMs = nowMs - this.state.steppedMs;
-    const isLongStall = awayMs > timing.leaseMs;
+    const gapMs = nowMs - this.state.steppedMs;
+    const isLongStall = gapMs > timing.leaseMs;
     // A normal gap between two steps is at most this long. While the server self-fences after a stall, any gap counts
     // as normal.
-    const isNormalGap = awayMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
-    if (!isLongStall && !isNormalGap) this.peers.discountStall(awayMs);
-    const isLongSleep = event.type === "suspended" && !this.#isShort(event);
+    const isNormalGap = gapMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
+    if (!isLongStall && !isNormalGap) this.peers.discountStall(gapMs);
+    const isLongSleep = event.type === "suspended" && !this.#isShortSleep(event);
     if (tieBreaker && (isLongSleep || isLongStall)) this.state.untilMs = nowMs + timing.stopMs;
     if (event.type === "suspended" && !isLongSleep) {
       const isExtended = this.groups.some(({ lease }) => lease?.extension);
@@ -72,7 +72,7 @@ export class ResumeCheck {
       this.state.suspensions = [...recent, { atMs: nowMs, forMs: event.forMs }];
     }
     this.state.steppedMs = nowMs;
-    return isLongStall ? awayMs : undefined;
+    return isLongStall ? gapMs : undefined;
   }
 
   /** Returns how much time the clock has missed since `ms` because of short sleeps. */
@@ -84,7 +84,7 @@ export class ResumeCheck {
     return sumMs;
   }
 
-  #isShort({ forMs, atLeast }: SleepEvent): boolean {
+  #isShortSleep({ forMs, atLeast }: SleepEvent): boolean {
     return !atLeast && forMs <= this.local.spec.timing.pauseMs;
   }
 
@@ -111,7 +111,7 @@ export class ResumeCheck {
     const { forMs } = sleep;
     this.local.log(warning({ kind: "suspended", forMs: Math.round(forMs) }));
     this.peers.resetSilence();
-    if (this.#isShort(sleep)) return;
+    if (this.#isShortSleep(sleep)) return;
     for (const run of this.groups) {
       // Heartbeats from before the sleep confirm nothing now, even for a group that is already stopping.
       run.requireFreshConfirmations();
@@ -136,8 +136,8 @@ export class ResumeCheck {
       const switchAgoMs = switchActedMs(forMs - leaseMs, pauseMs);
       // A group with a long lease is paused rather than killed if its dead man's switch has not fired yet.
       const pauses = run.canPause && switchActedMs(forMs - run.timing.leaseMs, pauseMs) === null;
-      const how = pauses ? { switchAgoMs: null, pauses } : { switchAgoMs };
-      this.local.log(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...how }));
+      const outcome = pauses ? { switchAgoMs: null, pauses } : { switchAgoMs };
+      this.local.log(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...outcome }));
       run.selfFence(why, pauses);
     }
   }

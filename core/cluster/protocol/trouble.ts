@@ -83,13 +83,15 @@ const MAX_OUTAGE_MESSAGE_LENGTH = 600;
 /** Trims the troubles to fit into a heartbeat. One trouble of each group comes first, and outages precede the rest. */
 export function troublesForHeartbeat(troubles: readonly Trouble[]): Trouble[] {
   const sorted = troubles.toSorted((a, b) => Number(b.unserved ?? false) - Number(a.unserved ?? false));
-  const firsts = new Map(sorted.toReversed().map((one) => [one.group, one]));
-  const isFirst = (one: Trouble) => one.kind === "unpausable" ? -1 : Number(firsts.get(one.group) === one);
-  return sorted.sort((a, b) => isFirst(b) - isFirst(a)).slice(0, MAX_TROUBLES).map(({ message, ...trouble }, index) => {
-    if (message === undefined || index >= MAX_MESSAGES) return trouble;
-    const isOutage = trouble.unserved || trouble.kind === "awaited";
-    const limit = index === 0 && isOutage ? MAX_OUTAGE_MESSAGE_LENGTH : MAX_MESSAGE_LENGTH;
-    const isLong = message.length > limit;
-    return { ...trouble, message: isLong ? `${message.slice(0, limit - 3)}...` : message };
-  });
+  const firstOfGroup = new Map(sorted.toReversed().map((one) => [one.group, one]));
+  const priority = (one: Trouble) => one.kind === "unpausable" ? -1 : Number(firstOfGroup.get(one.group) === one);
+  return sorted.sort((a, b) => priority(b) - priority(a)).slice(0, MAX_TROUBLES).map(
+    ({ message, ...trouble }, index) => {
+      if (message === undefined || index >= MAX_MESSAGES) return trouble;
+      const isOutage = trouble.unserved || trouble.kind === "awaited";
+      const limit = index === 0 && isOutage ? MAX_OUTAGE_MESSAGE_LENGTH : MAX_MESSAGE_LENGTH;
+      const isLong = message.length > limit;
+      return { ...trouble, message: isLong ? `${message.slice(0, limit - 3)}...` : message };
+    },
+  );
 }

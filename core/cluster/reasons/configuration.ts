@@ -23,7 +23,7 @@ export type DownWhy = "removed" | "timing" | "witness" | "regrouped" | "no-witne
  * The reason that rules out undoing a change. `servers`: it alters servers, votes or the witness. `storage`: changed
  * storage has been started.
  */
-export type UndoBar = "servers" | "storage";
+export type UndoBlocker = "servers" | "storage";
 
 /** A start that has failed because of a configuration change. */
 export interface FailedChange {
@@ -54,7 +54,7 @@ export type Rollback = Union<{
   "not-twice": unknown;
   "unheard": { server: string };
   "no-majority": unknown;
-  "barred": { bar: UndoBar };
+  "barred": { bar: UndoBlocker };
   /** A server may still start the changed storage. */
   "storage-pending": unknown;
   "failed": { message: string };

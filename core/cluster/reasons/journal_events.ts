@@ -243,7 +243,7 @@ interface OfAction {
   monitor?: string;
 }
 
-interface FinalJournalEvents {
+interface FinalActionJournalEvents {
   /** `instead`: the configured action, if it was replaced because no other server could run the groups. */
   "final-action": OfAction & { instead?: string };
   "final-action-suppressed": OfAction & { because: Why };
@@ -263,7 +263,7 @@ interface EngineJournalEvents
     FreezeJournalEvents,
     ReplicaJournalEvents,
     MonitorJournalEvents,
-    FinalJournalEvents {}
+    FinalActionJournalEvents {}
 
 /** A resource, or the witness, that failed to load what it needs. */
 export interface Unprepared extends Failed {
@@ -353,7 +353,7 @@ interface AgentJournalEvents {
 }
 
 /** Problems with the state that the previous agent has persisted. */
-interface MemoryJournalEvents {
+interface SavedStateJournalEvents {
   /** The file is renamed to `kept`. */
   "state-unreadable": { path: string; message: string; kept: string };
   "state-missing": { path: string };
@@ -431,7 +431,7 @@ export interface JournalEvents
     PauseJournalEvents<Why>,
     RestartJournalEvents,
     SwitchJournalEvents,
-    MemoryJournalEvents,
+    SavedStateJournalEvents,
     SafeguardJournalEvents,
     TrafficJournalEvents,
     DropInJournalEvents {}

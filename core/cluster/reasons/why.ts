@@ -324,7 +324,7 @@ interface FenceWhys {
 }
 
 /** The reasons that prevent a final action, or decide it. */
-interface FinalWhys {
+interface FinalActionWhys {
   "no-other-runs": unknown;
   "no-other-could": { groups: readonly string[] };
   "last-server": { why: Why; cause: string };
@@ -394,7 +394,7 @@ export interface Whys
     PlacementWhys,
     VoteWhys,
     FenceWhys,
-    FinalWhys,
+    FinalActionWhys,
     FailedStopWhys,
     PauseWhys,
     RestartWhys,

@@ -66,24 +66,24 @@ export interface Difference {
 
 /** Compares two configurations. */
 export function differenceOf(before: ConfigOutline, after: ConfigOutline): Difference {
-  const [old, next] = [byName(before), byName(after)];
-  const [lost, gained] = [missingIn(next, before), missingIn(old, after)];
+  const [oldGroups, newGroups] = [byName(before), byName(after)];
+  const [lost, gained] = [missingIn(newGroups, before), missingIn(oldGroups, after)];
   const groupsWithMoves = (from: readonly GroupedResource[], to: readonly GroupedResource[]) =>
     groupsOf(from.filter((one) => to.some((other) => other.group !== one.group && mayBeSame(one, other))));
   const witness = before.witness !== undefined && after.witness !== undefined && before.witness !== after.witness;
-  const otherVotes = new Set(before.votes).symmetricDifference(new Set(after.votes)).size;
+  const differingVotes = new Set(before.votes).symmetricDifference(new Set(after.votes)).size;
   return {
-    votes: witness || otherVotes > 0,
+    votes: witness || differingVotes > 0,
     witness,
-    disjoint: witness || otherVotes > 1,
+    disjoint: witness || differingVotes > 1,
     replaced: Object.keys(after.addresses).filter((server) =>
       before.addresses[server]?.every((address) => !after.addresses[server]!.includes(address))
     ),
     times: JSON.stringify(before.times) === JSON.stringify(after.times) ? undefined : before.times,
-    added: [...next.keys()].filter((name) => !old.has(name)),
-    removed: [...old.keys()].filter((name) => !next.has(name)),
-    changed: [...next.values()].filter(({ name, definition }) =>
-      old.has(name) && old.get(name)!.definition !== definition
+    added: [...newGroups.keys()].filter((name) => !oldGroups.has(name)),
+    removed: [...oldGroups.keys()].filter((name) => !newGroups.has(name)),
+    changed: [...newGroups.values()].filter(({ name, definition }) =>
+      oldGroups.has(name) && oldGroups.get(name)!.definition !== definition
     ).map(({ name }) => name),
     losers: groupsOf(lost),
     gainers: groupsOf(gained),

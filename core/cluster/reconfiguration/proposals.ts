@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
 import type { ApplyObstacle } from "../reasons/configuration.ts";
 import type { Fencing } from "../stopping/fencing.ts";
@@ -17,7 +17,7 @@ import type { Witness } from "../votes/witness.ts";
 import type { Difference } from "./difference.ts";
 import { FINAL_RETIMING_STAGE, nextRevision, type Proposal, stampKey } from "./revision.ts";
 import type { ConfigRevisions } from "./revisions.ts";
-import type { Regrouping } from "./regrouping.ts";
+import type { OldConfigGuard } from "./regrouping.ts";
 import type { Retiming } from "./retiming.ts";
 
 /** The configuration that an operator wants to apply. */
@@ -42,7 +42,7 @@ export interface RequestedConfig {
   presented?: boolean;
 }
 
-/** The result of `Proposals.decide`. */
+/** The result of `ConfigProposals.decide`. */
 export interface ProposalDecision {
   generation: number;
   /** Null if the change is applied without a revision, under the rules of the earlier cluster version. */
@@ -64,53 +64,75 @@ export type Stamping = "done" | "waits" | "overtaken";
 const SKIPPED_GENERATIONS = 1_000;
 
 /** Evaluates configuration changes on the server that coordinates them. */
-export class Proposals {
+export class ConfigProposals {
   constructor(
-    private readonly local: Local,
-    private readonly version: ClusterVersion,
+    private readonly local: LocalContext,
+    private readonly clusterVersion: ClusterVersion,
     private readonly revisions: ConfigRevisions,
-    private readonly regrouping: Regrouping,
+    private readonly oldConfigGuard: OldConfigGuard,
     private readonly retiming: Retiming,
     private readonly fencing: Fencing,
     private readonly witness: Witness,
   ) {}
 
   /** Returns what applying a configuration would involve. Has no side effects. */
-  decide(wanted: RequestedConfig): ProposalDecision {
-    const { difference, servers, absent } = wanted;
-    const { record, unknown } = this.revisions;
-    const stamped = [...unknown.map(stampKey), ...record.voided].map((key) => parseInt(key));
-    const asked = [this.local.me, ...this.local.others.filter((server) => !absent.includes(server))];
-    const isNeeded = this.#needsRevision(wanted);
-    const staying = this.local.spec.servers.filter((server) => asked.includes(server) || servers.includes(server));
+  decide(requested: RequestedConfig): ProposalDecision {
+    const { difference, servers, absent } = requested;
+    const { record, unknown: unknownStamps } = this.revisions;
+    const stampedGenerations = [...unknownStamps.map(stampKey), ...record.voided].map((key) => parseInt(key));
+    const participants = [this.local.me, ...this.local.others.filter((server) => !absent.includes(server))];
+    const needsRevision = this.#needsRevision(requested);
+    const remainingServers = this.local.spec.servers.filter((server) =>
+      participants.includes(server) || servers.includes(server)
+    );
     // These servers keep the cluster from raising its version for a change that needs a revision.
-    const old = !isNeeded || this.version.uses >= REVISIONS_VERSION
+    const outdatedServers = !needsRevision || this.clusterVersion.uses >= REVISIONS_VERSION
       ? []
-      : staying.filter((server) =>
-        !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < REVISIONS_VERSION
+      : remainingServers.filter((server) =>
+        !requested.gone.includes(server) && (this.clusterVersion.speaks(server) ?? 0) < REVISIONS_VERSION
       );
-    const usesRevision = this.version.uses >= REVISIONS_VERSION || (isNeeded && old.length === 0);
+    const usesRevision = this.clusterVersion.uses >= REVISIONS_VERSION ||
+      (needsRevision && outdatedServers.length === 0);
     // The new generation must be later than every one that may have been committed or stamped.
-    const latest = Math.max(wanted.generation, record.edition.generation, this.revisions.abandoned, ...stamped);
-    const generation = latest + 1 + (usesRevision && this.#mayMissCommits(wanted) ? SKIPPED_GENERATIONS : 0);
-    const revision = nextRevision(record, difference, { generation, digest: wanted.digest, servers });
+    const latest = Math.max(
+      requested.generation,
+      record.edition.generation,
+      this.revisions.abandoned,
+      ...stampedGenerations,
+    );
+    const generation = latest + 1 + (usesRevision && this.#mayMissCommits(requested) ? SKIPPED_GENERATIONS : 0);
+    const revision = nextRevision(record, difference, { generation, digest: requested.digest, servers });
     const proposal = usesRevision
-      ? { edition: revision, asked, strict: absent.length > 0, over: unknown.map(stampKey) }
+      ? { edition: revision, asked: participants, strict: absent.length > 0, over: unknownStamps.map(stampKey) }
       : null;
-    const { uses, couldUse } = this.version.view();
-    const raises = uses < REVISIONS_VERSION && (usesRevision || (wanted.hasStopTime === true && couldUse !== null));
-    const obstacles = this.#obstacles(wanted, usesRevision);
+    const { uses, couldUse } = this.clusterVersion.view();
+    const raisesVersion = uses < REVISIONS_VERSION &&
+      (usesRevision || (requested.hasStopTime === true && couldUse !== null));
+    const obstacles = this.#obstacles(requested, usesRevision);
     // Without a revision, nothing keeps an outdated server from starting a changed group, and nothing replaces a stamp.
-    if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {
-      obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old });
+    if (
+      outdatedServers.length > 0 &&
+      (mayAbsentServerReturn(requested) || requested.presented || unknownStamps.length > 0)
+    ) {
+      obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old: outdatedServers });
     }
     // Baton 0.1.0 does not notice that a new resource is one that it still runs in another group.
-    const behind = (wanted.behind ?? []).filter((server) => (this.version.speaks(server) ?? 0) < REVISIONS_VERSION);
+    const behind = (requested.behind ?? []).filter((server) =>
+      (this.clusterVersion.speaks(server) ?? 0) < REVISIONS_VERSION
+    );
     if (!usesRevision && difference.gainers.length > 0 && behind.length > 0) {
       obstacles.push({ kind: "still-applies", servers: behind });
     }
-    if (raises && wanted.presented) obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old: [] });
-    return { generation, proposal, old, raisesTo: raises ? REVISIONS_VERSION : null, obstacles };
+    if (raisesVersion && requested.presented) {
+      obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old: [] });
+    }
+    return {
+      generation,
+      proposal,
+      old: outdatedServers,
+      raisesTo: raisesVersion ? REVISIONS_VERSION : null,
+      obstacles,
+    };
   }
 
   /**
@@ -147,7 +169,7 @@ export class Proposals {
   /** Returns whether an absent server may have committed configurations that have left no stamp. */
   #mayMissCommits({ absent, gone }: RequestedConfig): boolean {
     return this.local.spec.witness && this.revisions.record.edition.generation === 0 &&
-      absent.some((server) => !gone.includes(server) && this.version.usedBy(server) < REVISIONS_VERSION);
+      absent.some((server) => !gone.includes(server) && this.clusterVersion.usedBy(server) < REVISIONS_VERSION);
   }
 
   /**
@@ -161,50 +183,52 @@ export class Proposals {
     return this.local.spec.servers.some((server) => !servers.includes(server));
   }
 
-  #obstacles(wanted: RequestedConfig, usesRevision: boolean): ApplyObstacle[] {
-    const { difference, servers, absent, gone, generation } = wanted;
-    const { record: { edition: revision, stage }, has, unknown } = this.revisions;
+  #obstacles(requested: RequestedConfig, usesRevision: boolean): ApplyObstacle[] {
+    const { difference, servers, absent, gone, generation } = requested;
+    const { record: { edition: revision, stage }, has: generationOnDisk, unknown: unknownStamps } = this.revisions;
     const { spec } = this.local;
-    const found: ApplyObstacle[] = [];
+    const obstacles: ApplyObstacle[] = [];
     // The next revision is derived from the difference to the latest configuration, so this server must have that one.
-    const latest = Math.max(generation, mayReturn(wanted) ? revision.generation : 0);
-    if (usesRevision && has < latest) found.push({ kind: "file-behind", generation: latest });
-    for (const stamp of unknown) {
-      const away = this.revisions.holdersOf(stamp)
+    const latest = Math.max(generation, mayAbsentServerReturn(requested) ? revision.generation : 0);
+    if (usesRevision && generationOnDisk < latest) obstacles.push({ kind: "file-behind", generation: latest });
+    for (const stamp of unknownStamps) {
+      const absentHolders = this.revisions.holdersOf(stamp)
         .filter((one) => (absent.includes(one) || !spec.servers.includes(one)) && !gone.includes(one));
-      if (away.length > 0) found.push({ kind: "later-file", generation: stamp.generation, servers: away });
+      if (absentHolders.length > 0) {
+        obstacles.push({ kind: "later-file", generation: stamp.generation, servers: absentHolders });
+      }
     }
-    const { uncleared } = this.regrouping;
-    if (difference.votes && uncleared.length > 0) found.push({ kind: "not-seen-down", groups: uncleared });
+    const { uncleared } = this.oldConfigGuard;
+    if (difference.votes && uncleared.length > 0) obstacles.push({ kind: "not-seen-down", groups: uncleared });
     if (difference.times && revision.times && stage > 0 && stage < FINAL_RETIMING_STAGE) {
-      found.push({ kind: "still-retimes", servers: this.retiming.awaited });
+      obstacles.push({ kind: "still-retimes", servers: this.retiming.awaitedServers });
     }
     if (usesRevision && spec.witness && absent.length > 0 && !this.witness.isReachable()) {
-      found.push({ kind: "witness-needed" });
+      obstacles.push({ kind: "witness-needed" });
     }
-    const proven = [...gone, ...this.fencing.terminatedServers()];
-    const unproven = absent.filter((server) => !proven.includes(server));
-    if (usesRevision && unproven.length > 0 && this.witness.hasLostRecord) {
-      found.push({ kind: "record-lost", servers: unproven });
+    const provenGone = [...gone, ...this.fencing.terminatedServers()];
+    const notProvenGone = absent.filter((server) => !provenGone.includes(server));
+    if (usesRevision && notProvenGone.length > 0 && this.witness.hasLostRecord) {
+      obstacles.push({ kind: "record-lost", servers: notProvenGone });
     }
-    for (const server of spec.witness ? [] : unproven) {
-      if (!servers.includes(server)) found.push({ kind: "may-return", server });
+    for (const server of spec.witness ? [] : notProvenGone) {
+      if (!servers.includes(server)) obstacles.push({ kind: "may-return", server });
     }
     // An absent server fetches the configuration only from a server that its own configuration lists, and it may not
     // list this one if this one is new. A server is new until `voteTransfer.closed` has an entry for it.
     const { me, durable } = this.local, absentButKept = absent.filter((server) => servers.includes(server));
-    const removes = spec.servers.some((server) => !servers.includes(server));
-    if (removes && absentButKept.length > 0 && durable.voteTransfer.closed[me] === undefined) {
-      found.push({ kind: "unacquainted", servers: absentButKept });
+    const removesServer = spec.servers.some((server) => !servers.includes(server));
+    if (removesServer && absentButKept.length > 0 && durable.voteTransfer.closed[me] === undefined) {
+      obstacles.push({ kind: "unacquainted", servers: absentButKept });
     }
     // A replacement machine is held back only if this server has recorded the old machine (`replacements.ts`).
-    for (const server of difference.replaced.filter((one) => unproven.includes(one))) {
-      if (this.local.durable.machines?.[server] === undefined) found.push({ kind: "machine-unknown", server });
+    for (const server of difference.replaced.filter((one) => notProvenGone.includes(one))) {
+      if (this.local.durable.machines?.[server] === undefined) obstacles.push({ kind: "machine-unknown", server });
     }
-    return found;
+    return obstacles;
   }
 }
 
-function mayReturn({ absent, gone }: RequestedConfig): boolean {
+function mayAbsentServerReturn({ absent, gone }: RequestedConfig): boolean {
   return absent.some((server) => !gone.includes(server));
 }

@@ -33,7 +33,7 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
@@ -47,9 +47,9 @@ import { generationOf, isUncleared, withGeneration } from "./revision.ts";
 import type { ConfigRevisions } from "./revisions.ts";
 
 /** Clears closed groups, and holds back the groups that wait for that. */
-export class Regrouping {
+export class OldConfigGuard {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly revisions: ConfigRevisions,
     private readonly voteTransfer: VoteTransfer,
@@ -76,7 +76,7 @@ export class Regrouping {
   }
 
   /** Returns whether this server could clear a group by a claim that starts nothing. */
-  mayClear({ name }: GroupRun): boolean {
+  mayClaimToClear({ name }: GroupRun): boolean {
     const { record } = this.revisions;
     if (!isUncleared(record, name) || this.revisions.whyNotReady(name) || this.#serversWithOldVotes().length > 0) {
       return false;
@@ -88,12 +88,12 @@ export class Regrouping {
   }
 
   /** Marks a group as cleared if this server's lease proves it. Returns whether the group is cleared. */
-  clear(run: GroupRun): boolean {
-    const { record, runs } = this.revisions;
+  clearIfProven(run: GroupRun): boolean {
+    const { record, runs: runningGeneration } = this.revisions;
     if (!isUncleared(record, run.name)) return true;
-    const closed = generationOf(record.edition.closed, run.name);
-    if (runs < closed || !this.#isConfirmed(run, closed)) return false;
-    this.revisions.advance({ cleared: withGeneration(record.cleared, [run.name], closed) });
+    const closedGeneration = generationOf(record.edition.closed, run.name);
+    if (runningGeneration < closedGeneration || !this.#isConfirmed(run, closedGeneration)) return false;
+    this.revisions.advance({ cleared: withGeneration(record.cleared, [run.name], closedGeneration) });
     if (record.edition.givers.includes(run.name)) this.local.log(info({ kind: "handed-over", group: run.name }));
     return true;
   }
@@ -101,14 +101,15 @@ export class Regrouping {
   /** Clears the groups that are up here, and records the cluster's overall progress. */
   update(): void {
     if (this.local.durable.editions === undefined) return;
-    const { record: { edition: revision, cleared, met }, runs } = this.revisions;
-    if (met < (revision.witness ?? 0) && this.#serversWithOldVotes().length === 0) {
+    const { record: { edition: revision, cleared, met: generationOnAllServers }, runs: runningGeneration } =
+      this.revisions;
+    if (generationOnAllServers < (revision.witness ?? 0) && this.#serversWithOldVotes().length === 0) {
       this.revisions.advance({ met: revision.witness! });
     }
     if (cleared.all >= revision.generation) return;
-    for (const run of this.groups) if (run.phase === "activating" || run.phase === "online") this.clear(run);
+    for (const run of this.groups) if (run.phase === "activating" || run.phase === "online") this.clearIfProven(run);
     const { record } = this.revisions;
-    if (runs < revision.generation || revision.removed.some((name) => isUncleared(record, name))) return;
+    if (runningGeneration < revision.generation || revision.removed.some((name) => isUncleared(record, name))) return;
     if (this.uncleared.length === 0) {
       this.revisions.advance({ cleared: withGeneration(cleared, "all", revision.generation) });
     }
@@ -118,28 +119,35 @@ export class Regrouping {
    * Returns the servers that may still count an old set of votes, whose majorities need not overlap with the new ones.
    */
   #serversWithOldVotes(): readonly string[] {
-    const { record: { edition: { witness = 0 }, met }, runs } = this.revisions;
-    if (met >= witness) return [];
+    const {
+      record: { edition: { witness: newVotesGeneration = 0 }, met: generationOnAllServers },
+      runs: runningGeneration,
+    } = this.revisions;
+    if (generationOnAllServers >= newVotesGeneration) return [];
     const { me, spec: { servers } } = this.local;
-    return servers.filter((one) => (one === me ? runs : this.peers.heartbeat(one)?.editions?.runs ?? 0) < witness);
+    return servers.filter((one) =>
+      (one === me ? runningGeneration : this.peers.heartbeat(one)?.editions?.runs ?? 0) < newVotesGeneration
+    );
   }
 
   /**
    * Returns whether a majority confirms the lease with votes that know the revision, and so will refuse the group to
    * any server that runs a generation before `closedGeneration`.
    */
-  #isConfirmed({ name, epoch, lease }: GroupRun, closed: number): boolean {
+  #isConfirmed({ name, epoch, lease }: GroupRun, closedGeneration: number): boolean {
     const { me, others, majority, spec } = this.local;
-    const knows = (server: string) => this.revisions.persistedGenerationOf(server) >= closed;
-    const stamped = this.witness.stampOf(name) >= closed;
+    const knowsRevision = (server: string) => this.revisions.persistedGenerationOf(server) >= closedGeneration;
+    const isStamped = this.witness.stampOf(name) >= closedGeneration;
     // A server that is later left out of a change must not find a witness record without a stamp (the note of the
     // revision), unless that server knows the revision itself.
-    if (lease === null || !knows(me) || (spec.witness && !stamped && !others.every(knows))) return false;
-    const informedVotes = [TIE_BREAKER_VOTE, ...stamped ? [WITNESS_VOTE] : [], ...this.voteTransfer.votes];
+    if (lease === null || !knowsRevision(me) || (spec.witness && !isStamped && !others.every(knowsRevision))) {
+      return false;
+    }
+    const informedVotes = [TIE_BREAKER_VOTE, ...isStamped ? [WITNESS_VOTE] : [], ...this.voteTransfer.votes];
     for (const server of others) {
-      const news = this.peers.groupReport(server, name);
+      const report = this.peers.groupReport(server, name);
       if (this.fencing.countsVotes && this.fencing.isConfirmedOff(server)) informedVotes.push(server);
-      else if (news && knows(server) && isPromisedTo(news.voteRecord, me, epoch)) {
+      else if (report && knowsRevision(server) && isPromisedTo(report.voteRecord, me, epoch)) {
         informedVotes.push(...this.peers.heartbeat(server)!.votes);
       }
     }

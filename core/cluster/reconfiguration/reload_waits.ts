@@ -39,15 +39,16 @@ export function waitsForServers(view: View, config: ClusterSpec, reachable: read
   // A server that is being removed must stop its groups first: once it is no longer configured, no server would confirm
   // that stop.
   for (const { name, status } of view.groups.flatMap(({ servers }) => servers)) {
-    const leaves = !config.servers.includes(name);
-    if (leaves && status !== "unknown" && mayBeActive(status)) return { kind: "leaver-carries", server: name };
+    const isRemoved = !config.servers.includes(name);
+    if (isRemoved && status !== "unknown" && mayBeActive(status)) return { kind: "leaver-carries", server: name };
   }
   const added = config.servers.filter((server) => !view.servers.some(({ name }) => name === server));
   const servers = added.filter((server) => !reachable.includes(server));
-  const up = view.groups.filter(({ carrier: activeServer }) => activeServer !== null).map(({ name }) => name);
-  if (servers.length === 0 || up.length === 0) return undefined;
+  const activeGroups = view.groups.filter(({ carrier: activeServer }) => activeServer !== null).map(({ name }) => name);
+  if (servers.length === 0 || activeGroups.length === 0) return undefined;
   // A tie-breaker confirms a group with a stop time only while every other server has promised to wait for it.
-  const needsAll = config.tieBreaker && config.groups.some(({ name, stopTimeMs }) => stopTimeMs && up.includes(name));
+  const needsAllServers = config.tieBreaker &&
+    config.groups.some(({ name, stopTimeMs }) => stopTimeMs && activeGroups.includes(name));
   const isMajority = 2 * (view.votes.visible.length + added.length - servers.length) > voterSetOf(config).length;
-  return isMajority && !needsAll ? undefined : { kind: "newcomers", servers };
+  return isMajority && !needsAllServers ? undefined : { kind: "newcomers", servers };
 }

@@ -13,7 +13,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
 import type { AdmittedHeartbeat, Heartbeat } from "../protocol/message.ts";
 import { info, warning } from "../reasons.ts";
@@ -22,7 +22,7 @@ import { REVISIONS_VERSION } from "../votes/durable.ts";
 import { areDifferentMachines, type KnownMachine } from "./known_machine.ts";
 
 /** The state that is lost when the agent restarts. The peers' machines are in the durable state. */
-export interface ReplacementsState {
+export interface MachineReplacementsState {
   /** This machine's identifiers, as `kind:value`, the most reliable first. May be empty. */
   machine: readonly string[];
   /** Server -> when its waiting replacement machine was last noticed. This machine may itself be that replacement. */
@@ -30,16 +30,16 @@ export interface ReplacementsState {
 }
 
 /** Returns the initial state. */
-export function newReplacements(machine: readonly string[] = []): ReplacementsState {
+export function newMachineReplacements(machine: readonly string[] = []): MachineReplacementsState {
   return { machine, waitingMs: new Map() };
 }
 
 /** Tracks the machine on which each server runs. */
-export class Replacements {
+export class MachineReplacements {
   constructor(
-    private readonly state: ReplacementsState,
-    private readonly local: Local,
-    private readonly version: ClusterVersion,
+    private readonly state: MachineReplacementsState,
+    private readonly local: LocalContext,
+    private readonly clusterVersion: ClusterVersion,
     private readonly fencing: Pick<FencingState, "targets">,
   ) {}
 
@@ -56,7 +56,7 @@ export class Replacements {
 
   /** Returns whether the machine of `server` is proven gone. */
   isGone(server: string): boolean {
-    return this.#known(server)?.gone === true ||
+    return this.#knownMachine(server)?.gone === true ||
       (this.fencing.targets.get(server)?.stoppedMs ?? -Infinity) !== -Infinity;
   }
 
@@ -69,7 +69,7 @@ export class Replacements {
     const mine = machines?.[me];
     const isNew = durable.voteTransfer.closed[me] === undefined;
     if (mine && !mine.gone && areDifferentMachines(mine.names, this.state.machine, isNew)) this.noteReplacement(me);
-    const known = this.#known(from);
+    const known = this.#knownMachine(from);
     if (!known || this.isGone(from)) return true;
     if (!areDifferentMachines(known.names, machine, voteTransfer.closed[from] === undefined)) return true;
     this.noteReplacement(from);
@@ -78,26 +78,26 @@ export class Replacements {
 
   receive({ from, machine = [], machines = {}, voteTransfer }: AdmittedHeartbeat): void {
     for (const server of this.local.spec.servers) {
-      const [mine, theirs] = [this.#known(server), machines[server]];
+      const [mine, theirs] = [this.#knownMachine(server), machines[server]];
       if (theirs === undefined || (mine && theirs.number < mine.number)) continue;
       const isTie = theirs.number === mine?.number;
       if (!isTie || JSON.stringify(theirs) > JSON.stringify(mine)) this.#write(server, theirs);
     }
-    const known = this.#known(from);
-    const isOther = known !== undefined &&
+    const known = this.#knownMachine(from);
+    const isOtherMachine = known !== undefined &&
       areDifferentMachines(known.names, machine, voteTransfer.closed[from] === undefined);
     // An identifier that is occasionally unreadable stays on record.
-    const isKnown = known && !isOther && !known.gone && machine.every((name) => known.names.includes(name));
+    const isKnown = known && !isOtherMachine && !known.gone && machine.every((name) => known.names.includes(name));
     if (machine.length === 0 || isKnown) return;
-    if (isOther && !this.isGone(from)) return;
-    if (isOther) this.local.log(info({ kind: "replaced", peer: from }));
+    if (isOtherMachine && !this.isGone(from)) return;
+    if (isOtherMachine) this.local.log(info({ kind: "replaced", peer: from }));
     this.state.waitingMs.delete(from);
     this.#write(from, { number: (known?.number ?? -1) + 1, names: machine });
   }
 
   /** Notes that the machine of `server` is proven gone. */
   markGone(server: string): void {
-    const known = this.#known(server);
+    const known = this.#knownMachine(server);
     if (!known?.gone) this.#write(server, { number: (known?.number ?? -1) + 1, names: known?.names ?? [], gone: true });
   }
 
@@ -107,11 +107,11 @@ export class Replacements {
     for (const server in machines) {
       if (servers.includes(server)) continue;
       delete machines[server];
-      this.local.remember();
+      this.local.markDirty();
     }
   }
 
-  #known(server: string): KnownMachine | undefined {
+  #knownMachine(server: string): KnownMachine | undefined {
     return this.local.durable.machines?.[server];
   }
 
@@ -122,8 +122,8 @@ export class Replacements {
   }
 
   #write(server: string, machine: KnownMachine): void {
-    if (this.version.uses < REVISIONS_VERSION) return;
+    if (this.clusterVersion.uses < REVISIONS_VERSION) return;
     this.local.durable.machines = { ...this.local.durable.machines, [server]: machine };
-    this.local.remember();
+    this.local.markDirty();
   }
 }

@@ -34,12 +34,12 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Failure } from "../events.ts";
 import { type ClusterTimes, neededWaitMs } from "../timing.ts";
-import type { Disk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/disk.ts";
 import type { Leases } from "../votes/lease.ts";
 import { type Lease, newLease } from "../votes/lease_record.ts";
 import { type ConfigRevisionRecord, FINAL_RETIMING_STAGE } from "./revision.ts";
@@ -59,8 +59,8 @@ export function timesInUse(config: ClusterTimes, { edition: { times }, stage }: 
 /** Executes a change of timing on this server. */
 export class Retiming {
   constructor(
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly peers: Peers,
     private readonly revisions: ConfigRevisions,
     private readonly leases: Leases,
@@ -68,7 +68,7 @@ export class Retiming {
   ) {}
 
   /** The servers that must catch up before the next stage can begin; empty if the timing does not change. */
-  get awaited(): string[] {
+  get awaitedServers(): string[] {
     const { edition: { times }, stage } = this.revisions.record;
     if (times === undefined || stage === FINAL_RETIMING_STAGE) return [];
     return this.local.spec.servers.filter((server) => this.#stageOf(server) < Math.max(1, stage));
@@ -76,18 +76,18 @@ export class Retiming {
 
   /** The stage that this server reports. */
   get stage(): number {
-    const stage = this.disk.written.editions?.stage ?? 0;
+    const stage = this.stateDisk.written.editions?.stage ?? 0;
     return stage === 2 && this.groups.some(({ lease }) => lease?.isStale || lease?.bridge) ? 1 : stage;
   }
 
   /** Enters the next stage if all servers allow it. */
   advance(): void {
-    const { record: { edition: { times }, stage }, runs } = this.revisions;
+    const { record: { edition: { times }, stage }, runs: runningGeneration } = this.revisions;
     if (times === undefined || stage === FINAL_RETIMING_STAGE) return;
     const stages = this.local.spec.servers.map((server) => this.#stageOf(server));
     // A server that is a stage ahead has already seen all the others reach the previous stage.
     const next = Math.max(...stages, Math.min(...stages) + 1);
-    if (next <= stage || (runs < times.generation && next < FINAL_RETIMING_STAGE)) return;
+    if (next <= stage || (runningGeneration < times.generation && next < FINAL_RETIMING_STAGE)) return;
     this.revisions.advance({ stage: next });
     if (next === FINAL_RETIMING_STAGE) this.local.log(info({ kind: "timing-changed", generation: times.generation }));
   }
@@ -102,7 +102,7 @@ export class Retiming {
       if (lease.isStale) this.#buildBridge(run, lease);
       else if (nowMs - lease.bridge!.askedMs >= timing.detectionMs) {
         lease.bridge!.askedMs = nowMs;
-        this.local.order({ do: "retime", group: run.name, request: lease.bridge!.request });
+        this.local.issueCommand({ do: "retime", group: run.name, request: lease.bridge!.request });
       }
     }
   }
@@ -134,7 +134,7 @@ export class Retiming {
 
   #stageOf(server: string): number {
     const isMe = server === this.local.me;
-    const { editions: revisions } = isMe ? this.disk.written : this.peers.heartbeat(server) ?? {};
+    const { editions: revisions } = isMe ? this.stateDisk.written : this.peers.heartbeat(server) ?? {};
     if (revisions?.edition.times?.generation !== this.revisions.record.edition.times?.generation) return 0;
     return isMe ? this.stage : revisions?.stage ?? 0;
   }

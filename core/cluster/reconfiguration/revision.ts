@@ -129,18 +129,18 @@ export function generationOf({ all, of }: GroupGenerations, group: string): numb
 export function mergeGenerations(a: GroupGenerations, b: GroupGenerations): GroupGenerations {
   const all = Math.max(a.all, b.all);
   const groups = [...new Set([...Object.keys(a.of), ...Object.keys(b.of)])].sort();
-  const marks = groups.map((group) => [group, Math.max(generationOf(a, group), generationOf(b, group))] as const);
-  return { all, of: Object.fromEntries(marks.filter(([, generation]) => generation > all)) };
+  const entries = groups.map((group) => [group, Math.max(generationOf(a, group), generationOf(b, group))] as const);
+  return { all, of: Object.fromEntries(entries.filter(([, generation]) => generation > all)) };
 }
 
 /** Returns `generations` with the entries of these groups raised to `generation`. */
 export function withGeneration(
-  marks: GroupGenerations,
+  generations: GroupGenerations,
   groups: readonly string[] | "all",
   generation: number,
 ): GroupGenerations {
-  if (groups === "all") return mergeGenerations(marks, { all: generation, of: {} });
-  return mergeGenerations(marks, { all: 0, of: Object.fromEntries(groups.map((group) => [group, generation])) });
+  if (groups === "all") return mergeGenerations(generations, { all: generation, of: {} });
+  return mergeGenerations(generations, { all: 0, of: Object.fromEntries(groups.map((group) => [group, generation])) });
 }
 
 /** Returns whether the group is closed but not cleared yet, and so may still run under an earlier configuration. */
@@ -162,52 +162,57 @@ export function nextRevision(
   difference: Difference,
   { generation, digest, servers }: Pick<ConfigRevision, "generation" | "digest" | "servers">,
 ): ConfigRevision {
-  const { edition: revision } = record;
-  const { votes, added, removed, gainers } = difference;
-  const uncleared = (groups: readonly string[]) => groups.filter((group) => isUncleared(record, group));
+  const { edition: previous } = record;
+  const { votes: changesVotes, added: addedGroups, removed: removedGroups, gainers: groupsGainingResources } =
+    difference;
+  const onlyUncleared = (groups: readonly string[]) => groups.filter((group) => isUncleared(record, group));
   // Givers of earlier changes stay givers until they are confirmed down.
-  const waiting = uncleared(revision.givers);
+  const unclearedGivers = onlyUncleared(previous.givers);
   // A resource may also move in two changes: one removes it, and a later one adds it to another group. The revision
   // does not record which resources earlier changes removed, so any new resource may be one of them.
-  const earlier = gainers.length === 0 ? [] : [...revision.losers, ...uncleared(revision.removed)];
-  const givers = unionOf(difference.givers, earlier);
-  const closing = unionOf(givers, removed);
+  const giversFromEarlierChanges = groupsGainingResources.length === 0
+    ? []
+    : [...previous.losers, ...onlyUncleared(previous.removed)];
+  const newGivers = unionOf(difference.givers, giversFromEarlierChanges);
+  const groupsToClose = unionOf(newGivers, removedGroups);
   // With other votes, a replaced server or other timing, an outdated server may claim no group at all.
-  const everything = votes || difference.replaced.length > 0 || difference.times !== undefined;
+  const affectsAllGroups = changesVotes || difference.replaced.length > 0 || difference.times !== undefined;
   // A change after which old and new majorities need not overlap stays on record until all servers run it.
-  const witness = difference.disjoint
+  const newVotesGeneration = difference.disjoint
     ? generation
-    : record.met < (revision.witness ?? 0)
-    ? revision.witness
+    : record.met < (previous.witness ?? 0)
+    ? previous.witness
     : undefined;
-  const unfinished = record.stage < FINAL_RETIMING_STAGE ? revision.times : undefined;
+  const unfinishedTimingChange = record.stage < FINAL_RETIMING_STAGE ? previous.times : undefined;
   // If an earlier change of the timing is unfinished, this one starts from the timing before that change.
   // `proposals.ts` allows this only while the earlier change has not run here. So no lease has its timing yet: at most,
   // one is in the interim state that is safe under both timings (the "bridge" in `retiming.ts`).
-  const before = unfinished?.before ?? difference.times;
-  const times = difference.times && before ? { generation, before } : unfinished;
+  const previousTiming = unfinishedTimingChange?.before ?? difference.times;
+  const timingChange = difference.times && previousTiming
+    ? { generation, before: previousTiming }
+    : unfinishedTimingChange;
   return {
     generation,
     digest,
     servers,
     changed: withGeneration(
-      revision.changed,
-      everything ? "all" : unionOf(closing, difference.changed, added),
+      previous.changed,
+      affectsAllGroups ? "all" : unionOf(groupsToClose, difference.changed, addedGroups),
       generation,
     ),
-    closed: withGeneration(revision.closed, votes ? "all" : closing, generation),
-    losers: unionOf(revision.losers, difference.losers).filter((group) => !closing.includes(group)),
-    givers: unionOf(givers, waiting),
+    closed: withGeneration(previous.closed, changesVotes ? "all" : groupsToClose, generation),
+    losers: unionOf(previous.losers, difference.losers).filter((group) => !groupsToClose.includes(group)),
+    givers: unionOf(newGivers, unclearedGivers),
     heirs: unionOf(
       difference.heirs,
       // Any group that gains a resource may have got it from the giver of an earlier change.
-      earlier.length + waiting.length > 0 ? gainers : [],
+      giversFromEarlierChanges.length + unclearedGivers.length > 0 ? groupsGainingResources : [],
       // Earlier heirs keep waiting for as long as any earlier giver is uncleared.
-      waiting.length > 0 ? revision.heirs : [],
+      unclearedGivers.length > 0 ? previous.heirs : [],
     ),
-    removed: unionOf(uncleared(revision.removed), removed).filter((group) => !added.includes(group)),
-    ...(witness === undefined ? {} : { witness }),
-    ...(times === undefined ? {} : { times }),
+    removed: unionOf(onlyUncleared(previous.removed), removedGroups).filter((group) => !addedGroups.includes(group)),
+    ...(newVotesGeneration === undefined ? {} : { witness: newVotesGeneration }),
+    ...(timingChange === undefined ? {} : { times: timingChange }),
   };
 }
 

@@ -67,13 +67,13 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
 import type { AdmittedHeartbeat, HeartbeatRevision } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { warning } from "../reasons.ts";
 import type { Condition } from "../reasons/why.ts";
-import type { Disk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/disk.ts";
 import { REVISIONS_VERSION } from "../votes/durable.ts";
 import {
   type ConfigRevision,
@@ -128,10 +128,10 @@ export function newRevisions(): ConfigRevisionsState {
 export class ConfigRevisions {
   constructor(
     private readonly state: ConfigRevisionsState,
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly peers: Peers,
-    private readonly version: ClusterVersion,
+    private readonly clusterVersion: ClusterVersion,
   ) {}
 
   get record(): ConfigRevisionRecord {
@@ -290,7 +290,9 @@ export class ConfigRevisions {
 
   /** Returns the generation of the revision that `server` is known to have persisted. */
   persistedGenerationOf(server: string): number {
-    const { editions: revisions } = server === this.local.me ? this.disk.written : this.peers.heartbeat(server) ?? {};
+    const { editions: revisions } = server === this.local.me
+      ? this.stateDisk.written
+      : this.peers.heartbeat(server) ?? {};
     return revisions?.edition.generation ?? 0;
   }
 
@@ -298,7 +300,7 @@ export class ConfigRevisions {
    * Returns the revision state for the heartbeat; undefined if there is none. Only a persisted revision is reported.
    */
   forHeartbeat(): HeartbeatRevision | undefined {
-    const written = this.disk.written.editions;
+    const written = this.stateDisk.written.editions;
     const applying = this.persistedGenerationOf(this.local.me) < this.record.edition.generation
       ? { applies: true } as const
       : this.#applying;
@@ -349,12 +351,12 @@ export class ConfigRevisions {
   /** Returns the stamp that a group's record should have; `present` itself if no change is needed. */
   stampFor(group: string, present: Stamp | null): Stamp | null {
     const proposal = this.isProposalSuperseded ? null : this.state.proposal;
-    const { generation, servers, changed: marks } = (proposal ?? this.record).edition;
-    const changed = generationOf(marks, group);
-    const stays = proposal
+    const { generation, servers, changed: changedGenerations } = (proposal ?? this.record).edition;
+    const changed = generationOf(changedGenerations, group);
+    const keepsStamp = proposal
       ? this.isProposed(present) || this.isOvertakenBy(present)
       : changed <= (present?.changed ?? 0);
-    if (stays) return present;
+    if (keepsStamp) return present;
     return {
       generation,
       changed: Math.max(changed, present?.changed ?? 0),
@@ -367,25 +369,25 @@ export class ConfigRevisions {
    * Voids the stamps whose configuration was never committed. `isInWitness` returns whether any record still has a
    * stamp.
    */
-  voidAbandonedStamps(isShown: (key: string) => boolean): void {
+  voidAbandonedStamps(isInWitness: (key: string) => boolean): void {
     const { me, nowMs, spec: { timing, servers } } = this.local;
     for (const [key, { stamp, sinceMs }] of this.state.unknown) {
       // A peer denies the stamp if it has been in contact for the detection time since the stamp was read, supports
       // revisions, and runs the same configuration as this server.
-      const denies = (server: string) =>
+      const deniesStamp = (server: string) =>
         server === me
           ? !mayCommit(this.#applying, stamp)
           : this.peers.isMutuallyReachable(server) && this.peers.confirmedMs(server) > sinceMs + timing.detectionMs &&
-            (this.version.speaks(server) ?? 0) >= REVISIONS_VERSION &&
+            (this.clusterVersion.speaks(server) ?? 0) >= REVISIONS_VERSION &&
             (this.peers.heartbeat(server)?.file?.running ?? null) === this.state.digest;
       const isPending = (server: string) => mayCommit(this.peers.heartbeat(server)?.editions ?? {}, stamp);
       const involved = [...servers, ...stamp.asked];
       if (!this.#isUnknown(stamp)) this.state.unknown.delete(key);
-      else if (nowMs <= sinceMs + timing.detectionMs || !involved.every(denies)) continue;
+      else if (nowMs <= sinceMs + timing.detectionMs || !involved.every(deniesStamp)) continue;
       else if (!involved.some((server) => server !== me && isPending(server))) {
         this.#void(key);
         this.local.log(warning({ kind: "stamp-void", generation: stamp.generation }));
-      } else if (!isShown(key)) this.state.unknown.delete(key);
+      } else if (!isInWitness(key)) this.state.unknown.delete(key);
     }
   }
 
@@ -449,8 +451,8 @@ export class ConfigRevisions {
   #write(record: ConfigRevisionRecord): void {
     const { edition: revision, ...progress } = record, { edition: known, ...before } = this.record;
     if (revision === known && JSON.stringify(progress) === JSON.stringify(before)) return;
-    if (!this.version.adopt(REVISIONS_VERSION)) return;
+    if (!this.clusterVersion.adopt(REVISIONS_VERSION)) return;
     this.local.durable.editions = record;
-    this.local.remember();
+    this.local.markDirty();
   }
 }

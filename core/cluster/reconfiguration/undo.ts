@@ -21,7 +21,7 @@
  */
 import type { GroupState } from "../groups/group_state.ts";
 import { mayBeActive } from "../groups/status.ts";
-import type { FailedChange, Rollback, UndoBar } from "../reasons/configuration.ts";
+import type { FailedChange, Rollback, UndoBlocker } from "../reasons/configuration.ts";
 import type { EngineState } from "../state.ts";
 import type { HeartbeatConfigWatch } from "../protocol/message.ts";
 import type { View } from "../view.ts";
@@ -40,12 +40,12 @@ export interface WatchedGroup {
 }
 
 /** The groups that a server still watches after a change. */
-export interface Watch {
+export interface RollbackWatch {
   /** The groups that have not served since the change. */
   groups: readonly WatchedGroup[];
   /** The first changed storage resource of each group. */
   storage: readonly { group: string; index: number }[];
-  bar?: UndoBar | undefined;
+  bar?: UndoBlocker | undefined;
   failure?: FailedChange | undefined;
 }
 
@@ -55,30 +55,30 @@ type Observed = Pick<EngineState, "groups" | "monitors">;
 const MAX_MESSAGE = 400;
 
 /** Returns the watch after a step of the server `me`, which runs the changed configuration. */
-export function afterStep(watch: Watch, me: string, state: Observed): Watch {
+export function afterStep(watch: RollbackWatch, me: string, state: Observed): RollbackWatch {
   const stateOf = (group: string): GroupState | undefined => state.groups.find(({ name }) => name === group);
   // Storage has started if a later resource has begun to start, or if its own start command has succeeded.
-  const hasStarted = watch.storage.some(({ group, index }) => {
-    const { raised = 0, phase, awaited } = stateOf(group) ?? {};
-    return raised > index + 1 || (raised > index && (phase === "online" || Boolean(awaited)));
+  const hasStorageStarted = watch.storage.some(({ group, index }) => {
+    const { raised: startedCount = 0, phase, awaited: awaitedMonitors } = stateOf(group) ?? {};
+    return startedCount > index + 1 || (startedCount > index && (phase === "online" || Boolean(awaitedMonitors)));
   });
   const groups = watch.groups.filter((watched) => !serves(watched, state));
   const failure = watch.failure ?? groups.map((watched) => failureOf(watched, me, state)).find(Boolean);
-  return withGroups({ ...watch, failure, bar: watch.bar ?? (hasStarted ? "storage" : undefined) }, groups);
+  return withGroups({ ...watch, failure, bar: watch.bar ?? (hasStorageStarted ? "storage" : undefined) }, groups);
 }
 
 /** Returns the watch after a heartbeat from a server that has the same generation. */
-export function afterHeartbeat(watch: Watch, news: HeartbeatConfigWatch | undefined): Watch {
-  const groups = watch.groups.filter(({ group }) => news?.groups.includes(group));
-  return withGroups({ ...watch, bar: watch.bar ?? news?.bar, failure: watch.failure ?? news?.failure }, groups);
+export function afterHeartbeat(watch: RollbackWatch, report: HeartbeatConfigWatch | undefined): RollbackWatch {
+  const groups = watch.groups.filter(({ group }) => report?.groups.includes(group));
+  return withGroups({ ...watch, bar: watch.bar ?? report?.bar, failure: watch.failure ?? report?.failure }, groups);
 }
 
 /** Returns whether a server with this watch may prepare an undo for the group. */
-export function allowsUndo(watch: Watch | undefined, group: string): boolean {
+export function allowsUndo(watch: RollbackWatch | undefined, group: string): boolean {
   return watch !== undefined && watch.bar === undefined && watch.groups.some((one) => one.group === group);
 }
 
-export function forHeartbeat({ groups, bar, failure }: Watch): HeartbeatConfigWatch | undefined {
+export function forHeartbeat({ groups, bar, failure }: RollbackWatch): HeartbeatConfigWatch | undefined {
   if (groups.length === 0) return undefined;
   return { groups: groups.map(({ group }) => group), ...bar && { bar }, ...failure && { failure } };
 }
@@ -97,13 +97,13 @@ interface Change {
 type RollbackDecision = { without: string[] } | { waits: Rollback };
 
 /** Decides about the rollback of a change that does not work. */
-export function rollbackOf({ back, order }: Omit<Change, "generation">, view: View): RollbackDecision {
+export function rollbackOf({ back: isRollback, order }: Omit<Change, "generation">, view: View): RollbackDecision {
   // Otherwise two servers that each can't start with the other's configuration would roll back forever.
-  if (back) return { waits: { kind: "not-twice" } };
+  if (isRollback) return { waits: { kind: "not-twice" } };
   const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
   // A server that was down when the change was applied, or that the change removes, does not block the rollback.
-  const missed = silent.find((name) => order.includes(name));
-  if (missed !== undefined) return { waits: { kind: "unheard", server: missed } };
+  const unreachableParticipant = silent.find((name) => order.includes(name));
+  if (unreachableParticipant !== undefined) return { waits: { kind: "unheard", server: unreachableParticipant } };
   return view.votes.quorum ? { without: silent } : { waits: { kind: "no-majority" } };
 }
 
@@ -112,7 +112,7 @@ export function rollbackOf({ back, order }: Omit<Change, "generation">, view: Vi
  * this one's.
  */
 export function undoOf(
-  watch: Watch,
+  watch: RollbackWatch,
   change: Change,
   view: View,
   configs: readonly { server: string; generation: number; digest: string; running: string }[],
@@ -126,7 +126,7 @@ export function undoOf(
 }
 
 /** Returns whether a server among `changed`, which run the change, may be about to start changed storage. */
-function mayStartStorage({ storage }: Watch, { groups }: View, changed: readonly string[]): boolean {
+function mayStartStorage({ storage }: RollbackWatch, { groups }: View, changed: readonly string[]): boolean {
   return groups.some(({ name, intent, servers }) =>
     storage.some(({ group }) => group === name) &&
     servers.some(({ name, ready, status }) =>
@@ -145,7 +145,7 @@ export function serves(
     monitors.every(({ name, running, failures }) => !running || failures === 0 || !affected.includes(name));
 }
 
-function withGroups(watch: Watch, groups: Watch["groups"]): Watch {
+function withGroups(watch: RollbackWatch, groups: RollbackWatch["groups"]): RollbackWatch {
   const hasServed = !groups.some(({ group }) => group === watch.failure?.group);
   return { ...watch, groups, ...hasServed && { failure: undefined } };
 }

@@ -4,20 +4,20 @@
  *
  * @module
  */
-import type { Candidates } from "../groups/candidates.ts";
+import type { CandidateServers } from "../groups/candidates.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Backing } from "../stopping/last_resort.ts";
+import type { TakeoverStatus } from "../stopping/last_resort.ts";
 import type { Leases } from "../votes/lease.ts";
 
 /** This server's knowledge of standbys that could take over, and of the votes that still back it. */
-export class Alternatives {
+export class TakeoverAssessment {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly candidates: Candidates,
+    private readonly candidateServers: CandidateServers,
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
   ) {}
@@ -33,17 +33,19 @@ export class Alternatives {
       const isAnyPeerUp = others.some((server) => this.peers.isReachable(server) && !this.peers.left(server));
       return isAnyPeerUp ? undefined : { kind: "no-other-runs" };
     }
-    const stranded = groups.filter((run) =>
-      !this.candidates.of(run).some(({ server, alive, ready }) => server !== me && alive && ready)
+    const withoutStandby = groups.filter((run) =>
+      !this.candidateServers.of(run).some(({ server, alive, ready }) => server !== me && alive && ready)
     );
-    return stranded.length === 0 ? undefined : { kind: "no-other-could", groups: stranded.map(({ name }) => name) };
+    return withoutStandby.length === 0
+      ? undefined
+      : { kind: "no-other-could", groups: withoutStandby.map(({ name }) => name) };
   }
 
   /** Returns both facts for a group whose lease has ended (`last_resort.ts`). */
-  backing(run: GroupRun): Backing {
+  statusOf(run: GroupRun): TakeoverStatus {
     return {
       confirmedUntilMs: this.leases.renewedUntilMs(run.lease),
-      othersReady: this.whyLastServer(run.name) === undefined,
+      isStandbyReady: this.whyLastServer(run.name) === undefined,
     };
   }
 
@@ -51,13 +53,13 @@ export class Alternatives {
    * Like `statusOf`, but a server that last reported itself ready counts as ready until the detection time has passed,
    * because a slow server receives its heartbeats late.
    */
-  lenientBacking(run: GroupRun): Backing {
+  lenientStatusOf(run: GroupRun): TakeoverStatus {
     const { peers, local: { spec: { timing } } } = this;
-    const backing = this.backing(run);
+    const status = this.statusOf(run);
     const wasReady = (server: string) =>
       peers.sinceLastHeartbeatMs(server) < timing.detectionMs && !peers.left(server) &&
       peers.groupReport(server, run.name)?.ready === true;
-    return { ...backing, othersReady: backing.othersReady || run.spec.servers.some(wasReady) };
+    return { ...status, isStandbyReady: status.isStandbyReady || run.spec.servers.some(wasReady) };
   }
 
   /** Returns whether another server may be running the group, or may take it over, as far as is known here. */

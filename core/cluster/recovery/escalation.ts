@@ -9,7 +9,7 @@
  * @module
  */
 import type { Failure } from "../events.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { info, warning } from "../reasons.ts";
 import type { JournalEvent } from "../reasons/journal_events.ts";
 import type { Step, Why } from "../reasons/why.ts";
@@ -117,7 +117,7 @@ export class Escalation {
   constructor(
     private readonly spec: MonitorSpec,
     readonly state: EscalationState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly actions: RecoveryActions,
   ) {}
 
@@ -135,8 +135,8 @@ export class Escalation {
   /** Allows one more step of a kind, even if all were taken. */
   allowAgain(step: "reactivations" | "failovers"): void {
     const { maxReactivations, maxFailovers } = this.spec.recovery;
-    const most = step === "failovers" ? maxFailovers : maxReactivations;
-    this.state[step] = Math.max(0, Math.min(this.state[step], most - 1));
+    const maxCount = step === "failovers" ? maxFailovers : maxReactivations;
+    this.state[step] = Math.max(0, Math.min(this.state[step], maxCount - 1));
   }
 
   /** Notes that the monitor is normal again. The next error begins with the first step. */
@@ -300,7 +300,7 @@ export class Escalation {
   #runScript(taken: StepInProgress, count: number): void {
     const request = ++this.state.requests;
     this.state.waiting = { ...taken, request, cancelled: false };
-    this.local.order({ do: "script", monitor: this.spec.name, request, step: taken.step.step, count });
+    this.local.issueCommand({ do: "script", monitor: this.spec.name, request, step: taken.step.step, count });
   }
 
   #takeStep(taken: StepInProgress): void {
@@ -324,9 +324,9 @@ export class Escalation {
     const groups = this.actions.failOver(target, { ...why, step }, monitor);
     const moved = groups.flatMap(({ group, to }) => to === undefined ? [] : [{ group, to }]);
     if (moved.length > 0) this.local.log(warning({ kind: "recovery-moves", monitor, taken: step, groups: moved }));
-    const stay = groups.filter(({ to }) => to === undefined);
-    this.state.stranded = stay.length > 0;
-    for (const { group, why } of stay) {
+    const notMoved = groups.filter(({ to }) => to === undefined);
+    this.state.stranded = notMoved.length > 0;
+    for (const { group, why } of notMoved) {
       this.local.log(warning({ kind: "failover-skipped", monitor, group, why, taken: step }));
     }
   }

@@ -9,7 +9,7 @@ import type { EngineVerdict } from "../events.ts";
 /** A check result, or the state of a monitor, which keeps these fields of its latest result. */
 export type Symptomatic = { symptom?: string | undefined; stopped?: boolean };
 
-const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
+const CONCLUSIVE_SYMPTOMS: ReadonlySet<string | undefined> = new Set([
   "role-wrong",
   "role-unknown",
   "service-down",
@@ -29,7 +29,7 @@ const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
  * blamed on the check, so the service is never left running in spite of it.
  */
 export function isConclusive({ symptom, stopped }: Symptomatic): boolean {
-  return stopped === true || CONCLUSIVE.has(symptom);
+  return stopped === true || CONCLUSIVE_SYMPTOMS.has(symptom);
 }
 
 /**

@@ -6,7 +6,7 @@
 import type { Failure } from "../events.ts";
 
 /** The failures of resources. */
-export interface FailuresState {
+export interface ResourceFailuresState {
   /** The failure of the latest start of each resource, and of its latest stop. A success removes it. */
   starts: Map<string, Failure>;
   stops: Map<string, Failure>;
@@ -15,13 +15,13 @@ export interface FailuresState {
 }
 
 /** Returns the state before the first failure. */
-export function newFailures(): FailuresState {
+export function newResourceFailures(): ResourceFailuresState {
   return { starts: new Map(), stops: new Map(), final: new Set() };
 }
 
 /** The latest failures of the resources of one group. */
-export class Failures {
-  constructor(private readonly state: FailuresState) {}
+export class ResourceFailures {
+  constructor(private readonly state: ResourceFailuresState) {}
 
   recordStart(resource: string, failure: Failure | undefined): void {
     setOrClear(this.state.starts, resource, failure);

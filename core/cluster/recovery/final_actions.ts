@@ -19,13 +19,19 @@
  *
  * @module
  */
-import type { Alternatives } from "./alternatives.ts";
-import type { Blocks } from "../groups/blocks.ts";
+import type { TakeoverAssessment } from "./alternatives.ts";
+import type { BlockedGroups } from "../groups/blocks.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import { type Backing, isRelaxable, maxStopDelayMs, mayRelax, selfFencingAgain } from "../stopping/last_resort.ts";
-import type { Leave } from "../groups/leave.ts";
-import type { Local } from "../local.ts";
+import {
+  isRelaxable,
+  maxStopDelayMs,
+  mayRelax,
+  selfFencingAgain,
+  type TakeoverStatus,
+} from "../stopping/last_resort.ts";
+import type { AgentShutdown } from "../groups/leave.ts";
+import type { LocalContext } from "../local.ts";
 import type { GroupHooks } from "../groups/phase.ts";
 import { error, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";
@@ -39,13 +45,13 @@ export interface FinalActionsState {
 }
 
 /** Returns the state of a server that starts after `powerActions` such actions. */
-export function newFinalActions(powerActions: number, local: Local): FinalActionsState {
+export function newFinalActions(powerActions: number, local: LocalContext): FinalActionsState {
   if (local.noPower) local.log(warning({ kind: "no-power", me: local.me }));
   return { powerActions };
 }
 
 /** The subject of a final action. */
-interface Facts {
+interface ActionSubject {
   group?: string;
   resource?: string;
   monitor?: string;
@@ -55,17 +61,17 @@ interface Facts {
 export class FinalActions implements GroupHooks {
   constructor(
     private readonly state: FinalActionsState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly intents: Intents,
-    private readonly leave: Leave,
+    private readonly agentShutdown: AgentShutdown,
     private readonly groups: readonly GroupRun[],
-    private readonly alternatives: Alternatives,
-    private readonly blocks: Blocks,
+    private readonly takeoverAssessment: TakeoverAssessment,
+    private readonly blockedGroups: BlockedGroups,
   ) {}
 
   /** Takes the driver's updated count of power actions within the last hour. */
   setPowerActionCount(powerActions: number): void {
-    if (this.#limited && powerActions < this.#limit) {
+    if (this.#isAtPowerLimit && powerActions < this.#powerLimit) {
       this.local.log(warning({ kind: "power-allowed" }));
     }
     this.state.powerActions = powerActions;
@@ -75,31 +81,31 @@ export class FinalActions implements GroupHooks {
    * Executes a final action. `facts` names the group and the resource for `stop-group` and `stop-resource`. Returns
    * false if there is nothing to do, or if the action is only logged.
    */
-  execute(action: FinalAction, cause: FinalCause, why: Why, facts: Facts = {}): boolean {
+  execute(action: FinalAction, cause: FinalCause, why: Why, subject: ActionSubject = {}): boolean {
     if (action === "none") return false;
-    const suppression = this.#whySuppressed(action, cause, facts.group);
+    const suppression = this.#whySuppressed(action, cause, subject.group);
     if (suppression !== undefined) {
-      this.local.log(error({ kind: "final-action-suppressed", action, why, because: suppression, ...facts }));
+      this.local.log(error({ kind: "final-action-suppressed", action, why, because: suppression, ...subject }));
       return false;
     }
     const taken = this.#rebootIfLastServer(action);
-    if (this.#withholds(taken)) {
-      this.local.log(error({ kind: "final-action-withheld", action: taken, why, ...facts }));
+    if (this.#isWithheld(taken)) {
+      this.local.log(error({ kind: "final-action-withheld", action: taken, why, ...subject }));
       return false;
     }
-    this.#logAction(action, taken, why, facts);
+    this.#logAction(action, taken, why, subject);
     switch (taken) {
       case "stop-resource":
       case "stop-group":
-        this.#stop(taken, why, facts);
+        this.#stop(taken, why, subject);
         return true;
       case "stop-service":
-        this.leave.force(why, null, true);
+        this.agentShutdown.force(why, null, true);
         return true;
       case "shutdown":
       case "reboot":
-        if (!this.leave.hasPowerAction) this.state.powerActions += 1;
-        this.leave.force(why, { action: taken, counts: true });
+        if (!this.agentShutdown.hasPowerAction) this.state.powerActions += 1;
+        this.agentShutdown.force(why, { action: taken, counts: true });
         return true;
     }
   }
@@ -108,21 +114,21 @@ export class FinalActions implements GroupHooks {
     // A failed cleanup does not identify the resource that failed, so it may be a new one. No final action is taken
     // then; the cleanup is retried anyway.
     const run = this.groups.find(({ name }) => name === group);
-    if (why.kind === "cleanup-failed" && run && this.blocks.hasNew(run)) return false;
+    if (why.kind === "cleanup-failed" && run && this.blockedGroups.hasNewResource(run)) return false;
     return this.execute(action, cause, why, { group });
   }
 
   block(group: string): boolean {
     const run = this.groups.find(({ name }) => name === group);
     // If the machine is going down anyway, a block would only keep the group from the other servers.
-    if (!run || this.leave.hasPowerAction || !this.blocks.isHeldUpByNew(run)) return false;
-    this.blocks.block(run);
+    if (!run || this.agentShutdown.hasPowerAction || !this.blockedGroups.isHeldUpByNewResources(run)) return false;
+    this.blockedGroups.block(run);
     return true;
   }
 
   /** Ignores ready standbys while a new resource holds up the stop: they are no reason to give up on it. */
-  #backingForStop(run: GroupRun, backing: Backing): Backing {
-    return this.blocks.isHeldUpByNew(run) ? { ...backing, othersReady: false } : backing;
+  #statusForStop(run: GroupRun, status: TakeoverStatus): TakeoverStatus {
+    return this.blockedGroups.isHeldUpByNewResources(run) ? { ...status, isStandbyReady: false } : status;
   }
 
   giveUp(group: string, by: Requester): void {
@@ -135,53 +141,53 @@ export class FinalActions implements GroupHooks {
     const { leftover, relaxedMs } = run;
     if (leftover !== null) return this.#superviseLeftovers(run, leftover === "seen");
     if (run.fenced || run.paused) return;
-    if (run.phase === "emergency-stop" && isRelaxable(run.why) && !this.leave.hasPowerAction) {
-      if (mayRelax(nowMs, run.relaxations, this.#backingForStop(run, this.alternatives.lenientBacking(run)))) {
+    if (run.phase === "emergency-stop" && isRelaxable(run.why) && !this.agentShutdown.hasPowerAction) {
+      if (mayRelax(nowMs, run.relaxations, this.#statusForStop(run, this.takeoverAssessment.lenientStatusOf(run)))) {
         run.switchToGracefulStop();
       }
     } else if (run.phase === "deactivating" && nowMs - relaxedMs >= maxStopDelayMs(run.timing)) {
-      if (this.#backingForStop(run, this.alternatives.backing(run)).othersReady) {
+      if (this.#statusForStop(run, this.takeoverAssessment.statusOf(run)).isStandbyReady) {
         run.returnToSelfFencing(Math.round(nowMs - relaxedMs));
       }
     }
   }
 
-  #superviseLeftovers(run: GroupRun, seen: boolean): void {
+  #superviseLeftovers(run: GroupRun, isSeenRunning: boolean): void {
     const { nowMs, spec: { emergencyStop: selfFencing } } = this.local;
-    const holds = run.lease !== null;
+    const isHolder = run.lease !== null;
     // The startup cleanup keeps failing. `last_resort.ts` explains when that takes the machine down.
-    if (!(holds || seen) || nowMs - run.bornMs < run.timing.leaseMs) return;
-    if (this.blocks.avoidsPowerAction(run)) return;
-    const isConfirmed = nowMs < this.alternatives.backing(run).confirmedUntilMs;
+    if (!(isHolder || isSeenRunning) || nowMs - run.bornMs < run.timing.leaseMs) return;
+    if (this.blockedGroups.avoidsPowerAction(run)) return;
+    const isConfirmed = nowMs < this.takeoverAssessment.statusOf(run).confirmedUntilMs;
     if (isConfirmed && nowMs - run.bornMs < maxStopDelayMs(run.timing)) return;
-    if (!this.alternatives.mayRunElsewhere(run) && (isConfirmed || !holds)) return;
+    if (!this.takeoverAssessment.mayRunElsewhere(run) && (isConfirmed || !isHolder)) return;
     // If the action is withheld, the startup cleanup continues, and may yet succeed.
-    if (!this.#withholds(this.#rebootIfLastServer(selfFencing))) run.triggerLastResort(this);
+    if (!this.#isWithheld(this.#rebootIfLastServer(selfFencing))) run.triggerLastResort(this);
   }
 
   selfFencingAgain(group: string, tries: number): SelfFenceRetry | undefined {
     const run = this.groups.find(({ name }) => name === group);
     const why = run &&
-      selfFencingAgain(this.local.nowMs, tries, this.#backingForStop(run, this.alternatives.backing(run)));
+      selfFencingAgain(this.local.nowMs, tries, this.#statusForStop(run, this.takeoverAssessment.statusOf(run)));
     if (why !== undefined) return { why, withheld: false };
     const taken = this.#rebootIfLastServer(this.local.spec.emergencyStop);
-    if (!this.#withholds(taken) || this.leave.leaving) return undefined;
+    if (!this.#isWithheld(taken) || this.agentShutdown.leaving) return undefined;
     return { why: { kind: "power-withheld", action: taken, group }, withheld: true };
   }
 
   selfFencingFailed(group: string, action: PowerAction, why: Why): void {
     const taken = this.#rebootIfLastServer(action);
-    if (this.#withholds(taken)) {
+    if (this.#isWithheld(taken)) {
       this.local.log(error({ kind: "final-action-withheld", action: taken, why, group }));
-      return this.leave.force(why, null);
+      return this.agentShutdown.force(why, null);
     }
     this.#logAction(action, taken, why, { group });
-    if (taken === "stop-service") return this.leave.force(why, null);
+    if (taken === "stop-service") return this.agentShutdown.force(why, null);
     // The configured action is exempt from the limit on power actions, because another server may rely on it. Only a
     // reboot that replaces a shutdown counts towards the limit.
     const counts = taken !== action;
-    if (counts && !this.leave.hasPowerAction) this.state.powerActions += 1;
-    this.leave.force(why, { action: taken, counts });
+    if (counts && !this.agentShutdown.hasPowerAction) this.state.powerActions += 1;
+    this.agentShutdown.force(why, { action: taken, counts });
   }
 
   /**
@@ -189,21 +195,21 @@ export class FinalActions implements GroupHooks {
    * more than one that is off.
    */
   #rebootIfLastServer<Action extends FinalAction>(action: Action): Action | "reboot" {
-    if (action !== "shutdown" || this.#limited) return action;
-    return this.alternatives.whyLastServer() === undefined ? action : "reboot";
+    if (action !== "shutdown" || this.#isAtPowerLimit) return action;
+    return this.takeoverAssessment.whyLastServer() === undefined ? action : "reboot";
   }
 
   /** Returns whether `--no-power` prevents the action, so that it is only logged. */
-  #withholds(action: FinalAction): boolean {
+  #isWithheld(action: FinalAction): boolean {
     return this.local.noPower && (action === "shutdown" || action === "reboot");
   }
 
-  #logAction(configured: FinalAction, taken: FinalAction, why: Why, facts: Facts): void {
+  #logAction(configured: FinalAction, taken: FinalAction, why: Why, subject: ActionSubject): void {
     const instead = configured === taken ? {} : { instead: configured };
-    this.local.log(error({ kind: "final-action", action: taken, why, ...instead, ...facts }));
+    this.local.log(error({ kind: "final-action", action: taken, why, ...instead, ...subject }));
   }
 
-  #stop(action: "stop-resource" | "stop-group", why: Why, { group, resource }: Facts): void {
+  #stop(action: "stop-resource" | "stop-group", why: Why, { group, resource }: ActionSubject): void {
     const run = this.groups.find(({ name }) => name === group);
     if (!run) return;
     if (action === "stop-resource" && resource !== undefined && run.stopResource(resource, why)) return;
@@ -213,12 +219,12 @@ export class FinalActions implements GroupHooks {
   }
 
   /** The largest number of power actions within an hour. */
-  get #limit(): number {
+  get #powerLimit(): number {
     return this.local.spec.maxPowerActions || Infinity;
   }
 
-  get #limited(): boolean {
-    return this.state.powerActions >= this.#limit;
+  get #isAtPowerLimit(): boolean {
+    return this.state.powerActions >= this.#powerLimit;
   }
 
   /** Returns why the action is suppressed; undefined if it is not. */
@@ -229,11 +235,11 @@ export class FinalActions implements GroupHooks {
     }
     if (this.local.spec.lastServer?.[cause] === "keep") {
       const stops = action === "stop-group" || action === "stop-resource";
-      const last = this.alternatives.whyLastServer(stops ? group : undefined);
+      const last = this.takeoverAssessment.whyLastServer(stops ? group : undefined);
       if (last !== undefined) return { kind: "last-server", why: last, cause };
     }
-    if ((action === "shutdown" || action === "reboot") && this.#limited && !this.leave.hasPowerAction) {
-      return { kind: "power-limit", server: this.local.me, times: this.state.powerActions, limit: this.#limit };
+    if ((action === "shutdown" || action === "reboot") && this.#isAtPowerLimit && !this.agentShutdown.hasPowerAction) {
+      return { kind: "power-limit", server: this.local.me, times: this.state.powerActions, limit: this.#powerLimit };
     }
     return undefined;
   }

@@ -59,16 +59,17 @@ export class IncidentReports {
   read(monitor: MonitorSpec, known: Incident, isNewAgent: boolean): HeartbeatIncident | "over" | undefined {
     let latest: { epoch: number; report: HeartbeatIncident } | undefined;
     for (const server of this.servers) {
-      const news = this.peers.isReachable(server) ? this.peers.groupReport(server, this.group) : undefined;
-      if (!news) continue;
-      const report = reportIn(news, monitor);
-      if (news.status === "online") return report ?? "over";
+      const groupReport = this.peers.isReachable(server) ? this.peers.groupReport(server, this.group) : undefined;
+      if (!groupReport) continue;
+      const report = reportIn(groupReport, monitor);
+      if (groupReport.status === "online") return report ?? "over";
       if (
-        !this.#reportsIncidents(server) && !known.failedOn.includes(server) && hasGivenUp(server, news, monitor, known)
+        !this.#reportsIncidents(server) && !known.failedOn.includes(server) &&
+        hasGivenUp(server, groupReport, monitor, known)
       ) {
         return { monitor: monitor.name, failedOn: [...known.failedOn, server] };
       }
-      const { holder, won, epoch } = effectiveVoteRecord(news);
+      const { holder, won, epoch } = effectiveVoteRecord(groupReport);
       if (report && (isNewAgent || (holder === server && won)) && epoch > (latest?.epoch ?? -1)) {
         latest = { epoch, report };
       }
@@ -97,8 +98,8 @@ export class IncidentReports {
   }
 }
 
-function reportIn(news: HeartbeatGroup | undefined, { name }: MonitorSpec): HeartbeatIncident | undefined {
-  return news?.incidents?.find(({ monitor }) => monitor === name);
+function reportIn(groupReport: HeartbeatGroup | undefined, { name }: MonitorSpec): HeartbeatIncident | undefined {
+  return groupReport?.incidents?.find(({ monitor }) => monitor === name);
 }
 
 /**
@@ -106,8 +107,13 @@ function reportIn(news: HeartbeatGroup | undefined, { name }: MonitorSpec): Hear
  * inferred from a failed start during an incident, or from a failover that this monitor has requested there and that no
  * server has carried out yet (`version > served`).
  */
-function hasGivenUp(server: string, news: HeartbeatGroup, { name }: MonitorSpec, { failedOn }: Incident): boolean {
-  const { intent: { by, version }, served, status } = news;
+function hasGivenUp(
+  server: string,
+  groupReport: HeartbeatGroup,
+  { name }: MonitorSpec,
+  { failedOn }: Incident,
+): boolean {
+  const { intent: { by, version }, served, status } = groupReport;
   if (status === "online-failure" && failedOn.length > 0) return true;
   return version > served && typeof by === "object" && by.kind === "recovery" && by.monitor === name &&
     by.server === server;

@@ -16,7 +16,7 @@
  */
 import type { EngineVerdict, ServiceReport } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Trouble } from "../protocol/trouble.ts";
 import { info, warning } from "../reasons.ts";
 import type { MaintenanceOutcome } from "../reasons/service.ts";
@@ -51,7 +51,7 @@ interface ServiceState {
 }
 
 /** The services of this server. */
-export interface MaintenanceState {
+export interface ServiceMaintenanceState {
   /** By the name of the resource. */
   services: Map<string, ServiceState>;
   /** Resource -> when its tracking last ended. */
@@ -61,7 +61,7 @@ export interface MaintenanceState {
 }
 
 /** Returns the state of an engine that tracks no service yet. */
-export function newMaintenance(): MaintenanceState {
+export function newServiceMaintenance(): ServiceMaintenanceState {
   return { services: new Map(), endedMs: new Map(), startedHere: new Set() };
 }
 
@@ -84,13 +84,13 @@ export interface ServiceQuery {
 }
 
 /** Decides which failed checks an administrator's work explains. */
-export class Maintenance {
+export class ServiceMaintenance {
   readonly #services: readonly Service[];
   readonly #byResource: ReadonlyMap<string, Service>;
 
   constructor(
-    private readonly state: MaintenanceState,
-    private readonly local: Local,
+    private readonly state: ServiceMaintenanceState,
+    private readonly local: LocalContext,
     groups: readonly GroupRun[],
     private readonly monitors: readonly MonitorState[],
   ) {
@@ -179,8 +179,8 @@ class Service {
   readonly #monitors: readonly string[];
 
   constructor(
-    private readonly state: MaintenanceState,
-    private readonly local: Local,
+    private readonly state: ServiceMaintenanceState,
+    private readonly local: LocalContext,
     readonly run: GroupRun,
     readonly resource: string,
     /** Its position in the group. */
@@ -199,13 +199,17 @@ class Service {
   }
 
   updateTracking(isRunning: (monitor: string) => boolean): void {
-    const { name: group, phase, raised, epoch } = this.run, { tracking } = this;
+    const { name: group, phase, raised: maybeActiveCount, epoch } = this.run, { tracking } = this;
     if (phase === "activating") this.state.startedHere.add(group);
-    const started = phase === "online" ? raised : phase === "activating" || phase === "deactivating" ? raised - 1 : 0;
-    const isUp = this.index < started;
+    const startedCount = phase === "online"
+      ? maybeActiveCount
+      : phase === "activating" || phase === "deactivating"
+      ? maybeActiveCount - 1
+      : 0;
+    const isUp = this.index < startedCount;
     for (const name of tracking?.wait?.monitors ?? []) {
       // The monitor may have been suspended or removed.
-      if (!isUp || !isRunning(name) || !this.affects(name)) this.#release(name, "dropped");
+      if (!isUp || !isRunning(name) || !this.affects(name)) this.#endWaitOf(name, "dropped");
     }
     if (tracking && !isUp) {
       this.state.services.delete(this.resource);
@@ -245,14 +249,14 @@ class Service {
 
   recordPass(monitor: string, startedMs: number): void {
     this.tracking!.passedMs.set(monitor, startedMs);
-    this.#release(monitor, "back");
+    this.#endWaitOf(monitor, "back");
   }
 
   /** Decides about a failed check that began at `startedMs`. */
   judgeFailure(monitor: MonitorState, startedMs: number): "withheld" | "overdue" | "counts" {
     const tracking = this.tracking!, { nowMs } = this.local, { waitMs: limitMs } = this.spec;
     if (!this.#isExplained(monitor)) {
-      this.#release(monitor.name, nowMs - (tracking.wait?.sinceMs ?? nowMs) < limitMs ? "failed" : "timeout");
+      this.#endWaitOf(monitor.name, nowMs - (tracking.wait?.sinceMs ?? nowMs) < limitMs ? "failed" : "timeout");
       return "counts";
     }
     if (!tracking.wait) {
@@ -291,7 +295,7 @@ class Service {
       (state === "running" ? `${unit} was restarted and has not passed its checks yet` : `${unit} was stopped`);
   }
 
-  #release(monitor: string, outcome: MaintenanceOutcome): void {
+  #endWaitOf(monitor: string, outcome: MaintenanceOutcome): void {
     const tracking = this.tracking!;
     if (!tracking.wait?.monitors.delete(monitor)) return;
     // A service that is down again fails all of its monitors.

@@ -12,7 +12,7 @@
  * @module
  */
 import type { EngineVerdict, Failure } from "../events.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import {
   type AllowedSteps,
   Escalation,
@@ -141,7 +141,7 @@ export class MonitorRun {
   constructor(
     readonly spec: MonitorSpec,
     readonly state: MonitorState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly actions: RecoveryActions,
   ) {
     this.escalation = new Escalation(spec, state.escalation, local, actions);
@@ -149,7 +149,7 @@ export class MonitorRun {
 
   /** Stops the monitor's checks, for example because it is no longer configured. */
   stop(): void {
-    if (this.state.running) this.local.order({ do: "monitor", monitor: this.spec.name, run: false });
+    if (this.state.running) this.local.issueCommand({ do: "monitor", monitor: this.spec.name, run: false });
     this.state.running = false;
   }
 
@@ -176,7 +176,7 @@ export class MonitorRun {
       this.state.kept = null;
       this.state.deferredMs = null;
     }
-    this.local.order({ do: "monitor", monitor: this.spec.name, run: shouldRun });
+    this.local.issueCommand({ do: "monitor", monitor: this.spec.name, run: shouldRun });
   }
 
   /** Restarts the monitor because its target has just started, with a grace period if it has one. */
@@ -198,14 +198,14 @@ export class MonitorRun {
     this.state.grace = graceMs === undefined
       ? null
       : { ...start, sinceMs: nowMs, progressMs: nowMs, failedMs: nowMs, failures: 0, latest: null };
-    this.local.order({ do: "monitor", monitor, run: true, ...(this.state.grace ? { grace: true } : {}) });
+    this.local.issueCommand({ do: "monitor", monitor, run: true, ...(this.state.grace ? { grace: true } : {}) });
   }
 
   /** Ends the grace period, if there is one. */
   endGrace(): void {
     if (!this.state.grace) return;
     this.state.grace = null;
-    this.local.order({ do: "monitor", monitor: this.spec.name, run: true });
+    this.local.issueCommand({ do: "monitor", monitor: this.spec.name, run: true });
   }
 
   /**
@@ -219,26 +219,26 @@ export class MonitorRun {
     const { name: monitor, graceMs: withinMs = 0, checks, retries } = this.spec;
     if (!grace) return undefined;
     // An operator who forces a failure to test the recovery is not kept waiting.
-    const isCertain = (forcedBy !== null && grace.failures > 0) || grace.latest?.died === true;
+    const isFailureCertain = (forcedBy !== null && grace.failures > 0) || grace.latest?.died === true;
     const afterMs = Math.round(this.local.nowMs - grace.sinceMs);
     const isOver = this.local.nowMs - grace.sinceMs >= (isLate ? 2 : 1) * withinMs;
-    if (!isCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;
+    if (!isFailureCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;
     this.endGrace();
     const verdict = grace.latest ?? { status: "error", ...failedStart(monitor, grace) };
-    const keeps = this.#shouldKeep(verdict);
-    if (isOver && !isCertain) this.local.log(warning({ kind: "grace-over", monitor, withinMs }));
-    else if (keeps) this.state.patientUntilMs = grace.sinceMs + withinMs;
-    else if (!isCertain) {
+    const keepsService = this.#shouldKeep(verdict);
+    if (isOver && !isFailureCertain) this.local.log(warning({ kind: "grace-over", monitor, withinMs }));
+    else if (keepsService) this.state.patientUntilMs = grace.sinceMs + withinMs;
+    else if (!isFailureCertain) {
       this.local.log(warning({ kind: "restart-given-up", monitor, afterMs, usualMs: this.state.startTookMs ?? 0 }));
     }
     // An unknown result is not a failure.
     if (grace.latest !== null && grace.failures === 0) return undefined;
-    if (checks && !keeps) {
+    if (checks && !keepsService) {
       this.giveUp();
-      return { ...failedStart(monitor, grace), timedOut: !isCertain };
+      return { ...failedStart(monitor, grace), timedOut: !isFailureCertain };
     }
     if (grace.latest === null && !checks) return undefined;
-    this.state.failures = keeps || verdict.died ? retries : Math.min(grace.failures - 1, retries);
+    this.state.failures = keepsService || verdict.died ? retries : Math.min(grace.failures - 1, retries);
     this.#handleFailure(verdict);
     return undefined;
   }
@@ -261,8 +261,8 @@ export class MonitorRun {
   }
 
   /** Returns whether the check itself may be at fault, and the configuration lets the service stay up in that case. */
-  #mayKeep(found: Symptomatic): boolean {
-    return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null && !isConclusive(found) &&
+  #mayKeep(result: Symptomatic): boolean {
+    return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null && !isConclusive(result) &&
       !this.actions.isUnfit(this.spec);
   }
 
@@ -332,12 +332,12 @@ export class MonitorRun {
     return undefined;
   }
 
-  judge(found: EngineVerdict): void {
+  judge(reported: EngineVerdict): void {
     if (!this.state.running) return;
-    this.#logIfSlow(found);
-    const verdict: EngineVerdict = this.state.forcedBy === null ? found : {
+    this.#logIfSlow(reported);
+    const verdict: EngineVerdict = this.state.forcedBy === null ? reported : {
       status: "error",
-      message: `${this.state.forcedBy} forced this failure; the actual check result is: ${found.status}`,
+      message: `${this.state.forcedBy} forced this failure; the actual check result is: ${reported.status}`,
     };
     // The check can't determine the service's role (such as primary or replica). That is no reason to take a running
     // address down, but during a start it counts as a failure, so that no address comes up.
@@ -505,15 +505,15 @@ export class MonitorRun {
     const isUnconfirmed = incident.failedOn.length === 1 && reactivations < maxReactivations && !showsProgress(verdict);
     // If no process runs, a restart is allowed. An explicitly configured number of restarts forbids that for an
     // ordinary monitor, but not for a resource's `check`, because it does not limit the attempts of a start.
-    const isGone = verdict.activity === "absent" && (adaptive?.oneRestart || checks !== undefined);
+    const mayRestartDeadService = verdict.activity === "absent" && (adaptive?.oneRestart || checks !== undefined);
     // The server on which the check failed first had only a short restart. If nothing even listens here, the group may
     // go back there once, for a start with the full timeout.
     const isDown = verdict.activity === "absent" ||
       (verdict.symptom === "connection-refused" && !showsProgress(verdict));
     incident.revisits = isDown && this.state.startTookMs !== null && incident.retries + reactivations === 0;
-    const moves = maxFailovers > 0 && this.actions.canFailOver(target, name);
-    if (!moves && !isUnconfirmed && !isGone) return undefined;
-    const step = moves ? "failovers" : "reactivations";
+    const canFailOver = maxFailovers > 0 && this.actions.canFailOver(target, name);
+    if (!canFailOver && !isUnconfirmed && !mayRestartDeadService) return undefined;
+    const step = canFailOver ? "failovers" : "reactivations";
     incident.retries += 1;
     incident.retryMs = null;
     this.escalation.allowAgain(step);

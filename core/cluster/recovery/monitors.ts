@@ -9,8 +9,8 @@ import type { Failover, RecoveryActions } from "./escalation.ts";
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { FinalActions } from "./final_actions.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Leave } from "../groups/leave.ts";
-import type { Local } from "../local.ts";
+import type { AgentShutdown } from "../groups/leave.ts";
+import type { LocalContext } from "../local.ts";
 import type { ReplicasState } from "../replicas/replicas.ts";
 import type { HeartbeatIncident } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -33,12 +33,12 @@ export class Monitors implements RecoveryActions {
 
   constructor(
     states: readonly MonitorState[],
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly groups: readonly GroupRun[],
     private readonly decisions: Decisions,
-    private readonly leave: Leave,
+    private readonly agentShutdown: AgentShutdown,
     private readonly finalActions: FinalActions,
-    private readonly starts: Pick<StartThrottle, "isLate">,
+    private readonly startThrottle: Pick<StartThrottle, "isLate">,
     private readonly peers: Peers,
     private readonly replicas: Pick<ReplicasState, "seen">,
   ) {
@@ -191,7 +191,7 @@ export class Monitors implements RecoveryActions {
       // uses up no budget.
       const { grace } = monitor.state;
       if (grace && run.isUnfinished(awaited.resource)) grace.progressMs = this.local.nowMs;
-      failure ??= monitor.expireGrace(this.starts.isLate);
+      failure ??= monitor.expireGrace(this.startThrottle.isLate);
       // A recovery has ended the start.
       if (run.awaited !== awaited) return;
     }
@@ -245,7 +245,7 @@ export class Monitors implements RecoveryActions {
   }
 
   leaving(): boolean {
-    return this.leave.leaving;
+    return this.agentShutdown.leaving;
   }
 
   reactivate(target: RecoveryTarget, why: Why): void {

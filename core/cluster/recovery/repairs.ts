@@ -20,7 +20,7 @@
 import type { EngineVerdict } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { warning } from "../reasons.ts";
 import type { ReportedFailure } from "../reasons/kinds.ts";
 import type { MonitorSpec } from "../spec.ts";
@@ -43,13 +43,13 @@ interface RepairState {
 }
 
 /** By the name of the monitor. */
-export type RepairsState = Map<string, RepairState>;
+export type AddressRepairsState = Map<string, RepairState>;
 
 /** Decides when an address is repaired, and when its failure is left to the recovery. */
-export class Repairs {
+export class AddressRepairs {
   constructor(
-    private readonly state: RepairsState,
-    private readonly local: Local,
+    private readonly state: AddressRepairsState,
+    private readonly local: LocalContext,
     private readonly groups: readonly GroupRun[],
     private readonly intents: Intents,
   ) {}
@@ -71,7 +71,7 @@ export class Repairs {
     const isDue = verdict.status === "error" && !verdict.repair && state.errors!.count > tolerated;
     if (isDue && state.epoch !== null && symptoms.includes(symptom)) {
       state.ordered = { ...code !== undefined && { code }, symptom, message };
-      this.local.order({ do: "repair", monitor });
+      this.local.issueCommand({ do: "repair", monitor });
       return undefined;
     }
     state.done = state.done.filter(({ atMs }) => this.local.nowMs - atMs < HOUR_MS);

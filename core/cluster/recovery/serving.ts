@@ -13,7 +13,7 @@
 import type { EngineVerdict } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import { isUpOrStarting } from "../groups/status.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Trouble } from "../protocol/trouble.ts";
 import { error, info } from "../reasons.ts";
 import type { MonitorSpec } from "../spec.ts";
@@ -27,7 +27,7 @@ const SLOW_FIRST_CHECK_MS = 500;
 const AWS_FAILURE_SYMPTOM = /^(?:no-credentials|credentials-.*|throttled|metadata-silent|endpoint-silent|aws-failed)$/;
 
 /** The results of one check of a service since its group began to start. */
-interface Results {
+interface CheckResults {
   /** When the latest passing check began; null if none has passed. */
   passedMs: number | null;
   /** When the current series of passes began; null if the latest check has not passed. */
@@ -47,7 +47,7 @@ interface Results {
 /** A group that starts or is online here. */
 interface GroupChecks {
   /** By the name of the monitor. */
-  results: Map<string, Results>;
+  results: Map<string, CheckResults>;
   /** The monitors that have shown that the group does not serve. The outage has been logged. */
   failing: Set<string>;
   /** The monitor that has entered the error state in this step. Its recovery may reset it before the step ends. */
@@ -55,13 +55,13 @@ interface GroupChecks {
 }
 
 /** By the name of the group. */
-export type ServingState = Map<string, GroupChecks>;
+export type ServingTrackerState = Map<string, GroupChecks>;
 
 /** Tracks whether the groups of this server serve. */
-export class Serving {
+export class ServingTracker {
   constructor(
-    private readonly state: ServingState,
-    private readonly local: Local,
+    private readonly state: ServingTrackerState,
+    private readonly local: LocalContext,
     private readonly groups: readonly GroupRun[],
     private readonly monitors: readonly MonitorState[],
   ) {}
@@ -73,7 +73,7 @@ export class Serving {
     const { name: group, epoch } = run, wasOnline = isOnline(run);
     const checks = this.state.get(group) ?? { results: new Map(), failing: new Set(), newError: null };
     this.state.set(group, checks);
-    const results: Results = checks.results.get(monitor) ?? { passedMs: null, passingSinceMs: null, missed: null };
+    const results: CheckResults = checks.results.get(monitor) ?? { passedMs: null, passingSinceMs: null, missed: null };
     checks.results.set(monitor, results);
     const hasWaited = typeof results.missed?.failedMs === "number" ||
       (!wasOnline && (verdict.took?.ms ?? 0) > SLOW_FIRST_CHECK_MS);
@@ -213,8 +213,8 @@ function resourcesDown(run: GroupRun): Trouble[] {
   });
 }
 
-function isOnline({ phase, awaited }: GroupRun): boolean {
-  return phase === "online" && awaited === null;
+function isOnline({ phase, awaited: awaitedMonitors }: GroupRun): boolean {
+  return phase === "online" && awaitedMonitors === null;
 }
 
 function passes({ status }: EngineVerdict): boolean {
@@ -226,7 +226,7 @@ function showsFailure({ status, timedOut, symptom }: EngineVerdict): boolean {
   return status === "error" || (status === "unknown" && (timedOut || symptom === "too-slow" || symptom === "silent"));
 }
 
-function addResult(results: Results, verdict: EngineVerdict, retries: number, nowMs: number): void {
+function addResult(results: CheckResults, verdict: EngineVerdict, retries: number, nowMs: number): void {
   const startedMs = nowMs - (verdict.took?.ms ?? 0);
   if (passes(verdict)) {
     Object.assign(results, { passedMs: startedMs, passingSinceMs: results.passingSinceMs ?? nowMs, missed: null });

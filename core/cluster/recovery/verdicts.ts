@@ -7,19 +7,19 @@
  */
 import type { EngineVerdict } from "../events.ts";
 import { isFailedExtraCheck } from "./evidence.ts";
-import type { Maintenance } from "./maintenance.ts";
+import type { ServiceMaintenance } from "./maintenance.ts";
 import type { MonitorRun } from "./monitor_run.ts";
 import type { Monitors } from "./monitors.ts";
-import type { Repairs } from "./repairs.ts";
-import type { Serving } from "./serving.ts";
+import type { AddressRepairs } from "./repairs.ts";
+import type { ServingTracker } from "./serving.ts";
 
 /** Routes each verdict through the filters to its monitor. */
-export class Verdicts {
+export class VerdictRouter {
   constructor(
     private readonly monitors: Monitors,
-    private readonly maintenance: Maintenance,
-    private readonly repairs: Repairs,
-    private readonly serving: Serving,
+    private readonly serviceMaintenance: ServiceMaintenance,
+    private readonly addressRepairs: AddressRepairs,
+    private readonly servingTracker: ServingTracker,
   ) {}
 
   /** Takes the result of a check. */
@@ -28,19 +28,19 @@ export class Verdicts {
     if (!run?.state.running) return this.monitors.judge(monitor, reported);
     const verdict = this.#admit(run, reported);
     // Retries, grace periods and the recovery follow in `monitor_run.ts`.
-    if (verdict) this.serving.observe(run.spec, verdict, () => this.monitors.judge(monitor, verdict));
+    if (verdict) this.servingTracker.observe(run.spec, verdict, () => this.monitors.judge(monitor, verdict));
   }
 
   /** Takes the report that a repair has succeeded. */
   handleRepaired(monitor: string, tookMs: number): void {
     const run = this.monitors.find(monitor);
-    if (run) this.repairs.recordRepair(run.spec, tookMs);
+    if (run) this.addressRepairs.recordRepair(run.spec, tookMs);
   }
 
   /** Returns the verdict that counts; undefined if none does. */
   #admit({ spec, state }: MonitorRun, reported: EngineVerdict): EngineVerdict | undefined {
     if (isFailedExtraCheck(reported)) return undefined;
-    const unrepaired = this.repairs.admit(spec, reported);
-    return unrepaired && this.maintenance.admit(state, unrepaired);
+    const unrepaired = this.addressRepairs.admit(spec, reported);
+    return unrepaired && this.serviceMaintenance.admit(state, unrepaired);
   }
 }

@@ -20,7 +20,7 @@ export interface DataOwner {
   readonly me: string;
   readonly durable: Pick<DurableState, "data" | "lacking" | "volumes" | "failures" | "forgot">;
   /** Marks the durable state as changed. */
-  remember(): void;
+  markDirty(): void;
 }
 
 /** The data records that this server knows. */
@@ -35,11 +35,11 @@ export class DataRecords {
   /** Merges in the records from a peer's heartbeat. */
   receive({ groups }: AdmittedHeartbeat): void {
     for (const { name, mirrored, servers } of this.local.spec.groups) {
-      const news = mirrored ? groups[name] : undefined;
-      if (news?.data === undefined) continue;
-      this.learn(name, news.data);
-      const { current } = news.data;
-      if (news.status === "online" && servers.every((server) => current[server] !== undefined)) this.trust(name);
+      const report = mirrored ? groups[name] : undefined;
+      if (report?.data === undefined) continue;
+      this.learn(name, report.data);
+      const { current } = report.data;
+      if (report.status === "online" && servers.every((server) => current[server] !== undefined)) this.trust(name);
     }
   }
 
@@ -55,7 +55,7 @@ export class DataRecords {
     for (const { name, mirrored } of this.local.spec.groups) {
       if (!mirrored || (group !== undefined && name !== group)) continue;
       this.local.durable.forgot[name] = true;
-      this.local.remember();
+      this.local.markDirty();
     }
   }
 
@@ -74,7 +74,7 @@ export class DataRecords {
   trust(group: string): void {
     if (!this.local.durable.forgot[group]) return;
     delete this.local.durable.forgot[group];
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /** Stores a record. Only the active server creates new ones. */
@@ -82,7 +82,7 @@ export class DataRecords {
     const { data, volumes } = this.local.durable;
     data[group] = record;
     volumes[group] = { ...volumes[group], ...record.current };
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /** Returns whether the local replica has had a failure that the latest record does not count yet. */

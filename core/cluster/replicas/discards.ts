@@ -16,26 +16,26 @@
 import type { OperatorRequest } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import { mayBeActive } from "../groups/status.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { Presence } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/presence.ts";
 import { warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import type { Votes } from "../votes/votes.ts";
+import type { VoteCounter } from "../votes/votes.ts";
 import type { ReplicasState } from "./replicas.ts";
 import { isLater } from "./data_record.ts";
 import { lacksData } from "./replica_fitness.ts";
 
 /** The pending requests to discard writes on this server. */
-export class Discards {
+export class DiscardRequests {
   constructor(
     private readonly state: Pick<ReplicasState, "discards">,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly presence: Presence,
+    private readonly unusablePackets: UnusablePackets,
     private readonly fencing: Fencing,
-    private readonly votes: Votes,
+    private readonly voteCounter: VoteCounter,
   ) {}
 
   /** Returns the servers whose writes an operator has discarded for the next activation of the group. */
@@ -61,8 +61,8 @@ export class Discards {
     const currentPeer = this.#currentPeer(run);
     if (currentPeer !== undefined) return { kind: "has-all-data", group, server: currentPeer };
     // A server whose packets arrive but are unusable may still run the group and acknowledge writes.
-    const unclear = this.presence.unusablePacketsFrom(server);
-    if (unclear !== undefined) return { kind: "is-there", server, unclear };
+    const unusablePackets = this.unusablePackets.latestFrom(server);
+    if (unusablePackets !== undefined) return { kind: "is-there", server, unclear: unusablePackets };
     const why = this.#whyNotConfirmedOff(server) ?? this.#whyPeerMayWrite(group);
     if (why !== undefined) return { kind: "may-still-write", server, why };
     const { epoch, generation } = this.local.data.of(group) ?? { epoch: 0, generation: 0 };
@@ -96,7 +96,7 @@ export class Discards {
    */
   #whyPeerMayWrite(group: string): Why | undefined {
     if (this.fencing.contested) return undefined;
-    const { enough, missing } = this.votes.agreement(group);
+    const { enough, missing } = this.voteCounter.agreement(group);
     return enough ? undefined : missing;
   }
 
@@ -108,8 +108,8 @@ export class Discards {
 
   #activeServer({ name, spec }: GroupRun): string | undefined {
     return spec.servers.find((server) => {
-      const news = this.peers.isReachable(server) ? this.peers.groupReport(server, name) : undefined;
-      return news !== undefined && mayBeActive(news.status);
+      const report = this.peers.isReachable(server) ? this.peers.groupReport(server, name) : undefined;
+      return report !== undefined && mayBeActive(report.status);
     });
   }
 
@@ -117,11 +117,11 @@ export class Discards {
   #currentPeer({ name, spec }: GroupRun): string | undefined {
     const current = this.local.data.of(name)?.current ?? {};
     return spec.servers.find((server) => {
-      const news = this.peers.isMutuallyReachable(server) && !this.peers.left(server)
+      const report = this.peers.isMutuallyReachable(server) && !this.peers.left(server)
         ? this.peers.groupReport(server, name)
         : undefined;
-      if (news?.copy === undefined || current[server] !== news.copy.volume) return false;
-      return news.ready || (news.why !== undefined && !lacksData(news.why));
+      if (report?.copy === undefined || current[server] !== report.copy.volume) return false;
+      return report.ready || (report.why !== undefined && !lacksData(report.why));
     });
   }
 }

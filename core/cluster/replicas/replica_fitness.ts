@@ -28,7 +28,7 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
@@ -43,7 +43,7 @@ import type { ReplicasState } from "./replicas.ts";
  * Returns whether the tie-breaker allows two majorities that share no vote with a data record. Two majorities that
  * include the tie-breaker do share a server's vote if each contains more than half of the servers.
  */
-export function majoritiesMayMissRecord({ spec, majority }: Pick<Local, "spec" | "majority">): boolean {
+export function majoritiesMayMissRecord({ spec, majority }: Pick<LocalContext, "spec" | "majority">): boolean {
   return spec.tieBreaker && 2 * (majority - 1) <= spec.servers.length;
 }
 
@@ -51,7 +51,7 @@ export function majoritiesMayMissRecord({ spec, majority }: Pick<Local, "spec" |
 export class ReplicaFitness {
   constructor(
     private readonly state: Pick<ReplicasState, "seen" | "discards" | "carriedMs">,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly tieBreaker: TieBreaker,
     private readonly fencing: Fencing,
@@ -72,17 +72,19 @@ export class ReplicaFitness {
     if (replica.state !== "up-to-date") return { kind: "copy", state: replica.state };
     const record = this.local.data.of(name);
     const others = spec.servers.filter((server) => server !== this.local.me);
-    const unsynced = others.find((server) =>
+    const unsyncedPeer = others.find((server) =>
       !isSyncedWith(server, { group: name, copy: replica, record, peers: this.peers })
     );
     if (record === undefined || Object.keys(record.current).length === 0) {
-      if (unsynced === undefined) return undefined;
-      return replica.together.includes(unsynced) ? { kind: "copy-unsure", peer: unsynced } : { kind: "copies-apart" };
+      if (unsyncedPeer === undefined) return undefined;
+      return replica.together.includes(unsyncedPeer)
+        ? { kind: "copy-unsure", peer: unsyncedPeer }
+        : { kind: "copies-apart" };
     }
     const behind = this.local.data.whyBehind(name, this.local.me, { volume: replica.volume });
     if (behind !== undefined) return behind;
     if (this.local.data.isLacking(name)) return { kind: "copy-lacks" };
-    if (unsynced === undefined && !others.some((server) => this.#isRebuilt(server, name))) return undefined;
+    if (unsyncedPeer === undefined && !others.some((server) => this.#isRebuilt(server, name))) return undefined;
     // A server that lost its state no longer knows whether its disk had failed, so the other replica may be ahead. If
     // that volume was replaced, only an operator can discard the difference.
     return this.local.durable.forgot[name] ? { kind: "copy-doubted" } : this.#whyPeerMayBeAhead(name, spec.servers);
@@ -108,8 +110,8 @@ export class ReplicaFitness {
   /** Returns whether a peer has lost both its state and its volume, and with them any sign that it continued alone. */
   #isRebuilt(server: string, group: string): boolean {
     const known = this.local.durable.volumes[group]?.[server];
-    const news = this.peers.groupReport(server, group);
-    return known !== undefined && news?.forgot === true && news.copy?.volume !== known;
+    const report = this.peers.groupReport(server, group);
+    return known !== undefined && report?.forgot === true && report.copy?.volume !== known;
   }
 
   /** Returns whether the latest data is lost: each listed replica has missed writes, or its volume was replaced. */
@@ -142,8 +144,8 @@ export class ReplicaFitness {
 
   #mayHaveContinuedAlone(server: string, group: string, mayMissRecord: boolean): boolean {
     if (server === this.local.me || this.local.durable.voteTransfer.held[server] !== undefined) return false;
-    const news = this.peers.groupReport(server, group);
-    if (news === undefined || news.forgot) return true;
+    const report = this.peers.groupReport(server, group);
+    if (report === undefined || report.forgot) return true;
     if (this.peers.isMutuallyReachable(server) && !this.peers.left(server)) return false;
     const lastContactMs = Math.max(this.peers.confirmedMs(server), this.state.carriedMs.get(group) ?? -Infinity);
     if (lastContactMs === -Infinity) return true;

@@ -45,7 +45,7 @@
  */
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { hasNext } from "../numbers.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
@@ -54,7 +54,7 @@ import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
-import type { WrittenVotes } from "../votes/written_votes.ts";
+import type { WriteQuorum } from "../votes/written_votes.ts";
 import type { Replica } from "./replica.ts";
 import type { DataRecord, OwnReplica, RecordPosition } from "./data_record.ts";
 import { isSyncedWith, volumeOf } from "./connected_replicas.ts";
@@ -102,7 +102,7 @@ export function newReplicas(): ReplicasState {
 export class Replicas {
   constructor(
     private readonly state: ReplicasState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly tieBreaker: TieBreaker,
     private readonly fencing: Fencing,
@@ -124,18 +124,18 @@ export class Replicas {
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + replica.together.length === 0) return;
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
-    const earlier = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
+    const volumesAtEarlierFailure = this.local.data.isLacking(group) ? durable.lacking[group] : undefined;
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
     if (hasNext(failures)) durable.failures[group] = failures;
-    const had = replica.together.map((server) =>
+    const connectedVolumes = replica.together.map((server) =>
       [server, this.peers.groupReport(server, group)?.copy?.volume] as const
     );
     durable.lacking[group] = Object.fromEntries(
-      had.filter((one): one is [string, string] =>
-        one[1] !== undefined && (earlier === undefined || earlier[one[0]] === one[1])
+      connectedVolumes.filter((one): one is [string, string] =>
+        one[1] !== undefined && (volumesAtEarlierFailure === undefined || volumesAtEarlierFailure[one[0]] === one[1])
       ),
     );
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /** Returns the local replica's state for the heartbeat; undefined before the mirror's first report. */
@@ -144,18 +144,18 @@ export class Replicas {
     if (replica === undefined) return undefined;
     const discards = this.state.discards.get(group);
     const { lacking, failures } = this.local.durable;
-    const isBack = lacking[group] && replica.state === "up-to-date";
+    const hasRecovered = lacking[group] && replica.state === "up-to-date";
     return {
       volume: replica.volume,
       ...(discards === undefined ? {} : { discards: { epoch: discards.epoch, generation: discards.generation } }),
-      ...(isBack ? { failures: failures[group]! } : {}),
+      ...(hasRecovered ? { failures: failures[group]! } : {}),
     };
   }
 
   /**
    * Runs in every step: maintains the records of the groups that run here, and marks stale local replicas as outdated.
    */
-  update(groups: readonly GroupRun[], leases: Leases, written: WrittenVotes): void {
+  update(groups: readonly GroupRun[], leases: Leases, writeQuorum: WriteQuorum): void {
     for (const run of groups) {
       const replica = run.spec.mirrored ? this.state.seen.get(run.name) : undefined;
       if (replica === undefined) continue;
@@ -169,7 +169,7 @@ export class Replicas {
         const { current = {} } = this.local.data.of(run.name) ?? {};
         const allCurrent = run.spec.servers.every((server) => current[server] !== undefined);
         if (allCurrent && run.phase === "online") this.local.data.trust(run.name);
-        this.#resumeWrites(run, replica, written);
+        this.#resumeWrites(run, replica, writeQuorum);
         this.#logRecord(run, replica);
       } else if (run.phase === "offline") {
         this.state.chosen.delete(run.name);
@@ -203,13 +203,13 @@ export class Replicas {
     const others = Object.keys(record.current).filter((server) => server !== me);
     const { peers } = this;
     const isSynced = (server: string) => isSyncedWith(server, { group, copy: replica, record, peers });
-    const had = Object.entries(lacking[group]);
+    const connectedVolumes = Object.entries(lacking[group]);
     const isComplete = others.length > 0
       ? others.every(isSynced)
-      : had.some(([server, volume]) => isSynced(server) && volumeOf(server, group, this.peers) === volume);
+      : connectedVolumes.some(([server, volume]) => isSynced(server) && volumeOf(server, group, this.peers) === volume);
     if (!isComplete) return;
     delete lacking[group];
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /** Creates a new data record if the present one is out of date. */
@@ -300,36 +300,36 @@ export class Replicas {
     const { name: group } = run;
     const { me, durable } = this.local;
     const isComplete = this.#isCurrent(group, replica, record);
-    const counted = (server: string) => {
+    const failureCountOf = (server: string) => {
       if (server === me) return isComplete || this.#isChosen(run, replica) ? durable.failures[group] : undefined;
       return isComplete && replica.together.includes(server)
         ? this.peers.groupReport(server, group)?.copy?.failures
         : undefined;
     };
     const all = Object.keys(current).map((server) =>
-      [server, Math.max(counted(server) ?? 0, record?.failures?.[server] ?? 0)] as const
+      [server, Math.max(failureCountOf(server) ?? 0, record?.failures?.[server] ?? 0)] as const
     );
     return Object.fromEntries(all.filter(([, failures]) => failures > 0));
   }
 
   /** Lets the mirror resume writes without the lost replicas, once a majority has persisted that they are stale. */
-  #resumeWrites(run: GroupRun, replica: Replica, written: WrittenVotes): void {
+  #resumeWrites(run: GroupRun, replica: Replica, writeQuorum: WriteQuorum): void {
     const { name: group } = run;
     const record = this.local.data.of(group);
     if (replica.held === undefined || this.state.resumed.get(group) === replica.held || !record) return;
     if (!this.#isCurrent(group, replica, record)) return;
-    const { votes, servers } = written.of(
+    const { votes, servers } = writeQuorum.votesWith(
       run,
       ({ data }) => data?.epoch === record.epoch && data.generation === record.generation,
     );
-    const off = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
-    const all = new Set(this.fencing.countsVotes ? [...votes, ...off] : votes);
-    if (this.local.spec.tieBreaker && this.#isTieBroken(servers, off)) all.add(TIE_BREAKER_VOTE);
+    const serversOff = this.local.others.filter((server) => this.fencing.isConfirmedOff(server));
+    const all = new Set(this.fencing.countsVotes ? [...votes, ...serversOff] : votes);
+    if (this.local.spec.tieBreaker && this.#countsTieBreaker(servers, serversOff)) all.add(TIE_BREAKER_VOTE);
     // A frozen group (one in maintenance mode) needs only one vote. No other server gets it unless this server is
     // confirmed off, and that server then doubts its own data.
     if (all.size < (run.frozen ? 1 : this.local.majority)) return;
     this.state.resumed.set(group, replica.held);
-    this.local.order({ do: "resume-writes", group, held: replica.held });
+    this.local.issueCommand({ do: "resume-writes", group, held: replica.held });
     const without = run.spec.servers.filter((server) => record.current[server] === undefined);
     this.local.log(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
   }
@@ -338,9 +338,9 @@ export class Replicas {
    * Returns whether the tie-breaker stands in for the servers that have not persisted the record. If a fence is
    * configured, both sides of a partition may reach the tie-breaker, so these servers must be confirmed off.
    */
-  #isTieBroken(written: ReadonlySet<string>, off: readonly string[]): boolean {
+  #countsTieBreaker(written: ReadonlySet<string>, serversOff: readonly string[]): boolean {
     if (!this.fencing.contested) return this.tieBreaker.refusal(written) === undefined;
-    return this.local.others.every((server) => written.has(server) || off.includes(server));
+    return this.local.others.every((server) => written.has(server) || serversOff.includes(server));
   }
 
   /**
@@ -358,7 +358,7 @@ export class Replicas {
       this.state.outdated.has(group)
     ) return;
     this.state.outdated.add(group);
-    this.local.order({ do: "outdate", group });
+    this.local.issueCommand({ do: "outdate", group });
   }
 }
 

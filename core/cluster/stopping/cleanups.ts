@@ -7,11 +7,11 @@
  *
  * @module
  */
-import type { Candidates } from "../groups/candidates.ts";
+import type { CandidateServers } from "../groups/candidates.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Leave } from "../groups/leave.ts";
-import type { Local } from "../local.ts";
-import type { Alternatives } from "../recovery/alternatives.ts";
+import type { AgentShutdown } from "../groups/leave.ts";
+import type { LocalContext } from "../local.ts";
+import type { TakeoverAssessment } from "../recovery/alternatives.ts";
 import type { FinalActions } from "../recovery/final_actions.ts";
 import type { GroupFinalAction } from "../spec.ts";
 import { maxStopDelayMs } from "./last_resort.ts";
@@ -20,12 +20,12 @@ import { maxStopDelayMs } from "./last_resort.ts";
 const ACTIONS_BY_SEVERITY: readonly GroupFinalAction[] = ["none", "stop-group", "stop-service", "reboot", "shutdown"];
 
 /** Retries and escalates this server's failed cleanups. */
-export class Cleanups {
+export class FailedCleanups {
   constructor(
-    private readonly local: Local,
-    private readonly candidates: Candidates,
-    private readonly alternatives: Alternatives,
-    private readonly leave: Leave,
+    private readonly local: LocalContext,
+    private readonly candidateServers: CandidateServers,
+    private readonly takeoverAssessment: TakeoverAssessment,
+    private readonly agentShutdown: AgentShutdown,
     private readonly finalActions: FinalActions,
     private readonly groups: readonly GroupRun[],
   ) {}
@@ -44,19 +44,20 @@ export class Cleanups {
     }
     // If only failed cleanups are left, the agent's shutdown would wait forever, so give up on them. The dead man's
     // switch, or the machine's shutdown, does the rest.
-    if (this.leave.leaving && this.groups.every((other) => !other.leased || other.failedCleanup !== null)) {
+    if (this.agentShutdown.leaving && this.groups.every((other) => !other.leased || other.failedCleanup !== null)) {
       run.giveUpCleanup();
-      this.leave.force(run.why, null);
+      this.agentShutdown.force(run.why, null);
     } else if (nowMs >= cleanup.retryMs) run.retryCleanup();
   }
 
   #blocksTakeover(run: GroupRun): boolean {
-    return !run.waives && !this.candidates.isActiveElsewhere(run) && this.alternatives.backing(run).othersReady;
+    return !run.waives && !this.candidateServers.isActiveElsewhere(run) &&
+      this.takeoverAssessment.statusOf(run).isStandbyReady;
   }
 }
 
 /** Returns the mildest final action of the resources, because any of them may be the one that is left. */
-function finalActionOf({ spec, raised }: GroupRun): GroupFinalAction {
-  const actions = spec.resources.slice(0, raised).map(({ deactivateFinalAction }) => deactivateFinalAction);
+function finalActionOf({ spec, raised: maybeActiveCount }: GroupRun): GroupFinalAction {
+  const actions = spec.resources.slice(0, maybeActiveCount).map(({ deactivateFinalAction }) => deactivateFinalAction);
   return ACTIONS_BY_SEVERITY.find((action) => actions.includes(action)) ?? "none";
 }

@@ -55,6 +55,6 @@ export function newTarget(): FenceTarget {
 }
 
 /** Returns whether a server counts as off because EC2 reports its instance as terminated. */
-export function isTermination(said: FenceTarget["said"]): boolean {
-  return typeof said !== "string" && said.kind === "instance-terminated";
+export function isTermination(result: FenceTarget["said"]): boolean {
+  return typeof result !== "string" && result.kind === "instance-terminated";
 }

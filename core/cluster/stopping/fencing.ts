@@ -32,10 +32,10 @@ import { isBlock } from "../freeze/pin.ts";
 import { isWon, type Lease } from "../votes/lease_record.ts";
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { isUpOrStarting } from "../groups/status.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { Presence } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/presence.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { FenceWait, Why } from "../reasons/why.ts";
 import type { Voter } from "../votes/voter.ts";
@@ -73,10 +73,10 @@ const NO_SERVERS: readonly string[] = [];
 export class Fencing {
   constructor(
     private readonly state: FencingState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voterSet: VoterSet,
-    private readonly presence: Presence,
+    private readonly unusablePackets: UnusablePackets,
     private readonly voter: Voter,
     private readonly groups: readonly GroupRun[],
   ) {}
@@ -108,17 +108,19 @@ export class Fencing {
   /** Returns the servers whose votes this server may count because they are off. */
   fencedVoters(): string[] {
     if (!this.countsVotes) return [];
-    return this.local.others.filter((server) => this.voterSet.same(server) && this.#isRecentlyConfirmedOff(server));
+    return this.local.others.filter((server) =>
+      this.voterSet.hasSameVotes(server) && this.#isRecentlyConfirmedOff(server)
+    );
   }
 
   /** Returns the servers whose votes this server could count if it fenced them. */
   fenceableVoters(): string[] {
     if (!this.countsVotes) return [];
-    return this.local.others.filter((server) => this.voterSet.same(server) && this.#isSilent(server));
+    return this.local.others.filter((server) => this.voterSet.hasSameVotes(server) && this.#isSilent(server));
   }
 
   /** Returns the servers whose votes are not needed now, because they are off, or will be before they can use them. */
-  dispensable(): string[] {
+  dispensableVoters(): string[] {
     if (!this.countsVotes) return [];
     const runsGroup = this.groups.some(({ phase }) => phase === "online");
     return this.local.others.filter((server) =>
@@ -127,12 +129,12 @@ export class Fencing {
   }
 
   /** Returns the servers whose confirmation `lease` does not need. */
-  standsInFor(lease: Lease): readonly string[] {
+  votersNotNeededFor(lease: Lease): readonly string[] {
     if (!this.countsVotes) return NO_SERVERS;
     if (!isWon(lease)) return this.fencedVoters();
     return this.local.others.filter((server) => {
       // A server whose configuration has a third vote could take over without fencing this one.
-      if (!this.voterSet.same(server)) return false;
+      if (!this.voterSet.hasSameVotes(server)) return false;
       const voteRecord = this.peers.isReachable(server)
         ? this.peers.groupReport(server, lease.group)?.voteRecord
         : undefined;
@@ -156,8 +158,8 @@ export class Fencing {
       if (group !== undefined) return { kind: "frozen", group, server };
     }
     for (const server of this.contested ? unconfirmed : []) {
-      const unclear = this.presence.unusablePacketsFrom(server);
-      if (unclear !== undefined) return { kind: "fence-unclear", server, unclear };
+      const unusablePackets = this.unusablePackets.latestFrom(server);
+      if (unusablePackets !== undefined) return { kind: "fence-unclear", server, unclear: unusablePackets };
     }
     for (const server of unconfirmed) {
       this.#fence(server, this.#delayMs(server), { kind: "to-take-over", group: run.name });
@@ -175,13 +177,14 @@ export class Fencing {
     // whose agent was stopped gracefully.
     const isBlocked = isBlock(this.local.pins.of(group, server));
     if (isBlocked && this.peers.left(server)) return { kind: "blocked", group, server };
-    const kept = this.local.pins.frozenGroupOn(server);
-    const away = this.peers.silentMs(server) >= this.local.spec.timing.detectionMs;
+    const frozenGroup = this.local.pins.frozenGroupOn(server);
+    const isSilent = this.peers.silentMs(server) >= this.local.spec.timing.detectionMs;
     if (
-      !this.local.spec.fence || !away || kept !== undefined || this.presence.unusablePacketsFrom(server) !== undefined
+      !this.local.spec.fence || !isSilent || frozenGroup !== undefined ||
+      this.unusablePackets.latestFrom(server) !== undefined
     ) {
       if (isBlocked) return { kind: "blocked", group, server };
-      return { kind: "frozen", group: kept ?? group, server };
+      return { kind: "frozen", group: frozenGroup ?? group, server };
     }
     this.#fence(server, this.#delayMs(server), { kind: "to-take-over", group });
     return { kind: "fencing", servers: [this.#progress(server)] };
@@ -204,7 +207,7 @@ export class Fencing {
       for (const server of run.spec.servers) {
         if (server === this.local.me || this.isConfirmedOff(server) || !this.#isSilent(server)) continue;
         // A peer whose packets are merely unusable sees that this server is up too, and does not fence it.
-        if (!this.peers.everHeard(server) || this.presence.view(server)) continue;
+        if (!this.peers.everHeard(server) || this.unusablePackets.view(server)) continue;
         this.#fence(server, 0, { kind: "might-fence", server: this.local.me, group: run.name });
       }
     }
@@ -220,11 +223,11 @@ export class Fencing {
   }
 
   /** Handles the result of an attempt. */
-  handleResult({ type: _type, server, request, stopped, ...said }: Extract<Event, { type: "fenced" }>): void {
+  handleResult({ type: _type, server, request, stopped, ...result }: Extract<Event, { type: "fenced" }>): void {
     const target = this.state.targets.get(server);
     if (!target || target.fencedMs === null || target.request !== request) return;
     target.fencedMs = null;
-    target.said = said.message;
+    target.said = result.message;
     // The server may have been stopped and started again, so a late answer proves nothing about now.
     if (stopped && target.heard) {
       this.state.targets.delete(server);
@@ -234,30 +237,31 @@ export class Fencing {
       target.stoppedMs = this.local.nowMs;
       target.failures = 0;
       this.local.urgent = true;
-      this.local.log(info({ kind: "fence-confirmed", peer: server, message: said.message }));
+      this.local.log(info({ kind: "fence-confirmed", peer: server, message: result.message }));
       return;
     }
     this.#recordFailure(target);
-    this.local.log(error({ kind: "fence-unconfirmed", peer: server, failure: said }));
+    this.local.log(error({ kind: "fence-unconfirmed", peer: server, failure: result }));
   }
 
   /**
    * Handles an operator's confirmation that a server is off. Returns why it is rejected; undefined if it is accepted.
    * `isNeededElsewhere`: another component waits for this confirmation.
    */
-  confirm(server: string, by: string, isAwaited = false): Why | undefined {
+  confirm(server: string, by: string, isNeededElsewhere = false): Why | undefined {
     if (!this.local.others.includes(server)) return { kind: "no-server", server, servers: this.local.others };
     if (this.peers.isReachable(server)) {
       return { kind: "not-off", server, heardAgoMs: this.peers.sinceLastHeartbeatMs(server) };
     }
-    const vouched = this.voter.confirmOff(server);
-    const excused = this.presence.confirmOff(server) || vouched || this.local.pins.isPinned(server) || isAwaited;
+    const isNeededByVoter = this.voter.confirmOff(server);
+    const isNeeded = this.unusablePackets.confirmOff(server) || isNeededByVoter || this.local.pins.isPinned(server) ||
+      isNeededElsewhere;
     if (this.local.spec.fence) {
       const target = this.#target(server);
       target.fencedMs = null;
       target.stoppedMs = this.local.nowMs;
       target.said = { kind: "confirmed-by", by };
-    } else if (!excused) {
+    } else if (!isNeeded) {
       return this.voter.awaitedServers().includes(server)
         ? { kind: "off-is-not-enough", server }
         : { kind: "nothing-waits" };
@@ -322,11 +326,11 @@ export class Fencing {
   #serversAhead(): number {
     if (!this.contested) return 0;
     const { servers } = this.local.spec;
-    const busy = this.#runsAnyGroup(this.local.me);
-    const mine = servers.indexOf(this.local.me);
+    const runsGroup = this.#runsAnyGroup(this.local.me);
+    const myIndex = servers.indexOf(this.local.me);
     return servers.filter((server, index) => {
       if (server === this.local.me || this.isConfirmedOff(server)) return false;
-      return this.#runsAnyGroup(server) === busy ? index < mine : !busy;
+      return this.#runsAnyGroup(server) === runsGroup ? index < myIndex : !runsGroup;
     }).length;
   }
 
@@ -360,7 +364,7 @@ export class Fencing {
     target.heard = false;
     target.request = ++this.state.requests;
     this.local.log(warning({ kind: "fencing", me: this.local.me, peer: server, why }));
-    this.local.order({ do: "fence", server, request: target.request });
+    this.local.issueCommand({ do: "fence", server, request: target.request });
   }
 
   /**

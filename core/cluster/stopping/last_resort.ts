@@ -82,11 +82,11 @@ const RELAXABLE_KINDS: readonly Why["kind"][] = [
  * The facts that decide how long a stopping group may take: whether this server is still confirmed, and whether a
  * standby waits.
  */
-export interface Backing {
+export interface TakeoverStatus {
   /** Until when a majority confirms that no other server has the group; -Infinity if none has since its lease ended. */
   confirmedUntilMs: number;
   /** True if another server is ready to run the group. */
-  othersReady: boolean;
+  isStandbyReady: boolean;
 }
 
 /**
@@ -103,13 +103,17 @@ export function isRelaxable({ kind }: Why): boolean {
 }
 
 /** Returns whether self-fencing is relaxed now, given that it has been relaxed `relaxations` times already. */
-export function mayRelax(nowMs: number, relaxations: number, { confirmedUntilMs, othersReady }: Backing): boolean {
-  return nowMs < confirmedUntilMs && (relaxations < MAX_RELAXATIONS || !othersReady);
+export function mayRelax(
+  nowMs: number,
+  relaxations: number,
+  { confirmedUntilMs, isStandbyReady }: TakeoverStatus,
+): boolean {
+  return nowMs < confirmedUntilMs && (relaxations < MAX_RELAXATIONS || !isStandbyReady);
 }
 
 /** Returns why self-fencing is retried after `tries` attempts; undefined if the machine has to go down. */
-export function selfFencingAgain(nowMs: number, tries: number, backing: Backing): Why | undefined {
-  if (nowMs >= backing.confirmedUntilMs) return undefined;
-  if (backing.othersReady && tries >= MAX_TRIES_WITH_STANDBY) return undefined;
+export function selfFencingAgain(nowMs: number, tries: number, status: TakeoverStatus): Why | undefined {
+  if (nowMs >= status.confirmedUntilMs) return undefined;
+  if (status.isStandbyReady && tries >= MAX_TRIES_WITH_STANDBY) return undefined;
   return { kind: "still-confirmed" };
 }

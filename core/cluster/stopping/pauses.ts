@@ -41,11 +41,11 @@ import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import { isUpOrStarting } from "../groups/status.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Alternatives } from "../recovery/alternatives.ts";
-import type { Ballot } from "../votes/ballot.ts";
+import type { TakeoverAssessment } from "../recovery/alternatives.ts";
+import type { Election } from "../votes/ballot.ts";
 import type { Leases } from "../votes/lease.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import { WITNESS_VOTE } from "../votes/vote_names.ts";
@@ -55,17 +55,17 @@ import type { Pause } from "./self_fencing.ts";
 import type { Fencing } from "./fencing.ts";
 
 /** Resumes or kills this server's paused groups. */
-export class Pauses {
+export class PausedGroups {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voteTransfer: VoteTransfer,
     private readonly fencing: Fencing,
     private readonly leases: Leases,
-    private readonly ballot: Ballot,
+    private readonly election: Election,
     private readonly intents: Intents,
     private readonly replicas: ReplicaFitness,
-    private readonly alternatives: Alternatives,
+    private readonly takeoverAssessment: TakeoverAssessment,
   ) {}
 
   /** Runs in every step, from the one in which the pause begins. */
@@ -73,7 +73,7 @@ export class Pauses {
     const { pauseState: pause, lease } = run;
     if (pause === null || lease === null) return;
     const { nowMs } = this.local;
-    pause.before ??= { epoch: this.ballot.latestEpoch(run.name), votes: this.#promisedVotes(lease, null) };
+    pause.before ??= { epoch: this.election.latestEpoch(run.name), votes: this.#promisedVotes(lease, null) };
     if (pause.askedMs !== null) pause.askedForMs += nowMs - pause.askedMs;
     pause.askedMs = run.waives || !pause.isHeld ? null : nowMs;
     const obstacle = this.#whyNotResume(run, pause.before.epoch, leaving);
@@ -92,26 +92,26 @@ export class Pauses {
       const status = this.peers.isReachable(server) ? this.peers.groupReport(server, run.name)?.status : undefined;
       if (status !== undefined && isUpOrStarting(status)) return { kind: "carried", server, status };
     }
-    const epoch = this.ballot.latestEpoch(run.name);
-    if (epoch > knownEpoch || !this.ballot.hasOwnVote(run)) return { kind: "claimed-elsewhere", epoch };
+    const epoch = this.election.latestEpoch(run.name);
+    if (epoch > knownEpoch || !this.election.hasOwnVote(run)) return { kind: "claimed-elsewhere", epoch };
     // A failed local disk (the condition `copy`) is no obstacle: the server can continue with the peer's replica,
     // through the mirror.
-    const is = this.replicas.whyUnusable(run);
-    if (is !== undefined && is.kind !== "copy") return { kind: "server", server: me, is };
+    const condition = this.replicas.whyUnusable(run);
+    if (condition !== undefined && condition.kind !== "copy") return { kind: "server", server: me, is: condition };
     // With quorum, a group that is to stop resumes first, so that it stops gracefully.
-    const { run: wanted, by } = this.intents.of(run.name);
-    return !wanted && run.waives ? { kind: "stopped", by } : undefined;
+    const { run: shouldRun, by } = this.intents.of(run.name);
+    return !shouldRun && run.waives ? { kind: "stopped", by } : undefined;
   }
 
   /** Returns why the pause has lasted too long; undefined if it has not. */
-  #whyOverdue(run: GroupRun, { askedForMs }: Pause): Why | undefined {
+  #whyOverdue(run: GroupRun, { askedForMs: withQuorumMs }: Pause): Why | undefined {
     const { nowMs, spec: { timing: { leaseMs, intervalMs } } } = this.local;
     const { maxPauseMs = 0 } = run.spec;
     if (nowMs - run.sinceMs >= maxPauseMs) return { kind: "pause-expired", limitMs: maxPauseMs };
     // The server gives up after it has had quorum for `withinMs` without resuming. A single packet makes a vote visible
     // for one lease time, and that alone must not end the pause unless a standby is waiting.
-    const withinMs = this.alternatives.backing(run).othersReady ? leaseMs / 2 : leaseMs + intervalMs;
-    return askedForMs >= withinMs ? { kind: "pause-unconfirmed", withinMs } : undefined;
+    const withinMs = this.takeoverAssessment.statusOf(run).isStandbyReady ? leaseMs / 2 : leaseMs + intervalMs;
+    return withQuorumMs >= withinMs ? { kind: "pause-unconfirmed", withinMs } : undefined;
   }
 
   /** Returns whether the votes that may have gone to another server since the snapshot `before` are no majority. */

@@ -10,7 +10,7 @@
  * @module
  */
 import type { Lease } from "../votes/lease_record.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { error, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupTiming } from "../timing.ts";
@@ -106,7 +106,7 @@ export function newSelfFencing(): SelfFencingState {
 export class SelfFencing {
   constructor(
     readonly state: SelfFencingState,
-    private readonly local: Pick<Local, "nowMs" | "log">,
+    private readonly local: Pick<LocalContext, "nowMs" | "log">,
     private readonly timing: () => GroupTiming,
   ) {}
 
@@ -116,7 +116,7 @@ export class SelfFencing {
   }
 
   /** The fields of the command for the current attempt. */
-  get order(): { budgetMs: number; again?: true; pause?: true } {
+  get commandFields(): { budgetMs: number; again?: true; pause?: true } {
     const { tries, fence, pause } = this.state;
     return { budgetMs: this.budgetMs, ...(tries > 1 && !fence ? { again: true } : {}), ...(pause && { pause: true }) };
   }
@@ -150,13 +150,13 @@ export class SelfFencing {
    * Logs that this attempt has failed because of `why`, with exponential backoff, because failures may continue for
    * hours.
    */
-  logFailure(why: Why, again: SelfFenceRetry, group: { group: string; epoch: number }): void {
-    const isNewlyWithheld = again.withheld && !this.state.withheld;
-    this.state.withheld = again.withheld;
+  logFailure(why: Why, retry: SelfFenceRetry, group: { group: string; epoch: number }): void {
+    const isNewlyWithheld = retry.withheld && !this.state.withheld;
+    this.state.withheld = retry.withheld;
     if (!isNewlyWithheld && !Number.isInteger(Math.log2(this.state.tries))) return;
-    const facts = { ...group, why, again: again.why };
+    const facts = { ...group, why, again: retry.why };
     this.local.log(
-      again.withheld
+      retry.withheld
         ? error({ kind: "emergency-stop-withheld", ...facts })
         : warning({ kind: "emergency-stop-failed", ...facts }),
     );

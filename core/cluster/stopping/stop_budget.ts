@@ -174,11 +174,11 @@ export function inheritedDeadlineMs(leaseLeftMs: number, timing: StopTiming, usu
 export const SWITCH_UPDATE_SHARE = 0.25;
 
 /**
- * Returns how long ago the dead man's switch fired, at most, in milliseconds; null if it has not. `overMs`: how long
+ * Returns how long ago the dead man's switch fired, at most, in milliseconds; null if it has not. `leaseExpiredAgoMs`: how long
  * ago the lease expired, while the agent was stalled.
  */
-export function switchActedMs(overMs: number, pauseMs: number): number | null {
-  const agoMs = Math.round(overMs - pauseMs * (1 - SWITCH_UPDATE_SHARE));
+export function switchActedMs(leaseExpiredAgoMs: number, pauseMs: number): number | null {
+  const agoMs = Math.round(leaseExpiredAgoMs - pauseMs * (1 - SWITCH_UPDATE_SHARE));
   return agoMs > 0 && agoMs < Infinity ? agoMs : null;
 }
 

@@ -29,18 +29,18 @@
  */
 import type { Event } from "../events.ts";
 import { isInForce } from "../freeze/pin.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { AdmittedHeartbeat } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { Presence } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/presence.ts";
 import type { Fencing } from "./fencing.ts";
 
 /** The terminations of the instances of other servers. */
-export class Terminations {
+export class InstanceTerminations {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly presence: Presence,
+    private readonly unusablePackets: UnusablePackets,
     private readonly fencing: Fencing,
   ) {}
 
@@ -63,7 +63,7 @@ export class Terminations {
 
   #hasSuccessor({ from, groups }: AdmittedHeartbeat): boolean {
     const { pins, spec } = this.local;
-    if (this.peers.unverifiedHeartbeats(from, spec.timing.detectionMs) || this.presence.unusablePacketsFrom(from)) {
+    if (this.peers.unverifiedHeartbeats(from, spec.timing.detectionMs) || this.unusablePackets.latestFrom(from)) {
       return true;
     }
     return spec.groups.some(({ name }) => {

@@ -8,7 +8,7 @@ import type { Condition } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 
 /** The reasons why servers are absent. */
-export class Absence {
+export class AbsenceReasons {
   constructor(private readonly peers: Peers, private readonly fencing: Fencing) {}
 
   /** Returns why `server` is absent. */

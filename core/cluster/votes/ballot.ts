@@ -8,11 +8,11 @@
 import { assert } from "../assert.ts";
 import type { GroupRun } from "../groups/group.ts";
 import { mayBeActive } from "../groups/status.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { hasNext } from "../numbers.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { Disk } from "./disk.ts";
+import type { StateDisk } from "./disk.ts";
 import type { Leases } from "./lease.ts";
 import { isWon, type Lease, newLease } from "./lease_record.ts";
 import { isPromisedTo, type VoteRecord } from "./vote_record.ts";
@@ -20,10 +20,10 @@ import type { Voter } from "./voter.ts";
 import type { Witness } from "./witness.ts";
 
 /** The elections for one server's claims. */
-export class Ballot {
+export class Election {
   constructor(
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly peers: Peers,
     private readonly voter: Voter,
     private readonly witness: Witness,
@@ -54,13 +54,13 @@ export class Ballot {
 
   /** Returns whether the claim is persisted, and so is sent in heartbeats. */
   isRequested(run: GroupRun): boolean {
-    const claims = run.phase === "claiming" || (run.frozen && run.lease !== null && !isWon(run.lease));
-    return claims && isPromisedTo(this.disk.voteRecord(run.name), this.local.me, run.epoch);
+    const isClaiming = run.phase === "claiming" || (run.frozen && run.lease !== null && !isWon(run.lease));
+    return isClaiming && isPromisedTo(this.stateDisk.voteRecord(run.name), this.local.me, run.epoch);
   }
 
   /** Returns why the claim is stuck on a slow disk, before any vote was requested; undefined if it is not. */
-  stuckOnDisk(run: GroupRun): Disk["slow"] {
-    const { slow } = this.disk;
+  stuckOnDisk(run: GroupRun): StateDisk["slow"] {
+    const { slow } = this.stateDisk;
     return slow === undefined || this.isRequested(run) ? undefined : slow;
   }
 
@@ -89,7 +89,7 @@ export class Ballot {
     assert(!isWon(lease), "a lease must not be acquired twice");
     assert(this.isAgreed(lease), "a group must be acquired only while a majority confirms the lease");
     assert(
-      isPromisedTo(this.disk.voteRecord(lease.group), this.local.me, lease.epoch),
+      isPromisedTo(this.stateDisk.voteRecord(lease.group), this.local.me, lease.epoch),
       "a server must persist its vote for itself before it acquires a group",
     );
     const { votes } = this.leases.majority(lease);
@@ -171,18 +171,18 @@ export class Ballot {
 function isInFlight(
   group: string,
   { epoch, askedMs }: Pick<Lease, "epoch" | "askedMs">,
-  { me, others, nowMs, spec: { timing } }: Pick<Local, "me" | "others" | "nowMs" | "spec">,
+  { me, others, nowMs, spec: { timing } }: Pick<LocalContext, "me" | "others" | "nowMs" | "spec">,
   peers: Pick<Peers, "isMutuallyReachable" | "left" | "groupReport" | "confirmedMs" | "extraLeaseMs">,
 ): boolean {
-  let coming = false;
+  let isResponsePending = false;
   for (const server of others) {
     if (!peers.isMutuallyReachable(server) || peers.left(server)) continue;
-    const late = nowMs >= askedMs + timing.leaseMs + peers.extraLeaseMs(server);
+    const isOverdue = nowMs >= askedMs + timing.leaseMs + peers.extraLeaseMs(server);
     const report = peers.groupReport(server, group);
     const agrees = report !== undefined && isPromisedTo(effectiveVoteRecord(report), me, epoch);
-    if (agrees && report.promise !== undefined) coming = true;
-    else if (!late) coming ||= peers.confirmedMs(server) < askedMs;
+    if (agrees && report.promise !== undefined) isResponsePending = true;
+    else if (!isOverdue) isResponsePending ||= peers.confirmedMs(server) < askedMs;
     else if (!agrees && report?.open) return false;
   }
-  return coming;
+  return isResponsePending;
 }

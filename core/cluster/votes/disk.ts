@@ -4,7 +4,7 @@
  * ## A vote is persisted before it counts, and heartbeats do not wait for the disk
  *
  * The agent writes one snapshot of the state at a time. Changes during a write go into the next one. So there are two
- * versions of the state. This server decides by the in-memory state (`Local.durable`). The persisted state (`written`)
+ * versions of the state. This server decides by the in-memory state (`LocalContext.durable`). The persisted state (`written`)
  * would survive a power loss, and lags behind during a write. A heartbeat promises only what both contain:
  *
  * - **Vote records** are sent as persisted. If the in-memory record is ahead, the heartbeat also contains that one
@@ -41,7 +41,7 @@ import { copyOf } from "../copy.ts";
 import { type GroupPins, NO_PINS } from "../freeze/pin.ts";
 import type { DurableState, DurableVoteTransfer, Write } from "./durable.ts";
 import { emptyDurableState } from "./durable.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { info, warning } from "../reasons.ts";
 import type { Condition } from "../reasons/why.ts";
 import { emptyVoteRecord, type VoteRecord } from "./vote_record.ts";
@@ -66,7 +66,7 @@ export function slowWriteMs({ leaseMs }: Pick<Timing, "leaseMs">): number {
 }
 
 /** The content of the disk, and how long the writes took. */
-export interface DiskState {
+export interface StateDiskState {
   /** The state that would survive a power loss. */
   written: DurableState;
   /** The write that is in flight. */
@@ -87,7 +87,7 @@ export interface DiskState {
  * Returns the state at the agent's start. It copies the durable state as it was read, so it must run before anything
  * changes that state.
  */
-export function newDisk({ remembers, durable, nowMs }: Local): DiskState {
+export function newStateDisk({ remembers, durable, nowMs }: LocalContext): StateDiskState {
   return {
     written: remembers ? copyOf(durable) : emptyDurableState(),
     writing: null,
@@ -100,8 +100,8 @@ export function newDisk({ remembers, durable, nowMs }: Local): DiskState {
 }
 
 /** The disk that holds this server's durable state. */
-export class Disk {
-  constructor(private readonly state: DiskState, private readonly local: Local) {}
+export class StateDisk {
+  constructor(private readonly state: StateDiskState, private readonly local: LocalContext) {}
 
   /** The state that would survive a power loss. */
   get written(): DurableState {
@@ -159,7 +159,7 @@ export class Disk {
   /** Why placement should prefer another server; undefined if this disk is not slow. */
   get slow(): Condition | undefined {
     const waitingMs = this.waitingMs ?? 0;
-    const takesMs = this.#takesMs;
+    const takesMs = this.#writeTimeMs;
     if (takesMs <= slowWriteMs(this.local.spec.timing)) return undefined;
     return waitingMs === takesMs
       ? { kind: "disk-waits", forMs: Math.round(takesMs) }
@@ -172,10 +172,10 @@ export class Disk {
    * and withdraw.
    */
   get hangs(): true | undefined {
-    return this.state.hung || this.#takesMs >= this.local.spec.timing.leaseMs ? true : undefined;
+    return this.state.hung || this.#writeTimeMs >= this.local.spec.timing.leaseMs ? true : undefined;
   }
 
-  get #takesMs(): number {
+  get #writeTimeMs(): number {
     return Math.max(this.state.tookMs ?? 0, this.waitingMs ?? 0);
   }
 
@@ -184,7 +184,7 @@ export class Disk {
    * (is about to exit) makes no more test writes, because they would delay its last heartbeat.
    */
   nextWrite(left: boolean): Write | undefined {
-    const isProbeDue = !left && this.local.nowMs >= this.#probeMs;
+    const isProbeDue = !left && this.local.nowMs >= this.#nextProbeMs;
     if (this.state.writing !== null || !(this.local.dirty || isProbeDue)) return undefined;
     this.local.clearDirty();
     this.state.writing = { number: ++this.state.number, state: copyOf(this.local.durable), sinceMs: this.local.nowMs };
@@ -219,7 +219,7 @@ export class Disk {
 
   /** When the engine must check the disk again, if nothing is written before then. */
   get wakeMs(): number {
-    if (this.state.writing === null) return this.#probeMs;
+    if (this.state.writing === null) return this.#nextProbeMs;
     const { sinceMs } = this.state.writing;
     if (this.holdsHeartbeat) return sinceMs + HEARTBEAT_HOLD_MS;
     const { timing } = this.local.spec;
@@ -227,7 +227,7 @@ export class Disk {
   }
 
   /** When the next test write is due. A disk that was slow is tested again soon. */
-  get #probeMs(): number {
+  get #nextProbeMs(): number {
     const { timing } = this.local.spec;
     const slow = (this.state.tookMs ?? 0) > slowWriteMs(timing);
     return this.state.endedMs + (slow ? timing.leaseMs : PROBE_DETECTION_TIMES * timing.detectionMs);

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Lease } from "./lease_record.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Why } from "../reasons/why.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
@@ -16,8 +16,8 @@ import type { Witness } from "./witness.ts";
 /** The external vote as one server sees it. */
 export class ExternalVote {
   constructor(
-    private readonly local: Local,
-    private readonly waits: GroupWaits,
+    private readonly local: LocalContext,
+    private readonly groupWaits: GroupWaits,
     private readonly tieBreaker: TieBreaker,
     private readonly witness: Witness,
   ) {}
@@ -31,9 +31,9 @@ export class ExternalVote {
   }
 
   /** True if the vote would support a claim of this server if all other servers had left. */
-  get supports(): boolean {
+  get wouldSupportClaim(): boolean {
     const { groups, witness } = this.local.spec;
-    if (!witness) return groups.every(({ name }) => this.tieBreaker.isReachedFor(this.waits.waitMs(name)));
+    if (!witness) return groups.every(({ name }) => this.tieBreaker.isReachedFor(this.groupWaits.waitMs(name)));
     // A witness that this server can read but not write to confirms no lease, so it gives no support.
     if (this.local.obstacles?.some(({ kind }) => kind === "write")) return false;
     return groups.every(({ name }) => this.witness.supports(name));
@@ -47,7 +47,7 @@ export class ExternalVote {
     const { tieBreaker, witness } = this.local.spec;
     if (!tieBreaker && !witness) return undefined;
     const refusal = tieBreaker
-      ? this.tieBreaker.refusal(agreeing, this.waits.waitMs(group))
+      ? this.tieBreaker.refusal(agreeing, this.groupWaits.waitMs(group))
       : this.witness.refusal(group);
     return refusal === undefined ? { vote: tieBreaker ? TIE_BREAKER_VOTE : WITNESS_VOTE } : { refusal };
   }
@@ -59,7 +59,7 @@ export class ExternalVote {
   }
 
   /** Returns why the vote has confirmed nothing after `confirmedMs` for the lease; undefined if it has. */
-  absence(lease: Lease, confirmedMs: number): Why | undefined {
+  whyNotConfirming(lease: Lease, confirmedMs: number): Why | undefined {
     const { nowMs, spec } = this.local;
     if (spec.tieBreaker && this.tieBreaker.confirmedMs <= confirmedMs) {
       const agoMs = Math.round(nowMs - this.tieBreaker.reachedMs);

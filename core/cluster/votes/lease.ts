@@ -21,7 +21,7 @@ import type { TieBreaker } from "./tie_breaker.ts";
 import { slowWriteMs } from "./disk.ts";
 import { TIE_BREAKER_VOTE } from "./vote_names.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { type AdmittedHeartbeat, effectiveVoteRecord } from "../protocol/message.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { ResumeCheck } from "../protocol/resume_check.ts";
@@ -58,9 +58,9 @@ const NO_VOTES: readonly string[] = [];
 /** The leases of one server. */
 export class Leases {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly waits: GroupWaits,
+    private readonly groupWaits: GroupWaits,
     private readonly resumeCheck: Pick<ResumeCheck, "sleptSinceMs">,
     private readonly voter: Voter,
     private readonly voteTransfer: VoteTransfer,
@@ -75,7 +75,7 @@ export class Leases {
     const ack = heartbeat.acks[me];
     const report = heartbeat.groups[lease.group];
     if (!ack?.taken || !report || ack.incarnation !== incarnation) return;
-    if (!this.waits.isEchoed(heartbeat.from, lease.group, lease.timing)) return;
+    if (!this.groupWaits.isEchoed(heartbeat.from, lease.group, lease.timing)) return;
     if (!isPromisedTo(effectiveVoteRecord(report), me, lease.epoch)) return;
     recordLatest(lease.promisingMs, heartbeat.from, ack.sentMs + this.peers.extraLeaseMs(heartbeat.from));
     if (!isPromisedTo(report.voteRecord, me, lease.epoch)) return;
@@ -100,8 +100,9 @@ export class Leases {
 
   /** Returns the votes whose confirmations have not expired. */
   confirming(lease: Lease): string[] {
-    const lasts = (ms: number) => ms + lease.timing.leaseMs - this.resumeCheck.sleptSinceMs(ms) > this.local.nowMs;
-    return [...this.#votes(lease)].filter(([, ms]) => lasts(ms)).map(([vote]) => vote);
+    const isUnexpired = (ms: number) =>
+      ms + lease.timing.leaseMs - this.resumeCheck.sleptSinceMs(ms) > this.local.nowMs;
+    return [...this.#votes(lease)].filter(([, ms]) => isUnexpired(ms)).map(([vote]) => vote);
   }
 
   /** Preserves the time that the current votes have confirmed, before the voter set changes to `voters`. */
@@ -138,11 +139,13 @@ export class Leases {
    * Computes the expiry. The votes in `implicitVotes` confirm the current time, whatever the lease has recorded for
    * them.
    */
-  #untilMs(lease: Lease, present: readonly string[]): number {
+  #untilMs(lease: Lease, implicitVotes: readonly string[]): number {
     // This is `majority` without the names of the votes, because each step calls it several times.
     const times: number[] = [];
-    for (const [vote, ms] of lease.confirmedMs) insertSorted(times, present.includes(vote) ? this.local.nowMs : ms);
-    for (const vote of present) if (!lease.confirmedMs.has(vote)) insertSorted(times, this.local.nowMs);
+    for (const [vote, ms] of lease.confirmedMs) {
+      insertSorted(times, implicitVotes.includes(vote) ? this.local.nowMs : ms);
+    }
+    for (const vote of implicitVotes) if (!lease.confirmedMs.has(vote)) insertSorted(times, this.local.nowMs);
     const tieBreakerMs = this.#tieBreakerMs(lease);
     if (tieBreakerMs !== undefined) insertSorted(times, tieBreakerMs);
     const confirmedMs = Math.max(times[this.local.majority - 1] ?? -Infinity, lease.heldMs ?? -Infinity);
@@ -159,7 +162,7 @@ export class Leases {
   #implicitVotes(lease: Lease): string[] {
     const holds = isPromisedTo(this.voter.voteRecord(lease.group), this.local.me, lease.epoch);
     const votes = holds ? this.voteTransfer.votes : [];
-    for (const server of this.fencing.standsInFor(lease)) if (!votes.includes(server)) votes.push(server);
+    for (const server of this.fencing.votersNotNeededFor(lease)) if (!votes.includes(server)) votes.push(server);
     return votes;
   }
 
@@ -175,9 +178,9 @@ export class Leases {
   #tieBreakerCounts(lease: Lease): boolean {
     if (lease.endedMs !== null) return false;
     const { group, timing } = lease;
-    if (!this.local.others.every((server) => this.waits.isEchoed(server, group, timing))) return false;
+    if (!this.local.others.every((server) => this.groupWaits.isEchoed(server, group, timing))) return false;
     if (isWon(lease)) return this.tieBreaker.isReachedWithin(timing.leaseMs);
-    return this.tieBreaker.refusal(this.#agreeingServers(lease), this.waits.waitMs(group)) === undefined;
+    return this.tieBreaker.refusal(this.#agreeingServers(lease), this.groupWaits.waitMs(group)) === undefined;
   }
 
   /**

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { Absence } from "./absence.ts";
+import type { AbsenceReasons } from "./absence.ts";
 import type { ExternalVote } from "./external_vote.ts";
 import type { Leases } from "./lease.ts";
 import type { Lease } from "./lease_record.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition, Why } from "../reasons/why.ts";
@@ -15,11 +15,11 @@ import type { Condition, Why } from "../reasons/why.ts";
 /** Explains the leases of one server. */
 export class LeaseReport {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly furtherVote: ExternalVote,
+    private readonly externalVote: ExternalVote,
     private readonly leases: Leases,
-    private readonly absence: Absence,
+    private readonly absenceReasons: AbsenceReasons,
   ) {}
 
   /** Returns when a majority last confirmed the lease, and why the other votes are missing. */
@@ -30,7 +30,7 @@ export class LeaseReport {
     const absent = this.local.others
       .filter((server) => this.leases.confirmedMs(lease, server) <= confirmedMs)
       .map((server): Why => ({ kind: "server", server, is: this.#whyNotConfirming(server, lease) }));
-    const external = this.furtherVote.absence(lease, confirmedMs);
+    const external = this.externalVote.whyNotConfirming(lease, confirmedMs);
     if (external !== undefined) absent.push(external);
     const agoMs = Math.round(this.local.nowMs - confirmedMs);
     return { kind: "last-confirmed", needed, total, agoMs, limitMs: lease.timing.leaseMs, absent };
@@ -45,7 +45,7 @@ export class LeaseReport {
     if (holder !== null && (holder !== this.local.me || epoch !== lease.epoch)) {
       return { kind: "promised", epoch, holder, asked: lease.epoch };
     }
-    if (!missesHeartbeats) return this.absence.of(server);
+    if (!missesHeartbeats) return this.absenceReasons.of(server);
     return { kind: "confirms-late", agoMs: Math.round(this.local.nowMs - this.peers.confirmedMs(server)) };
   }
 }

@@ -36,20 +36,20 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 
 /**
  * Returns the servers whose heartbeat a voter without stored state still needs. It has those of `received`, and needs
  * none from the servers that an operator has confirmed to be off (`vouched`).
  */
-export function awaitedServers({ others, durable }: Local, received: ReadonlySet<string>): string[] {
+export function awaitedServers({ others, durable }: LocalContext, received: ReadonlySet<string>): string[] {
   return others.filter((server) => !received.has(server) && durable.vouched?.includes(server) !== true);
 }
 
 /** Records an operator's confirmation that `server` is off. Returns false if that does not help here. */
-export function recordConfirmedOff(server: string, local: Local, received: ReadonlySet<string>): boolean {
+export function recordConfirmedOff(server: string, local: LocalContext, received: ReadonlySet<string>): boolean {
   if (!local.spec.tieBreaker || !awaitedServers(local, received).includes(server)) return false;
   local.durable.vouched = [...local.durable.vouched ?? [], server];
-  local.remember();
+  local.markDirty();
   return true;
 }

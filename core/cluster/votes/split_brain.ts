@@ -11,7 +11,7 @@
  */
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { type AdmittedHeartbeat, effectiveVoteRecord, type HeartbeatGroup } from "../protocol/message.ts";
 import { error } from "../reasons.ts";
 import { isPromisedTo } from "./vote_record.ts";
@@ -21,7 +21,7 @@ import type { Voter } from "./voter.ts";
 /** Detects other servers that run a group that this server runs. */
 export class SplitBrain {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly voter: Voter,
     private readonly intents: Intents,
     private readonly groups: readonly GroupRun[],

@@ -28,7 +28,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { AdmittedHeartbeat, HeartbeatGroup, SwitchRelease } from "../protocol/message.ts";
 import type { Peer } from "../protocol/peer.ts";
 import type { Peers } from "../protocol/peers.ts";
@@ -51,7 +51,7 @@ export function isReleasedBySwitch(
 export class SwitchReleases {
   constructor(
     private readonly state: ReadonlyMap<string, Peer>,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voter: Voter,
   ) {}
@@ -60,34 +60,34 @@ export class SwitchReleases {
   receive(release: SwitchRelease): void {
     const { from, incarnation, group, epoch } = release;
     const peer = this.state.get(from);
-    const last = peer?.heartbeat;
-    if (!last || !this.#counts(release, last)) return;
+    const lastHeartbeat = peer?.heartbeat;
+    if (!lastHeartbeat || !this.#isApplicable(release, lastHeartbeat)) return;
     // Mark the incarnation as over, so that its heartbeats that are still in transit are ignored. They are older than
     // the release.
     if (!this.peers.died(from)) peer.former = [...peer.former, incarnation];
-    peer.heartbeat = afterRelease(last, group);
+    peer.heartbeat = afterRelease(lastHeartbeat, group);
     this.local.log(warning({ kind: "peer-died", peer: from, group, epoch }));
     const mine = this.voter.voteRecord(group);
     if (mine.holder === from && mine.epoch === epoch) this.voter.write(group, { ...mine, released: true });
   }
 
-  #counts({ from, incarnation, group, epoch }: SwitchRelease, last: AdmittedHeartbeat): boolean {
+  #isApplicable({ from, incarnation, group, epoch }: SwitchRelease, lastHeartbeat: AdmittedHeartbeat): boolean {
     const { spec, pins } = this.local;
     const groupSpec = spec.groups.find(({ name }) => name === group);
     if (!groupSpec || !isReleasedBySwitch(spec, groupSpec) || pins.servers(group).length > 0) return false;
-    const theirs = last.groups[group]?.voteRecord;
+    const theirs = lastHeartbeat.groups[group]?.voteRecord;
     if (theirs?.holder !== from || theirs.released || !this.peers.isReachable(from)) return false;
-    return last.incarnation === incarnation && theirs.epoch === epoch;
+    return lastHeartbeat.incarnation === incarnation && theirs.epoch === epoch;
   }
 }
 
 /** Returns the heartbeat that the agent would send now if it could. */
-function afterRelease(last: AdmittedHeartbeat, group: string): AdmittedHeartbeat {
+function afterRelease(lastHeartbeat: AdmittedHeartbeat, group: string): AdmittedHeartbeat {
   const groups: Record<string, HeartbeatGroup> = {};
-  for (const [name, report] of Object.entries(last.groups)) {
+  for (const [name, report] of Object.entries(lastHeartbeat.groups)) {
     groups[name] = { ...report, ready: false, why: { kind: "died" } };
   }
   const { claim: _claim, promise: _promise, ...report } = groups[group]!;
   groups[group] = { ...report, voteRecord: { ...report.voteRecord, released: true }, idle: true, status: "offline" };
-  return { ...last, groups };
+  return { ...lastHeartbeat, groups };
 }

@@ -59,9 +59,9 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { Presence } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/presence.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { VoterSet } from "./voter_set.ts";
@@ -103,10 +103,10 @@ export function newTieBreaker(): TieBreakerState {
 export class TieBreaker {
   constructor(
     private readonly state: TieBreakerState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voterSet: VoterSet,
-    private readonly presence: Presence,
+    private readonly unusablePackets: UnusablePackets,
   ) {}
 
   /** When this server sent the latest successful probe. */
@@ -198,12 +198,12 @@ export class TieBreaker {
     const shortWaitServer = this.#serverWithShortWait();
     if (shortWaitServer !== undefined) return { kind: "tie-breaker-other-times", server: shortWaitServer };
     if (!this.isReachable) return { kind: "tie-breaker-lost" };
-    const waiting = this.local.others.find((server) =>
+    const notSilent = this.local.others.find((server) =>
       !agreeing.has(server) && !this.peers.left(server) && this.peers.silentMs(server) < detectionMs
     );
-    if (waiting !== undefined) {
-      const silentMs = Math.floor(this.peers.silentMs(waiting));
-      return { kind: "tie-breaker-not-silent", server: waiting, silentMs, ofMs: detectionMs };
+    if (notSilent !== undefined) {
+      const silentMs = Math.floor(this.peers.silentMs(notSilent));
+      return { kind: "tie-breaker-not-silent", server: notSilent, silentMs, ofMs: detectionMs };
     }
     const unverified = this.local.others.find((server) => this.peers.unverifiedHeartbeats(server, detectionMs));
     if (unverified !== undefined) {
@@ -224,7 +224,7 @@ export class TieBreaker {
   #refusalForUnusablePackets(agreeing: { has(server: string): boolean }, waitMs: number): Why | undefined {
     if (this.local.spec.fence) return undefined;
     for (const server of this.local.others) {
-      const unclear = agreeing.has(server) ? undefined : this.presence.unusablePacketsFrom(server, waitMs);
+      const unclear = agreeing.has(server) ? undefined : this.unusablePackets.latestFrom(server, waitMs);
       if (unclear !== undefined) return { kind: "tie-breaker-unclear", server, unclear };
     }
     return undefined;

@@ -58,9 +58,9 @@ export function updateRecord(mine: VoteRecord, theirs: VoteRecord, sender: strin
     const released = mine.released || theirs.released;
     return won === mine.won && released === mine.released ? mine : { ...mine, won, released };
   }
-  const free = mine.under !== undefined || (mine.released && !mine.won);
-  const later = theirs.epoch > mine.epoch || (theirs.epoch === mine.epoch && free);
-  if (later && theirs.holder === sender && theirs.won) return { ...theirs };
+  const mayReplaceSameEpoch = mine.under !== undefined || (mine.released && !mine.won);
+  const isLater = theirs.epoch > mine.epoch || (theirs.epoch === mine.epoch && mayReplaceSameEpoch);
+  if (isLater && theirs.holder === sender && theirs.won) return { ...theirs };
   return mine;
 }
 
@@ -96,19 +96,21 @@ function samePromise(mine: VoteRecord, theirs: VoteRecord): boolean {
 export function mergeTransferredRecord(
   mine: VoteRecord,
   theirs: VoteRecord,
-  bound: boolean,
-  weak: boolean,
+  isBound: boolean,
+  hasWeakVote: boolean,
 ): VoteRecord | null {
   if (samePromise(mine, theirs)) return updateRecord(mine, theirs, "");
-  if (theirs.won && theirs.epoch >= mine.epoch && !(weak && bound && contradicts(mine, theirs))) return { ...theirs };
-  if (mine.won && mine.epoch >= theirs.epoch && !(weak && contradicts(theirs, mine))) return mine;
+  if (theirs.won && theirs.epoch >= mine.epoch && !(hasWeakVote && isBound && contradicts(mine, theirs))) {
+    return { ...theirs };
+  }
+  if (mine.won && mine.epoch >= theirs.epoch && !(hasWeakVote && contradicts(theirs, mine))) return mine;
   if (theirs.released || theirs.holder === null) {
     if (theirs.epoch <= mine.epoch) return mine;
-    if (!bound || mine.released) return { ...theirs };
+    if (!isBound || mine.released) return { ...theirs };
     // Advance to the later epoch, which may have been won just before a power loss and must not be won a second time.
-    return weak ? mine : advancedTo(mine, theirs.epoch);
+    return hasWeakVote ? mine : advancedTo(mine, theirs.epoch);
   }
-  if (bound && !mine.released) return mine.holder === theirs.holder ? laterPromise(mine, theirs) : null;
+  if (isBound && !mine.released) return mine.holder === theirs.holder ? laterPromise(mine, theirs) : null;
   return theirs.epoch >= mine.epoch ? { ...theirs } : advancedTo(theirs, mine.epoch);
 }
 
@@ -127,8 +129,8 @@ function laterPromise(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
 export function recoverRecord(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
   const isLater = theirs.epoch > mine.epoch || (theirs.epoch === mine.epoch && theirs.won && contradicts(theirs, mine));
   const [earlier, later] = isLater ? [mine, theirs] : [theirs, mine];
-  const mayServe = (earlier.won || earlier.under !== undefined) && contradicts(earlier, later);
-  if (mayServe && !later.won && later.under === undefined) return advancedTo(earlier, later.epoch);
+  const mayEarlierHolderBeActive = (earlier.won || earlier.under !== undefined) && contradicts(earlier, later);
+  if (mayEarlierHolderBeActive && !later.won && later.under === undefined) return advancedTo(earlier, later.epoch);
   return isLater ? { ...theirs } : mine;
 }
 

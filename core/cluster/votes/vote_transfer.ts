@@ -33,11 +33,11 @@
  *
  * @module
  */
-import type { Disk } from "./disk.ts";
-import type { Local } from "../local.ts";
+import type { StateDisk } from "./disk.ts";
+import type { LocalContext } from "../local.ts";
 import type { AdmittedHeartbeat, HeartbeatVoteTransfer } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
-import type { DetectionPromise } from "../protocol/detection_promise.ts";
+import type { PromisedDetectionTime } from "../protocol/detection_promise.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
@@ -54,10 +54,10 @@ export interface VoteTransferState {
 }
 
 /** Returns the state at the agent's start. A server without stored state may have passed on any server's vote. */
-export function newVoteTransfer(local: Local): VoteTransferState {
+export function newVoteTransfer(local: LocalContext): VoteTransferState {
   if (!local.remembers) {
     local.durable.voteTransfer.unsure = [...local.others];
-    local.remember();
+    local.markDirty();
   }
   return { giving: null, given: false };
 }
@@ -66,12 +66,12 @@ export function newVoteTransfer(local: Local): VoteTransferState {
 export class VoteTransfer {
   constructor(
     private readonly state: VoteTransferState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voter: Voter,
-    private readonly detectionPromise: DetectionPromise,
-    private readonly waits: GroupWaits,
-    private readonly disk: Disk,
+    private readonly promisedDetectionTime: PromisedDetectionTime,
+    private readonly groupWaits: GroupWaits,
+    private readonly stateDisk: StateDisk,
     /** Returns the generation of this server's committed configuration. */
     private readonly generation: () => number,
   ) {}
@@ -106,15 +106,15 @@ export class VoteTransfer {
   }
 
   /** True if this server may be bound by promises that were made with a vote that it holds, or has just returned. */
-  get #bound(): boolean {
-    return this.#durable.given === null || this.votes.length > 0 || this.#returning;
+  get #isBoundByPromises(): boolean {
+    return this.#durable.given === null || this.votes.length > 0 || this.#isReturningVote;
   }
 
   /**
    * True if a vote was returned but its owner does not have it yet, as far as this agent knows. Its promises travel in
    * the next heartbeat, so they must be kept.
    */
-  get #returning(): boolean {
+  get #isReturningVote(): boolean {
     const { closed } = this.#durable;
     return this.local.others.some((server) => {
       const serial = closed[server];
@@ -134,18 +134,18 @@ export class VoteTransfer {
     state.held = {};
     state.given = { to, serial: state.serial, votes };
     this.state.giving = { to, votes };
-    this.local.remember();
+    this.local.markDirty();
     this.local.log(info({ kind: "vote-given", me: this.local.me, to }));
   }
 
   /** Returns the persisted vote transfers, for the heartbeat. */
   forHeartbeat(): HeartbeatVoteTransfer {
-    const { held, closed, unsure, given } = this.disk.voteTransfer;
+    const { held, closed, unsure, given } = this.stateDisk.voteTransfer;
     const transfers: HeartbeatVoteTransfer = {
       held: { ...held },
       closed: { ...closed },
       unsure: [...new Set([...unsure, ...this.#durable.unsure])],
-      detectionMs: Math.max(this.local.durable.detectionMs, this.disk.written.detectionMs),
+      detectionMs: Math.max(this.local.durable.detectionMs, this.stateDisk.written.detectionMs),
     };
     if (given && this.state.giving) transfers.give = this.state.giving;
     else if (given) transfers.ask = given;
@@ -165,8 +165,8 @@ export class VoteTransfer {
     this.#recoverSerial(heartbeat);
     this.#resolveUnsure(heartbeat);
     this.#takeVotes(heartbeat);
-    this.#giveBack(heartbeat);
-    this.#getBack(heartbeat);
+    this.#returnRequestedVote(heartbeat);
+    this.#takeBackOwnVote(heartbeat);
     if (
       this.state.giving?.to === heartbeat.from &&
       heartbeat.voteTransfer.held[this.local.me] === this.state.giving.votes[this.local.me]
@@ -181,7 +181,7 @@ export class VoteTransfer {
    */
   #inheritDetectionTime({ detectionMs }: AdmittedHeartbeat): void {
     if (this.knowsSerial || detectionMs <= this.local.durable.detectionMs) return;
-    this.detectionPromise.inherit(detectionMs);
+    this.promisedDetectionTime.inherit(detectionMs);
     this.peers.resetSilence();
   }
 
@@ -191,26 +191,26 @@ export class VoteTransfer {
     const state = this.#durable;
     // The latest serial number under which the sender holds, offers or requests this server's vote. A request counts
     // because the sender gets this vote back together with its own if neither arrived at the taker.
-    const away = Math.max(held[me] ?? 0, give?.votes[me] ?? 0, ask?.votes[me] ?? 0);
+    const awaySerial = Math.max(held[me] ?? 0, give?.votes[me] ?? 0, ask?.votes[me] ?? 0);
     // A number is persisted here before it is announced. So a higher one means that the local state is new or outdated,
     // and that the vote is elsewhere.
-    if (away > state.serial && !this.state.giving) {
+    if (awaySerial > state.serial && !this.state.giving) {
       // Request the vote from the server that holds it or is being offered it. If it is being offered to this server
       // itself, request it from the giver, as this server would with stored state.
-      const to = held[me] === away || give === undefined || give.to === me ? from : give.to;
-      state.serial = away;
-      state.given = { to, serial: away, votes: { [me]: away } };
-      this.local.remember();
+      const to = held[me] === awaySerial || give === undefined || give.to === me ? from : give.to;
+      state.serial = awaySerial;
+      state.given = { to, serial: awaySerial, votes: { [me]: awaySerial } };
+      this.local.markDirty();
       this.local.log(warning({ kind: "vote-given-forgotten", me, to }));
     }
     const serial = closed[me] ?? 0;
     if (serial > state.serial && state.given === null) {
       state.serial = serial;
-      this.local.remember();
+      this.local.markDirty();
     }
     if (!this.knowsSerial && others.every((server) => this.peers.everHeard(server))) {
       state.closed[me] = state.serial;
-      this.local.remember();
+      this.local.markDirty();
     }
   }
 
@@ -226,11 +226,11 @@ export class VoteTransfer {
     const mayHaveWon = state.closed[from] !== undefined || this.local.spec.witness;
     if (mayHaveWon && this.voter.mayRunForgottenGroup) return;
     state.unsure = state.unsure.filter((server) => server !== from);
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /** Returns whether no server has, or could still get, the vote that `owner` gave under `serial`. */
-  #isNowhere(owner: string, serial: number): boolean {
+  #isHeldNowhere(owner: string, serial: number): boolean {
     const { given, held } = this.#durable;
     if (given?.votes[owner] !== undefined || held[owner] !== undefined) return false;
     const { nowMs, others, spec: { timing } } = this.local;
@@ -261,46 +261,47 @@ export class VoteTransfer {
       serial > (state.moved[server] ?? 0)
     );
     if (taken.length === 0) return;
-    if (!this.#inherit(heartbeat, this.#bound)) return;
+    if (!this.#inheritPromises(heartbeat, this.#isBoundByPromises)) return;
     for (const [server, serial] of taken) state.held[server] = serial;
     for (const [group, { forgot }] of Object.entries(heartbeat.groups)) if (forgot) this.local.data.doubt(group);
     this.local.log(info({ kind: "vote-held", me: this.local.me, votes: taken.map(([server]) => server) }));
   }
 
   /** Gives a vote back to a server that has returned and asks for it. */
-  #giveBack(heartbeat: AdmittedHeartbeat): void {
+  #returnRequestedVote(heartbeat: AdmittedHeartbeat): void {
     const ask = heartbeat.voteTransfer.ask;
     if (!ask) return;
     const state = this.#durable;
     if ((state.closed[heartbeat.from] ?? 0) >= ask.serial) return;
     const holds = state.held[heartbeat.from] === ask.serial;
-    const known = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);
-    const neverCame = ask.to === this.local.me && state.held[heartbeat.from] === undefined &&
-      (known || this.#isNowhere(heartbeat.from, ask.serial));
+    const knowsNotPassedOn = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);
+    const neverArrived = ask.to === this.local.me && state.held[heartbeat.from] === undefined &&
+      (knowsNotPassedOn || this.#isHeldNowhere(heartbeat.from, ask.serial));
     // The taker is no longer configured, so it can't close the transfer. Instead, each remaining server that does not
     // have the vote closes it.
-    const elsewhere = !this.local.spec.servers.includes(ask.to) && state.held[heartbeat.from] === undefined;
-    if (!holds && !neverCame && !elsewhere) return;
-    if (holds && !this.waits.canKeepPromises(heartbeat.from)) return;
+    const isTakerRemoved = !this.local.spec.servers.includes(ask.to) && state.held[heartbeat.from] === undefined;
+    if (!holds && !neverArrived && !isTakerRemoved) return;
+    if (holds && !this.groupWaits.canKeepPromises(heartbeat.from)) return;
     delete state.held[heartbeat.from];
     state.closed[heartbeat.from] = ask.serial;
-    this.local.remember();
+    this.local.markDirty();
     this.local.log(info({ kind: "vote-returned", to: heartbeat.from, peer: true }));
   }
 
   /** Takes this server's own vote back after a restart, once another server has closed the transfer. */
-  #getBack(heartbeat: AdmittedHeartbeat): void {
+  #takeBackOwnVote(heartbeat: AdmittedHeartbeat): void {
     const state = this.#durable;
     if (state.given === null || this.state.giving) return;
-    const { serial: mine, to } = state.given;
-    const closed = (server: string) => (this.peers.heartbeat(server)?.voteTransfer.closed[this.local.me] ?? 0) >= mine;
+    const { serial: ownSerial, to } = state.given;
+    const closed = (server: string) =>
+      (this.peers.heartbeat(server)?.voteTransfer.closed[this.local.me] ?? 0) >= ownSerial;
     if (!closed(heartbeat.from)) return;
     // A taker that was removed from the configuration may have passed the vote on. So every other server must report
     // that it does not have the vote.
-    if (!this.local.spec.servers.includes(to)) return this.#getBackFromAll(closed);
+    if (!this.local.spec.servers.includes(to)) return this.#takeBackFromRemovedTaker(closed);
     // Votes that were given together with this server's own, and never arrived, come back too, unless their owners have
     // them by now. A taker that has lost its state can't tell whether they arrived.
-    const back = heartbeat.from === state.given.to && !heartbeat.voteTransfer.unsure.includes(this.local.me)
+    const undeliveredVotes = heartbeat.from === state.given.to && !heartbeat.voteTransfer.unsure.includes(this.local.me)
       ? Object.entries(state.given.votes).filter(([server, serial]) => {
         if (server === this.local.me || state.moved[server] !== serial) return false;
         const arrived = heartbeat.voteTransfer.held[server] !== undefined ||
@@ -308,8 +309,8 @@ export class VoteTransfer {
         return !arrived && (state.closed[server] ?? 0) < serial && !heartbeat.voteTransfer.unsure.includes(server);
       })
       : [];
-    if (!this.#inherit(heartbeat, this.#bound || back.length > 0)) return;
-    for (const [server, serial] of back) {
+    if (!this.#inheritPromises(heartbeat, this.#isBoundByPromises || undeliveredVotes.length > 0)) return;
+    for (const [server, serial] of undeliveredVotes) {
       state.held[server] = serial;
       delete state.moved[server];
     }
@@ -320,11 +321,11 @@ export class VoteTransfer {
   }
 
   /** Takes this server's vote back from a taker that is no longer configured, if no other server has it. */
-  #getBackFromAll(closed: (server: string) => boolean): void {
+  #takeBackFromRemovedTaker(closed: (server: string) => boolean): void {
     if (!this.local.others.every(closed)) return;
     for (const server of this.local.others) {
       const heartbeat = this.peers.heartbeat(server);
-      if (!heartbeat || !this.#inherit(heartbeat, this.#bound)) return;
+      if (!heartbeat || !this.#inheritPromises(heartbeat, this.#isBoundByPromises)) return;
     }
     this.#durable.given = null;
     this.local.data.doubt();
@@ -332,11 +333,16 @@ export class VoteTransfer {
   }
 
   /** Takes over the promises of a vote. Returns false, and does nothing, if they contradict those made here. */
-  #inherit(heartbeat: AdmittedHeartbeat, bound: boolean): boolean {
+  #inheritPromises(heartbeat: AdmittedHeartbeat, isBound: boolean): boolean {
     const inherited = new Map<string, VoteRecord>();
     // Include groups that the local configuration does not have yet: the vote may have been used for them.
     for (const [name, { voteRecord: theirs }] of Object.entries(heartbeat.groups)) {
-      const voteRecord = mergeTransferredRecord(this.voter.voteRecord(name), theirs, bound, this.local.spec.tieBreaker);
+      const voteRecord = mergeTransferredRecord(
+        this.voter.voteRecord(name),
+        theirs,
+        isBound,
+        this.local.spec.tieBreaker,
+      );
       if (voteRecord === null) {
         this.local.log(info({ kind: "vote-not-taken", me: this.local.me, peer: heartbeat.from, group: name }));
         return false;
@@ -344,10 +350,10 @@ export class VoteTransfer {
       inherited.set(name, voteRecord);
     }
     for (const [name, voteRecord] of inherited) this.voter.write(name, voteRecord);
-    this.detectionPromise.inherit(heartbeat.voteTransfer.detectionMs);
-    this.waits.inherit(heartbeat);
+    this.promisedDetectionTime.inherit(heartbeat.voteTransfer.detectionMs);
+    this.groupWaits.inherit(heartbeat);
     this.peers.resetSilence();
-    this.local.remember();
+    this.local.markDirty();
     return true;
   }
 
@@ -364,7 +370,7 @@ export class VoteTransfer {
   /** Takes this server's vote back if no other server is configured any more, so that none could close the transfer. */
   reclaimIfAlone(): void {
     if (this.#durable.given !== null && this.local.others.length === 0 && !this.state.giving) {
-      this.#getBackFromAll(() => true);
+      this.#takeBackFromRemovedTaker(() => true);
     }
   }
 

@@ -46,7 +46,7 @@
 import { assert } from "../assert.ts";
 import { generationOf, NO_REVISION } from "../reconfiguration/revision.ts";
 import { isInForce } from "../freeze/pin.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import {
   type AdmittedHeartbeat,
   effectiveVoteRecord,
@@ -91,9 +91,9 @@ export function newVoter(unswept: readonly string[]): VoterState {
 export class Voter {
   constructor(
     private readonly state: VoterState,
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly waits: GroupWaits,
+    private readonly groupWaits: GroupWaits,
     private readonly fencing: Pick<FencingState, "targets">,
   ) {}
 
@@ -116,7 +116,7 @@ export class Voter {
     assert((voteRecord.under ?? 0) <= voteRecord.epoch, "a saved vote must be carried over only to a later epoch");
     this.local.durable.voteRecords[group] = voteRecord;
     this.state.sinceMs.set(group, this.local.nowMs);
-    this.local.remember();
+    this.local.markDirty();
   }
 
   /**
@@ -129,7 +129,7 @@ export class Voter {
     const voteRecord = voteRecords[group];
     if (!voteRecord || voteRecord.holder !== this.local.me || voteRecord.released) return undefined;
     voteRecords[group] = { ...voteRecord, released: true };
-    this.local.remember();
+    this.local.markDirty();
     return voteRecord.epoch;
   }
 
@@ -146,21 +146,21 @@ export class Voter {
       if (
         report.voteRecord.epoch > mine.epoch && this.#isStillBinding(group.name, mine, report, heartbeat.from)
       ) continue;
-      const first = isRecovering ? this.#recoverRecord(group.name, mine, effectiveVoteRecord(report)) : mine;
-      let learnt = first !== mine
-        ? first
+      const recovered = isRecovering ? this.#recoverRecord(group.name, mine, effectiveVoteRecord(report)) : mine;
+      let updated = recovered !== mine
+        ? recovered
         : report.voteRecord.holder === this.local.me
         ? mine
         : updateRecord(mine, report.voteRecord, heartbeat.from);
       // The holder itself reports that it has finished, whatever its own vote record names by now. But a heartbeat from
       // before its claim shows nothing about that claim: the vote record may have come from the witness, ahead of a
       // delayed heartbeat.
-      const coversClaim = report.voteRecord.epoch >= (learnt.under ?? learnt.epoch) ||
+      const coversClaim = report.voteRecord.epoch >= (updated.under ?? updated.epoch) ||
         this.#isNewerThanRecord(heartbeat, group.name);
-      if (learnt.holder === heartbeat.from && report.idle && coversClaim && !learnt.released) {
-        learnt = { ...learnt, released: true };
+      if (updated.holder === heartbeat.from && report.idle && coversClaim && !updated.released) {
+        updated = { ...updated, released: true };
       }
-      if (learnt !== mine) this.write(group.name, learnt);
+      if (updated !== mine) this.write(group.name, updated);
     }
     this.state.listened.add(heartbeat.from);
   }
@@ -171,8 +171,8 @@ export class Voter {
    */
   #recoverRecord(group: string, mine: VoteRecord, theirs: VoteRecord): VoteRecord {
     const record = recoverRecord(mine, theirs), { holder, won, released, epoch } = record;
-    const isOpen = record !== mine && holder !== this.local.me && !won && !released;
-    return isOpen && this.local.nowMs < this.#mayRunUntilMs(group) ? advancedTo(record, epoch) : record;
+    const isPendingClaim = record !== mine && holder !== this.local.me && !won && !released;
+    return isPendingClaim && this.local.nowMs < this.#mayRunUntilMs(group) ? advancedTo(record, epoch) : record;
   }
 
   /**
@@ -203,10 +203,10 @@ export class Voter {
     // A voter without stored state knows `mine` only from other servers. So it accepts that the later epoch is over
     // only if that epoch's own holder reports it.
     const hasFinished = this.#hasCompleteState ? !mayBeActive(status) : voteRecord.holder === from && idle;
-    const over = voteRecord.released || hasFinished;
-    if (holder === me) return won && over;
+    const isLaterEpochOver = voteRecord.released || hasFinished;
+    if (holder === me) return won && isLaterEpochOver;
     const silentMs = isInForce(this.local.pins.of(group, holder)) ? 0 : this.peers.silentMs(holder);
-    return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);
+    return (isLaterEpochOver || tieBreaker) && silentMs < this.#waitMs(group, holder);
   }
 
   /**
@@ -216,16 +216,16 @@ export class Voter {
    * heartbeat ever arrived here.
    */
   #waitMs(group: string, holder: string): number {
-    const mayBeInherited = this.local.nowMs - this.local.droppedMs < this.waits.waitMs(group);
+    const mayBeInherited = this.local.nowMs - this.local.droppedMs < this.groupWaits.waitMs(group);
     const isOff = !mayBeInherited && (this.fencing.targets.get(holder)?.stoppedMs ?? -Infinity) !== -Infinity;
-    return isOff ? this.local.spec.timing.detectionMs : this.waits.waitMs(group);
+    return isOff ? this.local.spec.timing.detectionMs : this.groupWaits.waitMs(group);
   }
 
   /** Updates the vote record from the witness. What a holder wrote there counts like its own heartbeat. */
   learnFromWitness(group: string, theirs: VoteRecord): void {
     const mine = this.voteRecord(group);
-    const learnt = updateRecord(mine, theirs, theirs.holder ?? "");
-    if (learnt !== mine) this.write(group, learnt);
+    const updated = updateRecord(mine, theirs, theirs.holder ?? "");
+    if (updated !== mine) this.write(group, updated);
   }
 
   /** Grants or refuses the claims in a heartbeat. */
@@ -247,8 +247,8 @@ export class Voter {
 
   /** Returns why this voter would not give the group to `claimant` now, or undefined if it would. */
   refusal(group: string, claimant: string): Why | undefined {
-    const behind = this.#whyOutdated(group, claimant);
-    if (behind !== undefined) return { kind: "server", server: claimant, is: behind };
+    const outdated = this.#whyOutdated(group, claimant);
+    if (outdated !== undefined) return { kind: "server", server: claimant, is: outdated };
     if (this.#wouldGrant(group, claimant)) return undefined;
     const abstention = this.#abstains();
     if (abstention !== undefined) return abstention;
@@ -302,9 +302,11 @@ export class Voter {
   #mayRunUntilMs(group: string): number {
     if (!this.state.unswept.has(group)) return -Infinity;
     const { spec, remembers, startedMs, durable } = this.local;
-    const winsAlone = spec.tieBreaker || spec.fence;
-    if (winsAlone && !remembers) return Infinity;
-    return winsAlone || durable.voteTransfer.unsure.length > 0 ? startedMs + this.waits.waitMs(group) : -Infinity;
+    const canWinAlone = spec.tieBreaker || spec.fence;
+    if (canWinAlone && !remembers) return Infinity;
+    return canWinAlone || durable.voteTransfer.unsure.length > 0
+      ? startedMs + this.groupWaits.waitMs(group)
+      : -Infinity;
   }
 
   /** Returns when the holder's waiver of its lease ends the promise to it (`waivers.ts`); Infinity if there is none. */

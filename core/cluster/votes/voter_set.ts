@@ -13,7 +13,7 @@
  *
  * @module
  */
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Heartbeat } from "../protocol/message.ts";
 import { info, warning } from "../reasons.ts";
 import type { ClusterSpec } from "../spec.ts";
@@ -51,7 +51,7 @@ export interface VoterSetState {
 }
 
 /** Returns the state at the agent's start. Which servers wait too briefly is restored from the durable state. */
-export function newVoterSet({ others, durable, spec }: Local): VoterSetState {
+export function newVoterSet({ others, durable, spec }: LocalContext): VoterSetState {
   const neededMs = safeDetectionMs(spec.timing);
   const impatient = others.filter((server) => (durable.theirDetectionMs[server] ?? Infinity) < neededMs);
   return { warned: new Map(), same: new Map(), impatient: new Set(impatient) };
@@ -62,7 +62,7 @@ export class VoterSet {
   readonly votes: readonly string[];
   readonly #neededMs: number;
 
-  constructor(private readonly state: VoterSetState, private readonly local: Local) {
+  constructor(private readonly state: VoterSetState, private readonly local: LocalContext) {
     this.votes = voterSetOf(local.spec);
     this.#neededMs = safeDetectionMs(local.spec.timing);
   }
@@ -78,7 +78,7 @@ export class VoterSet {
     const waitsLongEnough = heartbeat.detectionMs >= this.#neededMs;
     if (this.local.durable.theirDetectionMs[heartbeat.from] !== heartbeat.detectionMs) {
       this.local.durable.theirDetectionMs[heartbeat.from] = heartbeat.detectionMs;
-      this.local.remember();
+      this.local.markDirty();
     }
     this.#trackWaitMismatch(heartbeat, waitsLongEnough);
     this.#logDifference(heartbeat.from, compatible, missing, surplus);
@@ -90,7 +90,7 @@ export class VoterSet {
    * Returns whether `server` counts the same votes, as far as is known. If so, this server's own configuration shows
    * what that server may do.
    */
-  same(server: string): boolean {
+  hasSameVotes(server: string): boolean {
     return this.state.same.get(server) ?? true;
   }
 

@@ -7,7 +7,7 @@
 import type { ExternalVote } from "./external_vote.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition, Why } from "../reasons/why.ts";
@@ -27,11 +27,11 @@ function merge(votes: string[], more: readonly string[]): void {
 }
 
 /** The votes of the cluster as one server sees them. */
-export class Votes {
+export class VoteCounter {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
-    private readonly furtherVote: ExternalVote,
+    private readonly externalVote: ExternalVote,
     private readonly fencing: Fencing,
     private readonly voter: Voter,
     private readonly voteTransfer: VoteTransfer,
@@ -49,15 +49,15 @@ export class Votes {
         merge(votes, this.peers.heartbeat(server)?.votes ?? []);
       }
     }
-    merge(votes, this.fencing.dispensable());
-    const external = this.furtherVote.reachableVote(group);
+    merge(votes, this.fencing.dispensableVoters());
+    const external = this.externalVote.reachableVote(group);
     if (external !== undefined) votes.push(external);
     return votes;
   }
 
   /** Returns whether `votes`, which are a majority, show that the group's latest epoch is released. */
   showsReleased(group: string, votes: readonly string[]): boolean {
-    const records = [this.voter.voteRecord(group), ...this.furtherVote.records(group, votes)];
+    const records = [this.voter.voteRecord(group), ...this.externalVote.records(group, votes)];
     for (const server of this.local.others) {
       const report = this.peers.heartbeat(server)?.votes.some((vote) => votes.includes(vote)) &&
         this.peers.groupReport(server, group);
@@ -65,8 +65,8 @@ export class Votes {
     }
     // Only an epoch that was won supersedes earlier records. A withdrawn claim shows nothing about the holder before
     // it.
-    const won = Math.max(...records.map(({ epoch, won }) => won ? epoch : 0));
-    return records.every(({ epoch, released }) => released || epoch < won);
+    const latestWonEpoch = Math.max(...records.map(({ epoch, won }) => won ? epoch : 0));
+    return records.every(({ epoch, released }) => released || epoch < latestWonEpoch);
   }
 
   /** Returns why this server has no quorum for `group`; undefined if it has. */
@@ -85,11 +85,11 @@ export class Votes {
    * Returns the votes that would agree to a claim of this server now. With `assumeFenced`, it also counts the votes
    * that this server would gain by fencing other servers, to know whether fencing is worth it.
    */
-  agreement(group: string, presumed = false): Agreement {
+  agreement(group: string, assumeFenced = false): Agreement {
     const votes: string[] = [];
     const agreeing = new Set<string>();
-    const mine = this.voter.refusal(group, this.local.me);
-    if (mine === undefined) merge(votes, this.voteTransfer.votes);
+    const ownRefusal = this.voter.refusal(group, this.local.me);
+    if (ownRefusal === undefined) merge(votes, this.voteTransfer.votes);
     for (const server of this.local.others) {
       const report = this.peers.groupReport(server, group);
       if (!this.peers.isMutuallyReachable(server) || this.peers.left(server) || !report) continue;
@@ -100,12 +100,12 @@ export class Votes {
       agreeing.add(server);
       merge(votes, this.peers.heartbeat(server)?.votes ?? []);
     }
-    merge(votes, presumed ? this.fencing.fenceableVoters() : this.fencing.fencedVoters());
-    const external = this.furtherVote.agreement(group, agreeing);
+    merge(votes, assumeFenced ? this.fencing.fenceableVoters() : this.fencing.fencedVoters());
+    const external = this.externalVote.agreement(group, agreeing);
     if (external && "vote" in external) votes.push(external.vote);
     const third = external && "refusal" in external ? [external.refusal] : [];
     const { totalVotes: total, majority: needed } = this.local;
-    const missing = mine ?? { kind: "too-few-agree", votes, total, needed, third };
-    return { votes, enough: mine === undefined && votes.length >= needed, missing };
+    const missing = ownRefusal ?? { kind: "too-few-agree", votes, total, needed, third };
+    return { votes, enough: ownRefusal === undefined && votes.length >= needed, missing };
   }
 }

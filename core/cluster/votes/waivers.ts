@@ -23,21 +23,21 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
-import type { Votes } from "./votes.ts";
+import type { VoteCounter } from "./votes.ts";
 
 /** The length of such a gap, in detection times. It must be finite, or two such holders would never reconnect. */
 const GAP_DETECTION_TIMES = 3;
 
 /** The lease waivers of one server. */
-export class Waivers {
+export class LeaseWaivers {
   constructor(
-    private readonly local: Local,
+    private readonly local: LocalContext,
     private readonly peers: Peers,
     private readonly voteTransfer: VoteTransfer,
-    private readonly votes: Votes,
+    private readonly voteCounter: VoteCounter,
     private readonly groups: readonly GroupRun[],
   ) {}
 
@@ -46,7 +46,7 @@ export class Waivers {
     // Waive only once the fencing is confirmed. If a pause has not taken effect, the processes are killed at a
     // deadline, and a waiver would let another server start before that.
     if (!run.isFenceConfirmed && !run.waives) return;
-    const hasQuorum = this.votes.whyNoQuorum(run.name) === undefined ||
+    const hasQuorum = this.voteCounter.whyNoQuorum(run.name) === undefined ||
       (this.#hasPeerWithoutWaivers() && this.#isMajorityReachable());
     run.waive(!hasQuorum);
   }

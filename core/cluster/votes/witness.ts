@@ -48,11 +48,11 @@ import { type Stamp, stampKey } from "../reconfiguration/revision.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../replicas/data_record.ts";
-import type { Disk } from "./disk.ts";
+import type { StateDisk } from "./disk.ts";
 import type { Command, Event, WitnessOutcome, WitnessRecord } from "../events.ts";
 import { mergePins } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Leases } from "./lease.ts";
@@ -128,8 +128,8 @@ export interface WitnessState {
 
 /** Returns the state before the first request. */
 export function newWitness({ groups, witness }: ClusterSpec): WitnessState {
-  const pages = witness ? groups.map(({ name }) => [name, newRecordView()] as const) : [];
-  return { reached: null, message: "not checked yet", pages: new Map(pages), requests: 0, writes: 0 };
+  const views = witness ? groups.map(({ name }) => [name, newRecordView()] as const) : [];
+  return { reached: null, message: "not checked yet", pages: new Map(views), requests: 0, writes: 0 };
 }
 
 /** Returns the view of a record that has not been read yet. */
@@ -158,10 +158,10 @@ function isEmpty({ version, record }: RecordView): boolean {
 export class Witness {
   constructor(
     private readonly state: WitnessState,
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly peers: Peers,
-    private readonly waits: GroupWaits,
+    private readonly groupWaits: GroupWaits,
     private readonly voter: Voter,
     private readonly leases: Leases,
     private readonly revisions: ConfigRevisions,
@@ -235,23 +235,23 @@ export class Witness {
     if (server !== undefined) return { kind: "frozen", group, server };
     const silentMs = Math.floor(this.local.nowMs - cached.sinceMs);
     if (cached.record === null) {
-      const off = cached.vouched && !this.#mayHaveOldConfig() ? cached.vouched.servers : [];
+      const confirmedOff = cached.vouched && !this.#mayHaveOldConfig() ? cached.vouched.servers : [];
       const unseen = this.local.others.filter((server) =>
-        !this.peers.isMutuallyReachable(server) && !off.includes(server)
+        !this.peers.isMutuallyReachable(server) && !confirmedOff.includes(server)
       );
       if (unseen.length > 0) return { kind: "witness-empty", group, unseen };
-      const lacking = this.local.others.filter((server) =>
-        !off.includes(server) && this.#hasOtherGroups(server, group)
+      const withoutGroup = this.local.others.filter((server) =>
+        !confirmedOff.includes(server) && this.#lacksGroup(server, group)
       );
-      if (lacking.length > 0) return { kind: "witness-empty", group, unseen: lacking, differs: true };
-      if (silentMs < this.waits.waitMs(group)) return { kind: "witness-forgot", group, agoMs: silentMs };
+      if (withoutGroup.length > 0) return { kind: "witness-empty", group, unseen: withoutGroup, differs: true };
+      if (silentMs < this.groupWaits.waitMs(group)) return { kind: "witness-forgot", group, agoMs: silentMs };
       return undefined;
     }
     const { holder, released, epoch } = cached.record;
     const limitMs = this.#detectionMs(cached);
     if (holder === null || released || holder === this.local.me || silentMs >= limitMs) return undefined;
-    const isAway = this.peers.died(holder) || this.peers.left(holder);
-    if (isAway && this.#ownRecord(holder, group, epoch)?.released) return undefined;
+    const hasExited = this.peers.died(holder) || this.peers.left(holder);
+    if (hasExited && this.#reportedVoteRecord(holder, group, epoch)?.released) return undefined;
     return { kind: "witness-waits", holder, epoch, silentMs, ofMs: limitMs };
   }
 
@@ -262,7 +262,8 @@ export class Witness {
       // Both waits would end when the holder leaves, because it releases the group. If the record is missing, the
       // holder creates it, and the next read finds it.
       const { holder, epoch } = refusal.kind === "witness-waits" ? refusal : this.voter.voteRecord(group);
-      return holder !== null && this.peers.isReachable(holder) && this.#ownRecord(holder, group, epoch)?.won === true;
+      return holder !== null && this.peers.isReachable(holder) &&
+        this.#reportedVoteRecord(holder, group, epoch)?.won === true;
     }
     // A refusal because the group is frozen counts as support. A frozen group needs no vote from the witness, and a
     // holder that leaves should keep its own vote, which it needs for the thaw.
@@ -270,7 +271,7 @@ export class Witness {
   }
 
   /** Returns what `holder` last reported about its own `epoch` of the group. */
-  #ownRecord(holder: string, group: string, epoch: number): VoteRecord | undefined {
+  #reportedVoteRecord(holder: string, group: string, epoch: number): VoteRecord | undefined {
     const record = this.peers.groupReport(holder, group)?.voteRecord;
     return record?.holder === holder && record.epoch === epoch ? record : undefined;
   }
@@ -279,7 +280,7 @@ export class Witness {
    * Returns whether a server lacks the group, although its configuration is not older. One of the two configurations
    * was then never committed, and that server may run the same service under another name.
    */
-  #hasOtherGroups(server: string, group: string): boolean {
+  #lacksGroup(server: string, group: string): boolean {
     const generation = this.peers.heartbeat(server)?.file?.generation ?? 0;
     return this.peers.groupReport(server, group) === undefined && generation >= this.revisions.has;
   }
@@ -307,9 +308,9 @@ export class Witness {
 
   /** Returns the progress of stamping the records with the configuration that this server is about to commit. */
   stampProgress(): "done" | "waits" | "overtaken" {
-    const pages = [...this.state.pages.values()];
-    if (pages.some(({ stamp }) => this.revisions.isOvertakenBy(stamp))) return "overtaken";
-    return pages.every((cached) => this.revisions.isProposed(cached.stamp) || this.#needsNoStamp(cached))
+    const views = [...this.state.pages.values()];
+    if (views.some(({ stamp }) => this.revisions.isOvertakenBy(stamp))) return "overtaken";
+    return views.every((cached) => this.revisions.isProposed(cached.stamp) || this.#needsNoStamp(cached))
       ? "done"
       : "waits";
   }
@@ -453,17 +454,17 @@ export class Witness {
     const { record } = cached;
     const { lease } = run;
     const { me } = this.local;
-    const mine = record?.holder === me && !record.released;
+    const namesThisServer = record?.holder === me && !record.released;
     // This is also true during a stop or a startup cleanup, because a confirmed server may stay on if that fails
     // (`stopping/last_resort.ts`).
-    const serves = lease && isPromisedTo(this.voter.voteRecord(run.name), me, lease.epoch);
+    const isHolder = lease && isPromisedTo(this.voter.voteRecord(run.name), me, lease.epoch);
     // A claim must not be published before it is on this server's own disk.
-    if (serves && !isPromisedTo(this.disk.voteRecord(run.name), me, lease.epoch)) return undefined;
-    if (!serves) {
+    if (isHolder && !isPromisedTo(this.stateDisk.voteRecord(run.name), me, lease.epoch)) return undefined;
+    if (!isHolder) {
       // Release the record once the group is down here. A server without stored state must not: it may be a new
       // machine, and the holder an old one with the same name that is still active.
-      const isOver = mine && run.phase === "offline" && this.voter.awaitedServers().length === 0;
-      return isOver ? { ...record, released: true } : undefined;
+      const shouldRelease = namesThisServer && run.phase === "offline" && this.voter.awaitedServers().length === 0;
+      return shouldRelease ? { ...record, released: true } : undefined;
     }
     if (run.waives) return undefined;
     // Don't recreate a deleted record after the lease has ended, because it may have named the next holder.
@@ -472,11 +473,13 @@ export class Witness {
     if (run.phase === "sweeping" && this.local.nowMs - run.bornMs < this.local.spec.timing.intervalMs) return undefined;
     const won = isWon(lease);
     const wanted = { epoch: lease.epoch, holder: me, won, released: false };
-    if (mine && record.epoch === lease.epoch) {
+    if (namesThisServer && record.epoch === lease.epoch) {
       const known = record.pins ?? {};
-      const pinned = mergePins(known, this.disk.pins(run.name)) !== known;
-      const recorded = latest(record.data, this.disk.data(run.name)) !== record.data;
-      return record.won !== won || pinned || recorded || this.#needsWitness(lease, run.paused) ? wanted : undefined;
+      const hasNewPins = mergePins(known, this.stateDisk.pins(run.name)) !== known;
+      const hasNewDataRecord = latest(record.data, this.stateDisk.data(run.name)) !== record.data;
+      return record.won !== won || hasNewPins || hasNewDataRecord || this.#needsWitness(lease, run.paused)
+        ? wanted
+        : undefined;
     }
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
     // earlier one is inactive.
@@ -499,8 +502,8 @@ export class Witness {
   #write({ name: group, lease }: GroupRun, cached: RecordView, voteRecord: VoteRecord): void {
     const { epoch, holder, won, released } = voteRecord;
     const detectionMs = neededWaitMs((lease?.next ?? lease)?.timing ?? this.local.spec.timing);
-    const pins = mergePins(cached.record?.pins ?? {}, this.disk.pins(group));
-    const data = latest(cached.record?.data, this.disk.data(group));
+    const pins = mergePins(cached.record?.pins ?? {}, this.stateDisk.pins(group));
+    const data = latest(cached.record?.data, this.stateDisk.data(group));
     this.#send(group, cached, {
       epoch,
       holder,
@@ -524,7 +527,7 @@ export class Witness {
   #sendRequest(cached: RecordView, command: Extract<Command, { do: "witness-read" | "witness-write" }>): void {
     cached.request = command.request;
     cached.askedMs = this.local.nowMs;
-    this.local.order(command);
+    this.local.issueCommand(command);
   }
 
   #handleRecord(
@@ -535,8 +538,10 @@ export class Witness {
   ): VoteRecord | undefined {
     this.local.pins.merge(group, record.pins);
     this.local.data.learn(group, record.data);
-    const mine = cached.lost.find(({ record: lost }) => lost.writer === record.writer && lost.write === record.write);
-    if (mine) this.#confirm(mine, lease);
+    const ownLostWrite = cached.lost.find(({ record: lost }) =>
+      lost.writer === record.writer && lost.write === record.write
+    );
+    if (ownLostWrite) this.#confirm(ownLostWrite, lease);
     // Lost writes that arrive from now on name outdated versions, and will fail.
     if (version !== cached.version) cached.lost = [];
     this.#updateView(cached, version, record);

@@ -9,23 +9,23 @@
 import type { DataRecord } from "../replicas/data_record.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { Local } from "../local.ts";
+import type { LocalContext } from "../local.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { Disk } from "./disk.ts";
+import type { StateDisk } from "./disk.ts";
 import { WITNESS_VOTE } from "./vote_names.ts";
 import { isPromisedTo } from "./vote_record.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
 import type { Witness } from "./witness.ts";
 
 /** The records about a group that a voter has written besides its vote record. */
-export interface Written {
+export interface PersistedFacts {
   pins?: GroupPins;
   data?: DataRecord;
 }
 
 /** The votes that have persisted a fact. */
-export interface WrittenBy {
+export interface PersistingVotes {
   votes: string[];
   /** The servers that have persisted it, without this one. */
   servers: Set<string>;
@@ -34,24 +34,27 @@ export interface WrittenBy {
 }
 
 /** Counts the votes that have persisted a fact about a group. */
-export class WrittenVotes {
+export class WriteQuorum {
   constructor(
-    private readonly local: Local,
-    private readonly disk: Disk,
+    private readonly local: LocalContext,
+    private readonly stateDisk: StateDisk,
     private readonly peers: Peers,
     private readonly voteTransfer: VoteTransfer,
     private readonly witness: Witness,
   ) {}
 
   /** Returns the votes whose persisted records satisfy `matches`. */
-  of({ name, epoch }: Pick<GroupRun, "name" | "epoch">, matches: (written: Written) => boolean): WrittenBy {
+  votesWith(
+    { name, epoch }: Pick<GroupRun, "name" | "epoch">,
+    matches: (facts: PersistedFacts) => boolean,
+  ): PersistingVotes {
     const { me, others } = this.local;
     const votes = new Set<string>();
     const servers = new Set<string>();
-    const data = this.disk.data(name);
-    const mine = { pins: this.disk.pins(name), ...(data === undefined ? {} : { data }) };
-    if (matches(mine) && isPromisedTo(this.disk.voteRecord(name), me, epoch)) {
-      for (const vote of this.disk.votes(this.voteTransfer.votes)) votes.add(vote);
+    const data = this.stateDisk.data(name);
+    const mine = { pins: this.stateDisk.pins(name), ...(data === undefined ? {} : { data }) };
+    if (matches(mine) && isPromisedTo(this.stateDisk.voteRecord(name), me, epoch)) {
+      for (const vote of this.stateDisk.votes(this.voteTransfer.votes)) votes.add(vote);
     }
     for (const server of others) {
       const heartbeat = this.peers.heartbeat(server);

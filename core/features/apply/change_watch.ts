@@ -12,7 +12,7 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { count } from "../../agent/schemas.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import { afterHeartbeat, afterStep, forHeartbeat, type Watch } from "../../cluster/reconfiguration/undo.ts";
+import { afterHeartbeat, afterStep, forHeartbeat, type RollbackWatch } from "../../cluster/reconfiguration/undo.ts";
 import type { HeartbeatConfig, HeartbeatConfigWatch } from "../../cluster/protocol/message.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import { type VersionMetadata, watchSchema } from "./config_store.ts";
@@ -20,7 +20,7 @@ import { type VersionMetadata, watchSchema } from "./config_store.ts";
 const storedSchema = z.object({ format: z.literal(1), generation: count, watch: watchSchema });
 
 export class ChangeWatch {
-  #watched: { generation: number; watch: Watch } | undefined;
+  #watched: { generation: number; watch: RollbackWatch } | undefined;
   readonly #path: string;
 
   constructor(stateDir: string, private readonly server: string) {
@@ -49,7 +49,7 @@ export class ChangeWatch {
   }
 
   /** Returns the watch of a generation; undefined if it has ended. */
-  of(generation: number): Watch | undefined {
+  of(generation: number): RollbackWatch | undefined {
     const { watch, generation: watched } = this.#watched ?? {};
     return watched === generation && watch?.groups.length ? watch : undefined;
   }

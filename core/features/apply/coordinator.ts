@@ -13,7 +13,7 @@ import type { Rpc } from "../../agent/channel/rpc.ts";
 import { elapsed, isTimeout } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { Proposal } from "../../cluster/reconfiguration/revision.ts";
-import type { Proposals, Stamping } from "../../cluster/reconfiguration/proposals.ts";
+import type { ConfigProposals, Stamping } from "../../cluster/reconfiguration/proposals.ts";
 import { hasNext } from "../../cluster/numbers.ts";
 import type { ApplyObstacle, ApplyRefusal, ConfigMistake } from "../../cluster/reasons/configuration.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
@@ -98,7 +98,7 @@ export class Coordinator {
   /** The operator whose apply is in progress. */
   #busy: string | null = null;
 
-  constructor(private readonly participant: Participant, private readonly proposals: () => Proposals) {}
+  constructor(private readonly participant: Participant, private readonly proposals: () => ConfigProposals) {}
 
   /**
    * Applies a configuration. Resolves once it is committed or, for a dry run, once it is known to be acceptable.

@@ -21,7 +21,7 @@ import { digestOf } from "../../base/synced_files.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/reconfiguration/difference.ts";
 import type { ConfigRevision } from "../../cluster/reconfiguration/revision.ts";
-import type { Proposals } from "../../cluster/reconfiguration/proposals.ts";
+import type { ConfigProposals } from "../../cluster/reconfiguration/proposals.ts";
 import { allowsUndo, rollbackOf, undoOf } from "../../cluster/reconfiguration/undo.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
@@ -60,8 +60,8 @@ export interface ParticipantHost extends RolloutHost, VersionsHost, PresenterHos
   revision(): ConfigRevision | undefined;
   /** Returns whether this server has quorum. Cheaper than building a view. */
   hasQuorum(): boolean;
-  preparedOutcome(): Proposals["preparedOutcome"];
-  whyKeepPrepared: Proposals["whyKeepPrepared"];
+  preparedOutcome(): ConfigProposals["preparedOutcome"];
+  whyKeepPrepared: ConfigProposals["whyKeepPrepared"];
   handle(event: Event): void;
   /** Reloads the drop-in plugins whose files have changed. */
   renewDropIns(): Promise<void>;

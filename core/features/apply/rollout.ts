@@ -12,7 +12,7 @@ import { mayBeActive } from "../../cluster/groups/status.ts";
 import type { HeartbeatConfig } from "../../cluster/protocol/message.ts";
 import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { Watch } from "../../cluster/reconfiguration/undo.ts";
+import type { RollbackWatch } from "../../cluster/reconfiguration/undo.ts";
 import type { FailedChange, ReloadedChanges, ReloadWait } from "../../cluster/reasons/configuration.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
@@ -80,7 +80,12 @@ export class Rollout {
    * Takes the next possible step towards the committed configuration. Resolves with what it waits for, or null once the
    * agent runs it.
    */
-  async next(config: ClusterConfig, text: string, applied: VersionMetadata, watch?: Watch): Promise<ReloadWait | null> {
+  async next(
+    config: ClusterConfig,
+    text: string,
+    applied: VersionMetadata,
+    watch?: RollbackWatch,
+  ): Promise<ReloadWait | null> {
     const { server: me } = this.host;
     const change = changeOf(this.host.running(), config);
     const view = this.host.view();
@@ -157,7 +162,7 @@ export class Rollout {
    * Records the groups that have returned from their move. A group that failed elsewhere is restarted here only if
    * Baton can then roll the change back. Otherwise it keeps running unchanged, and its failure is returned.
    */
-  #noteReturns(view: View, up: readonly string[], watch: Watch | undefined): FailedChange | undefined {
+  #noteReturns(view: View, up: readonly string[], watch: RollbackWatch | undefined): FailedChange | undefined {
     if (performance.now() - this.#movedMs < MOVE_START_MS) return undefined;
     for (const { name: group, status, waiting, intent } of view.groups) {
       const isMoving = waiting !== null && intent.to === this.#moved.get(group);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Watch, WatchedGroup } from "../../cluster/reconfiguration/undo.ts";
+import type { RollbackWatch, WatchedGroup } from "../../cluster/reconfiguration/undo.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
 import { type Change, isSameCheck, isSameResource, unchangedCount } from "../../config/change.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "../../config/config.ts";
@@ -21,7 +21,7 @@ export function watchOf(
   after: ClusterConfig,
   change: Change,
   serving: ReadonlyMap<string, string>,
-): Watch | undefined {
+): RollbackWatch | undefined {
   const groups = after.groups.flatMap((group) => {
     const server = serving.get(group.name);
     const former = before.groups.find(({ name }) => name === group.name);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Background } from "../../../core/agent/background.ts";
 import { ServiceManagerWatch } from "../../../core/agent/watchers/service_manager.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import { Maintenance, newMaintenance } from "../../../core/cluster/recovery/maintenance.ts";
+import { newServiceMaintenance, ServiceMaintenance } from "../../../core/cluster/recovery/maintenance.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import type { EngineVerdict } from "../../../core/cluster/events.ts";
 import { newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";
@@ -38,7 +38,7 @@ async function online(config = DEFAULT, fresh?: "inherited" | "started", onlineF
     },
     log: (line) => lines.push(line.outcome ?? line.kind),
   };
-  const rule = new Maintenance(newMaintenance(), local, [group], monitors);
+  const rule = new ServiceMaintenance(newServiceMaintenance(), local, [group], monitors);
   const watcher = new ServiceManagerWatch({
     os: {
       serviceHealth: (unit) => db.hangs ? new Promise(() => {}) : Promise.resolve(unit === "db" ? db.health : RUNS),

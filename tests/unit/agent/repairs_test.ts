@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { delay } from "../../../core/base/deadline.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { Repairs } from "../../../core/cluster/recovery/repairs.ts";
+import { AddressRepairs } from "../../../core/cluster/recovery/repairs.ts";
 import { normal, type Verdict } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../fake_clock.ts";
 import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
@@ -22,10 +22,10 @@ function bench(tolerated = 0) {
       return performance.now();
     },
     log: (line: Reason) => world.lines.push(line),
-    order: ({ monitor }) => monitors.repair(monitor),
+    issueCommand: ({ monitor }) => monitors.repair(monitor),
   };
   const group = { name: "g", phase: "online", epoch: 7 };
-  const rule = new Repairs(new Map(), local, [group], { of: () => world.isFrozen ? { frozen: {} } : {} });
+  const rule = new AddressRepairs(new Map(), local, [group], { of: () => world.isFrozen ? { frozen: {} } : {} });
   const handle = (event) => {
     if (event.type === "repaired") return rule.recordRepair(config, event.tookMs);
     const verdict = rule.admit(config, event.verdict);

@@ -38,7 +38,13 @@ Deno.test("revisions: a stamp that a server has added after its commit decides n
 
 Deno.test("revisions: a restarted coordinator withdraws its stamps only if it had left a server out", () => {
   for (const strict of [true, false]) {
-    const local = { me: "server1", spec: { servers: ALL, witness: true }, remembers: true, durable: {}, remember() {} };
+    const local = {
+      me: "server1",
+      spec: { servers: ALL, witness: true },
+      remembers: true,
+      durable: {},
+      markDirty() {},
+    };
     const revisions = new ConfigRevisions(newRevisions(), local, {}, {}, { adopt: () => true });
     const stamp = { generation: 1, changed: 1, servers: ALL, asked: strict ? ["server1", "server2"] : ALL };
     revisions.updateGenerations({ has: 0, runs: 0, prepared: { ...stamp, strict } });

@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { Local, newLocal } from "../../../core/cluster/local.ts";
-import { DetectionPromise, newDetectionPromise } from "../../../core/cluster/protocol/detection_promise.ts";
+import { LocalContext, newLocalContext } from "../../../core/cluster/local.ts";
+import { newPromisedDetectionTime, PromisedDetectionTime } from "../../../core/cluster/protocol/detection_promise.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "../../sim/kinds.ts";
@@ -13,9 +13,13 @@ import { clusterOf, type Kind } from "../../sim/kinds.ts";
 const { fast, relaxed } = TIMING_PRESETS;
 
 function bench(detectionMs: number) {
-  const localState = newLocal({ me: "server1", incarnation: "1", remembers: true, nowMs: 1_000, seed: 1 });
-  const local = new Local(clusterOf("three", 1), localState, { ...emptyDurableState(), detectionMs });
-  return { desk: localState, local, detectionPromise: new DetectionPromise(newDetectionPromise(local), local) };
+  const localState = newLocalContext({ me: "server1", incarnation: "1", remembers: true, nowMs: 1_000, seed: 1 });
+  const local = new LocalContext(clusterOf("three", 1), localState, { ...emptyDurableState(), detectionMs });
+  return {
+    desk: localState,
+    local,
+    detectionPromise: new PromisedDetectionTime(newPromisedDetectionTime(local), local),
+  };
 }
 
 function cutOff(world: World, server: string): void {

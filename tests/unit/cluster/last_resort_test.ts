@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { isRelaxable, maxStopDelayMs, selfFencingAgain } from "../../../core/cluster/stopping/last_resort.ts";
 
-const stays = (nowMs: number, confirmedUntilMs: number, { tries = 1, othersReady = false } = {}) =>
-  selfFencingAgain(nowMs, tries, { confirmedUntilMs, othersReady }) !== undefined;
+const stays = (nowMs: number, confirmedUntilMs: number, { tries = 1, isStandbyReady = false } = {}) =>
+  selfFencingAgain(nowMs, tries, { confirmedUntilMs, isStandbyReady }) !== undefined;
 
 Deno.test("a machine that can't stop its group stays on only while a majority confirms its lease", () => {
   assert.equal(stays(11_000, -Infinity), false);
@@ -12,8 +12,8 @@ Deno.test("a machine that can't stop its group stays on only while a majority co
 });
 
 Deno.test("the machine stays on for one more attempt if another server waits for the group, and otherwise as long as allowed", () => {
-  assert.equal(stays(11_000, 11_600, { othersReady: true }), true);
-  assert.equal(stays(11_000, 11_600, { othersReady: true, tries: 2 }), false);
+  assert.equal(stays(11_000, 11_600, { isStandbyReady: true }), true);
+  assert.equal(stays(11_000, 11_600, { isStandbyReady: true, tries: 2 }), false);
   assert.equal(stays(11_000, 11_600, { tries: 1_000 }), true);
 });
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "../../../core/messages/journal.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { Local, newLocal } from "../../../core/cluster/local.ts";
+import { LocalContext, newLocalContext } from "../../../core/cluster/local.ts";
 import type { RecoveryActions } from "../../../core/cluster/recovery/escalation.ts";
 import type { EngineVerdict } from "../../../core/cluster/events.ts";
 import { MonitorRun, newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";
@@ -67,8 +67,8 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
     monitors: [spec],
     emergencyStop: "shutdown" as const,
   };
-  const localState = newLocal({ me: "server1", incarnation: "1", remembers: true, nowMs: 0, seed: 1 });
-  const local = new Local(cluster, localState, emptyDurableState());
+  const localState = newLocalContext({ me: "server1", incarnation: "1", remembers: true, nowMs: 0, seed: 1 });
+  const local = new LocalContext(cluster, localState, emptyDurableState());
   const run = new MonitorRun(spec, newMonitor(spec.name), local, actions);
   run.startOrStop();
   const judge = (status: "normal" | "warning" | "error" | "unknown") => run.judge({ status, code: 6, message: "said" });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { serverStateSchema } from "../../../core/agent/schemas.ts";
-import { MAX_OBSTACLES, type Obstacle, sharedObstacles } from "../../../core/cluster/protocol/obstacle.ts";
+import { MAX_OBSTACLES, type Obstacle, obstaclesForHeartbeat } from "../../../core/cluster/protocol/obstacle.ts";
 import { planDrill } from "../../../core/features/drill/refusals.ts";
 import { problemsOf } from "../../../core/problems/problems.ts";
 import { moveTargets } from "../../../core/problems/standbys.ts";
@@ -102,7 +102,7 @@ Deno.test("obstacles: one with the witness costs the standby only if it needs th
 });
 
 Deno.test("obstacles: a heartbeat stays small, and is not refused for a new kind", () => {
-  const shared = sharedObstacles([...Array(200).fill({ ...BROKEN, message: "x".repeat(5_000) }), {
+  const shared = obstaclesForHeartbeat([...Array(200).fill({ ...BROKEN, message: "x".repeat(5_000) }), {
     kind: "vote",
     name: "w",
   }]);

@@ -2,7 +2,7 @@
 import { strict as assert } from "node:assert";
 import { type Reason, warning } from "../../../core/cluster/reasons.ts";
 import { Escalation, newEscalation, type RecoveryActions } from "../../../core/cluster/recovery/escalation.ts";
-import type { Local } from "../../../core/cluster/local.ts";
+import type { LocalContext } from "../../../core/cluster/local.ts";
 import type { MonitorSpec } from "../../../core/cluster/spec.ts";
 
 const HOUR_MS = 3_600_000;
@@ -10,7 +10,7 @@ const failed = { kind: "monitor-error", monitor: "httpw1", failure: { message: "
 
 function bench() {
   const reasons: Reason[] = [];
-  const local = { nowMs: 0, me: "server1", log: (reason: Reason) => reasons.push(reason), order: () => {} };
+  const local = { nowMs: 0, me: "server1", log: (reason: Reason) => reasons.push(reason), issueCommand: () => {} };
   const actions: RecoveryActions = {
     frozen: () => undefined,
     targetActive: () => true,
@@ -26,7 +26,7 @@ function bench() {
     name: "httpw1",
     recovery: { target: { kind: "group", group: "web" }, maxReactivations: 3, maxFailovers: 1, finalAction: "none" },
   } as unknown as MonitorSpec;
-  const escalation = new Escalation(spec, newEscalation(), local as unknown as Local, actions);
+  const escalation = new Escalation(spec, newEscalation(), local as unknown as LocalContext, actions);
   /** Runs one error, a recovery of `steps` steps, and the return to normal. */
   const episode = (afterMs: number, steps = 1) => {
     local.nowMs += afterMs;

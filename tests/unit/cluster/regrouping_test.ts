@@ -1,6 +1,6 @@
 /** Tests that groups wait after a change of the witness, because servers with different witnesses share no quorum. */
 import assert from "node:assert/strict";
-import { Regrouping } from "../../../core/cluster/reconfiguration/regrouping.ts";
+import { OldConfigGuard } from "../../../core/cluster/reconfiguration/regrouping.ts";
 
 /**
  * Generation 3 has changed the witness. `runs` has the generation of server1, and that of server2 if it is reachable.
@@ -9,9 +9,10 @@ function waiting(...runs: [own: number, other?: number]) {
   const local = { me: "server1", spec: { servers: ["server1", "server2"] } };
   const peers = { heartbeat: () => runs[1] === undefined ? undefined : { editions: { runs: runs[1] } } };
   const revisions = { runs: runs[0], record: { edition: { witness: 3, heirs: [] }, met: 0 } };
-  return new Regrouping(...[local, peers, revisions] as never as ConstructorParameters<typeof Regrouping>).waitsFor(
-    "web",
-  );
+  return new OldConfigGuard(...[local, peers, revisions] as never as ConstructorParameters<typeof OldConfigGuard>)
+    .waitsFor(
+      "web",
+    );
 }
 
 Deno.test("regrouping: no group starts before every server is known to use the new witness", () => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { serverStateSchema } from "../../../core/agent/schemas.ts";
 import { troublesForHeartbeat } from "../../../core/cluster/protocol/trouble.ts";
 import { STATUS } from "../../../core/cluster/groups/phase.ts";
-import { Serving } from "../../../core/cluster/recovery/serving.ts";
+import { ServingTracker } from "../../../core/cluster/recovery/serving.ts";
 import { serviceOf } from "../../../core/config/checked_service.ts";
 import { problemsOf, verdictOf } from "../../../core/problems/problems.ts";
 import { serves } from "../../../core/problems/troubles.ts";
@@ -46,7 +46,7 @@ function watched(types: Record<string, string> = { check: "script" }, more: obje
     return { ...config, service: served && { group: served, isAutomatic: config.companion } };
   });
   const local = { nowMs: 0, spec: { monitors: specs }, log: (line) => lines.push(line) };
-  const watch = new Serving(new Map(), local, [group], monitors);
+  const watch = new ServingTracker(new Map(), local, [group], monitors);
   /** Gives `times` verdicts, 3 s apart. `then`: what else the step does. */
   const check = (verdict: { status: string }, times = 1, name = "check", then = () => {}) => {
     for (let time = 0; time < times; time++) {

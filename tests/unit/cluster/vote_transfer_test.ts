@@ -54,7 +54,7 @@ class Node {
   /** Completes all pending disk writes. */
   sync(): void {
     const { local, disk } = this.parts;
-    local.remember();
+    local.markDirty();
     const write = disk.nextWrite(false)!;
     this.durable = write.state;
     disk.finishWrite(write.number);

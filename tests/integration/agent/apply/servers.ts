@@ -9,7 +9,7 @@ import type { Startup } from "../../../../core/features/apply/startup.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { ConfigRevisions, newRevisions } from "../../../../core/cluster/reconfiguration/revisions.ts";
 import { NO_REVISION } from "../../../../core/cluster/reconfiguration/revision.ts";
-import { Proposals, type Stamping } from "../../../../core/cluster/reconfiguration/proposals.ts";
+import { ConfigProposals, type Stamping } from "../../../../core/cluster/reconfiguration/proposals.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { ClusterConfig } from "../../../../core/config/config.ts";
@@ -96,14 +96,14 @@ export async function withServers(work: (servers: ApplyServer[]) => Promise<void
           spec: { servers: NAMES, timing: {} },
           durable: {},
           nowMs: 0,
-          remember() {},
+          markDirty() {},
           log() {},
         };
         const peers = { isMutuallyReachable: (peer: string) => !servers.get(peer)!.away, confirmedMs: () => 0 };
         const revisions = server.revisions = new ConfigRevisions(newRevisions(), local, {}, peers, {
           adopt: () => true,
         });
-        const proposals = new Proposals(local, {}, revisions);
+        const proposals = new ConfigProposals(local, {}, revisions);
         server.applying = await Participant.open({
           server: name,
           running: () => running,
