@@ -41,7 +41,7 @@ ${more}`;
   }
 
   write(text, machines = this.machines, name = "cluster.yaml") {
-    return Promise.all(machines.map(({ folder: directory }) => Deno.writeTextFile(join(directory, name), text)));
+    return Promise.all(machines.map(({ directory }) => Deno.writeTextFile(join(directory, name), text)));
   }
 
   get active() {
@@ -79,7 +79,7 @@ ${more}`;
       ));
     await until(
       "it is stored",
-      () => this.machines.every(({ folder: directory }) => existsSync(join(directory, "state/committed.json"))),
+      () => this.machines.every(({ directory }) => existsSync(join(directory, "state/committed.json"))),
     );
     assert.ok(this.active);
   }

@@ -6,7 +6,7 @@ import { freePort } from "../../sandbox/demo/ports.ts";
 import { editTest } from "./edit_site.ts";
 import { until } from "./waiting.ts";
 
-const read = ({ folder: directory }, name) => Deno.readTextFileSync(join(directory, name));
+const read = ({ directory }, name) => Deno.readTextFileSync(join(directory, name));
 
 async function succeeds(running) {
   const { status, text } = await running;

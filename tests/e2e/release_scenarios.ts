@@ -88,7 +88,7 @@ export const SCENARIOS = [{
   name: "an edited file is copied to both servers, and their agents restart one after the other",
   async play(site) {
     const text = site.text.replace("touch $F.up", "touch $F.up $F.edited");
-    for (const { folder: directory } of site.machines) await Deno.writeTextFile(join(directory, "cluster.yaml"), text);
+    for (const { directory } of site.machines) await Deno.writeTextFile(join(directory, "cluster.yaml"), text);
     for (const name of ["server2", "server1"]) {
       await site.machine(name).stop();
       site.machine(name).start();

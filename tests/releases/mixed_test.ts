@@ -158,7 +158,7 @@ class MixedCluster {
     await this.replaceFrozen(carrier, today, standby);
     assert.match(await done(carrier.baton("status")), /baton\s+raise-version/);
     await done(carrier.batonOf(released.path, "status"));
-    const format = async ({ folder: directory }) => {
+    const format = async ({ directory }) => {
       const texts = ["state.json", "state.before.json"].map((name) =>
         Deno.readTextFile(join(directory, "state", name))
       );
