@@ -3,7 +3,7 @@
  * all decisions), and executes the commands that the engine returns. One such call is a *step*.
  *
  * The loop never waits for the disk. The engine tracks what is durable, and sends nothing that depends on unwritten
- * state (see `core/cluster/votes/disk.ts`). It requests one write at a time, and gets an event when that has completed.
+ * state (see `core/cluster/votes/state_disk.ts`). It requests one write at a time, and gets an event when that has completed.
  * So all changes made during a slow write are batched into the next one. A hung disk keeps this server from voting, but
  * not from sending heartbeats, running its groups or self-fencing.
  *

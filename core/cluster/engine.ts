@@ -5,7 +5,7 @@
  * The engine has no clock and does no I/O. A driver (the agent or the simulator) passes it events with the time at
  * which they happened. The driver executes the {@linkcode Output} of each step at once: it begins to write `persist`,
  * sends the heartbeat and runs the commands. Whatever must wait for that write waits inside the engine
- * (`votes/disk.ts`). For each group, only the latest `activate`, `deactivate` or `fence` counts: a new one cancels the
+ * (`votes/state_disk.ts`). For each group, only the latest `activate`, `deactivate` or `fence` counts: a new one cancels the
  * previous one, and only the latest is answered. The driver sends `tick` no later than `wakeMs`; an earlier tick does
  * no harm.
  *
@@ -534,7 +534,7 @@ export class Engine {
 
   /**
    * Stops all groups, even frozen ones, before a "blind" peer starts them: one that can't read this server's heartbeats
-   * (`presence.ts`).
+   * (`unusable_packets.ts`).
    */
   #yieldToBlindServer(): void {
     const { local, presence, groups } = this.#parts;

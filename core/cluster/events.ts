@@ -177,7 +177,7 @@ export type Event =
    * seen running. `resources`: those that failed to stop, if the cleanup has run.
    */
   | { type: "swept"; group: string; failure?: Failure; seen?: true; resources?: readonly string[] }
-  /** All resources that have never been online and have the default final action (`groups/blocks.ts`). */
+  /** All resources that have never been online and have the default final action (`groups/blocked_groups.ts`). */
   | { type: "new-resources"; resources: readonly string[] }
   /** Everything that would keep this server from taking a group over, as the agent's preflight tests have found it. */
   | { type: "obstacles"; obstacles: readonly Obstacle[] }
@@ -404,7 +404,7 @@ export type Command =
 export interface Output {
   /**
    * The driver writes and syncs this, and answers with `written`. The engine requests one write at a time. The rest of
-   * the output does not wait for it, because heartbeats only promise what is already persisted (`disk.ts`).
+   * the output does not wait for it, because heartbeats only promise what is already persisted (`state_disk.ts`).
    */
   persist?: Write;
   /** The driver sends this to every other server. */

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { CandidateServers } from "./groups/candidates.ts";
+import type { CandidateServers } from "./groups/candidate_servers.ts";
 import type { GroupRun } from "./groups/group.ts";
 import type { Voter } from "./votes/voter.ts";
 import type { VoteTransfer } from "./votes/vote_transfer.ts";
@@ -14,11 +14,11 @@ import type { Intent } from "./protocol/message.ts";
 import type { Peers } from "./protocol/peers.ts";
 import type { GroupStatus } from "./groups/status.ts";
 import type { StandingRequests } from "./standing_requests.ts";
-import type { AgentRestarts } from "./freeze/restarts.ts";
+import type { AgentRestarts } from "./freeze/agent_restarts.ts";
 import type { EngineVerdict } from "./events.ts";
 import type { Trouble } from "./protocol/trouble.ts";
-import type { ServiceMaintenance, ServiceQuery } from "./recovery/maintenance.ts";
-import type { ServingTracker } from "./recovery/serving.ts";
+import type { ServiceMaintenance, ServiceQuery } from "./recovery/service_maintenance.ts";
+import type { ServingTracker } from "./recovery/serving_tracker.ts";
 
 /** The facts from the latest heartbeat of a peer. */
 export interface LastHeard {

@@ -89,12 +89,12 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
    */
   endsAtOnce?: true;
   /**
-   * The longest pause after its lease has expired, in milliseconds (`stopping/pauses.ts`). If absent, it never pauses.
+   * The longest pause after its lease has expired, in milliseconds (`stopping/paused_groups.ts`). If absent, it never pauses.
    */
   maxPauseMs?: number;
   /**
    * True if the group is no longer configured. The engine only confirms that it is down
-   * (`reconfiguration/regrouping.ts`).
+   * (`reconfiguration/old_config_guard.ts`).
    */
   removed?: true;
 }
@@ -156,7 +156,7 @@ export interface ResourceSpec {
   service?: Readonly<Record<string, ManagedService>>;
 }
 
-/** A service of systemd or Windows, on which an administrator may work (`recovery/maintenance.ts`). */
+/** A service of systemd or Windows, on which an administrator may work (`recovery/service_maintenance.ts`). */
 export interface ManagedService {
   unit: string;
   /** The longest time for which failed checks are withheld (`maintenanceWait`), and that time as text. */
@@ -206,9 +206,9 @@ export interface MonitorSpec {
   trustsStart?: true;
   /** If absent, every recovery step is taken as configured, with the full grace period. */
   adaptive?: AdaptiveRecovery;
-  /** The group whose service it checks (`recovery/serving.ts`). `isAutomatic`: the monitor came with its resource. */
+  /** The group whose service it checks (`recovery/serving_tracker.ts`). `isAutomatic`: the monitor came with its resource. */
   service?: { group: string; isAutomatic?: true };
-  /** The address that is repaired in place after more than `tolerated` errors in a row (`recovery/repairs.ts`). */
+  /** The address that is repaired in place after more than `tolerated` errors in a row (`recovery/address_repairs.ts`). */
   repairs?: { group: string; resource: string; symptoms: readonly string[]; tolerated: number };
   recovery: RecoverySpec;
 }

@@ -13,7 +13,7 @@
  * @module
  */
 import type { OperatorRequest } from "./events.ts";
-import type { LocalContext } from "./local.ts";
+import type { LocalContext } from "./local_context.ts";
 import { hasNext } from "./numbers.ts";
 import type { AdmittedHeartbeat } from "./protocol/message.ts";
 import {

@@ -16,11 +16,11 @@
 import { newReplicas, type ReplicasState } from "./replicas/replicas.ts";
 import { copyOf } from "./copy.ts";
 import { type ConfigRevisionsState, newRevisions } from "./reconfiguration/revisions.ts";
-import { type MachineReplacementsState, newMachineReplacements } from "./reconfiguration/replacements.ts";
+import { type MachineReplacementsState, newMachineReplacements } from "./reconfiguration/machine_replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayStillRunFrozen, newFreeze } from "./freeze/freeze.ts";
 import { type AdoptionState, newAdoption, type Preexisting } from "./groups/adoption.ts";
-import { type BlockedGroupsState, newBlockedGroups } from "./groups/blocks.ts";
+import { type BlockedGroupsState, newBlockedGroups } from "./groups/blocked_groups.ts";
 import { type ClaimsState, newClaims } from "./groups/claims.ts";
 import { type DecisionsState, newDecisions } from "./groups/decisions.ts";
 import { type DependenciesState, newDependencies } from "./groups/dependencies.ts";
@@ -29,36 +29,36 @@ import { type ExitDelayState, newExitDelay } from "./groups/exit_delay.ts";
 import { type GroupState, newGroup } from "./groups/group_state.ts";
 import { type HeadStartState, newHeadStart } from "./groups/head_start.ts";
 import { type IntentsState, newIntents } from "./groups/intents.ts";
-import { type AgentShutdownState, newAgentShutdown } from "./groups/leave.ts";
+import { type AgentShutdownState, newAgentShutdown } from "./groups/agent_shutdown.ts";
 import { newStartThrottle, type StartThrottleState } from "./groups/start_throttle.ts";
-import { LocalContext, type LocalContextState, newLocalContext } from "./local.ts";
+import { LocalContext, type LocalContextState, newLocalContext } from "./local_context.ts";
 import { type ClusterVersionState, newClusterVersion } from "./protocol/cluster_version.ts";
 import { type GroupWaitsState, newGroupWaits } from "./protocol/group_waits.ts";
-import { type AckLatencyState, newAckLatency } from "./protocol/lateness.ts";
+import { type AckLatencyState, newAckLatency } from "./protocol/ack_latency.ts";
 import {
   newPromisedDetectionTime,
   PromisedDetectionTime,
   type PromisedDetectionTimeState,
-} from "./protocol/detection_promise.ts";
+} from "./protocol/promised_detection_time.ts";
 import { newPeers, type Peer } from "./protocol/peer.ts";
-import { newUnusablePackets, type UnusablePacketsState } from "./protocol/presence.ts";
+import { newUnusablePackets, type UnusablePacketsState } from "./protocol/unusable_packets.ts";
 import { newResume, type ResumeState } from "./protocol/resume_check.ts";
 import { info } from "./reasons.ts";
 import { type FinalActionsState, newFinalActions } from "./recovery/final_actions.ts";
-import { newServiceMaintenance, type ServiceMaintenanceState } from "./recovery/maintenance.ts";
+import { newServiceMaintenance, type ServiceMaintenanceState } from "./recovery/service_maintenance.ts";
 import { type MonitorState, newMonitor } from "./recovery/monitor_run.ts";
-import type { AddressRepairsState } from "./recovery/repairs.ts";
-import type { ServingTrackerState } from "./recovery/serving.ts";
+import type { AddressRepairsState } from "./recovery/address_repairs.ts";
+import type { ServingTrackerState } from "./recovery/serving_tracker.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { forgetUnknown, newStanding, type StandingState } from "./standing_requests.ts";
-import { newStateDisk, type StateDiskState } from "./votes/disk.ts";
+import { newStateDisk, type StateDiskState } from "./votes/state_disk.ts";
 import { type DurableState, NEWEST_VERSION } from "./votes/durable.ts";
 import { newTieBreaker, type TieBreakerState } from "./votes/tie_breaker.ts";
 import { newVoterSet, type VoterSetState } from "./votes/voter_set.ts";
 import { newVoter, type VoterState } from "./votes/voter.ts";
 import { newVoteTransfer, type VoteTransferState } from "./votes/vote_transfer.ts";
 import { newRecordView, newWitness, type WitnessState } from "./votes/witness.ts";
-import { type AgentRestartsState, newAgentRestarts } from "./freeze/restarts.ts";
+import { type AgentRestartsState, newAgentRestarts } from "./freeze/agent_restarts.ts";
 
 /** The values with which an engine starts. */
 export interface EngineStart {
@@ -85,7 +85,7 @@ export interface EngineStart {
    * The newest cluster version that this agent supports, for simulating earlier releases. Default: that of this code.
    */
   speaks?: number;
-  /** The machine's identifiers (`reconfiguration/replacements.ts`), if it has any. */
+  /** The machine's identifiers (`reconfiguration/machine_replacements.ts`), if it has any. */
   machine?: readonly string[];
   /** The groups for which a newly installed agent has skipped the startup cleanup (`groups/adoption.ts`), if any. */
   preexisting?: Readonly<Record<string, Preexisting>>;

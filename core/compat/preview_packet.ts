@@ -3,7 +3,7 @@
  * JSON that may be deflated.
  *
  * Only the sender's name is used. The preview can't read this release's packets and considers this server unreachable,
- * so the engine has to know that the sender is running (`core/cluster/protocol/presence.ts`).
+ * so the engine has to know that the sender is running (`core/cluster/protocol/unusable_packets.ts`).
  *
  * @module
  */

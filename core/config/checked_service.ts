@@ -1,6 +1,6 @@
 /**
  * Finds the group whose service a monitor checks. Only such a monitor can show that the group does not serve
- * (`core/cluster/recovery/serving.ts`).
+ * (`core/cluster/recovery/serving_tracker.ts`).
  *
  * @module
  */

@@ -10,7 +10,7 @@ import { defined } from "../base/defined.ts";
 import { ago, measured } from "../base/durations.ts";
 import { localClock } from "../base/local_time.ts";
 import { WARNING_OFFSET } from "../cluster/numbers.ts";
-import { UNCLEAR_CODE } from "../cluster/protocol/presence.ts";
+import { UNCLEAR_CODE } from "../cluster/protocol/unusable_packets.ts";
 import type { ServerView } from "../cluster/view.ts";
 import type { DescribedGroup } from "../messages/view.ts";
 import type { Failed } from "./entry.ts";

@@ -4,7 +4,7 @@
  * simulated run with its faults.
  *
  * A *pin* is the voters' record that a group is frozen (in maintenance mode) on a server (`pins.ts`). A *block* pins a
- * group whose new resource fails to stop (`blocks.ts`).
+ * group whose new resource fails to stop (`blocked_groups.ts`).
  *
  * @module
  */

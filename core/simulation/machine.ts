@@ -26,7 +26,7 @@ import type { Server, WorldView } from "./world_view.ts";
 import { SlowProcessor } from "./slow_processor.ts";
 import type { MachineWorld } from "./machine_world.ts";
 import { Violation } from "./trace.ts";
-import { type InjectedFailures, ResourceOperations } from "./work.ts";
+import { type InjectedFailures, ResourceOperations } from "./resource_operations.ts";
 
 /** The maximum number of events queued for a stalled process. A socket's receive buffer is limited as well. */
 const MAX_QUEUED_EVENTS = 200;

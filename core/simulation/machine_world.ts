@@ -5,7 +5,7 @@ import type { Fence } from "./fence.ts";
 import type { Server } from "./world_view.ts";
 import type { Services } from "./services.ts";
 import type { WitnessStore } from "./witness_store.ts";
-import type { OperationsWorld } from "./work.ts";
+import type { OperationsWorld } from "./resource_operations.ts";
 
 /** The part of the simulated world that a `Machine` uses. `World` contains the machines, so they can't import it. */
 export interface MachineWorld extends OperationsWorld {

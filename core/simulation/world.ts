@@ -23,7 +23,7 @@ import { type Random, seedOf, type Streams, streamsOf } from "./random.ts";
 import type { Server, WorldView } from "./world_view.ts";
 import { type ServiceFault, Services } from "./services.ts";
 import type { MachineWorld } from "./machine_world.ts";
-import type { ReleaseFaults } from "./switch_release.ts";
+import type { ReleaseFaults } from "./early_releases.ts";
 import { TieBreaker, WitnessStore } from "./witness_store.ts";
 import { type Line, Violation } from "./trace.ts";
 import { HeartbeatDelivery } from "./heartbeat_delivery.ts";

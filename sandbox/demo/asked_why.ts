@@ -6,7 +6,7 @@
 import type { DemoCluster } from "./cluster.ts";
 import type { Machine } from "./machine.ts";
 import type { SeenOutage } from "./observer.ts";
-import { apartMs, meantBy, spanText, type ToldStory } from "./told_outage.ts";
+import { apartMs, meantBy, spanText, type ToldStory } from "./reported_outage.ts";
 
 /** The time that reconnected servers may need before they can exchange requests, in milliseconds. */
 const REJOIN_MS = 10_000;

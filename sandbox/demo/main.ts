@@ -6,7 +6,7 @@ import type { Kind } from "./kind.ts";
 import { join } from "node:path";
 import { serveButtons } from "./buttons.ts";
 import { logOf, tell } from "./chapters.ts";
-import { tellWitness } from "./sound_vote.ts";
+import { tellWitness } from "./strong_vote.ts";
 import { DemoCluster, EC2_LATENCY_MS } from "./cluster.ts";
 import { goAhead } from "./priority.ts";
 import { removeDirectory } from "./remove_directory.ts";

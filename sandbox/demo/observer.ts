@@ -5,7 +5,7 @@
 import type { Kind } from "./kind.ts";
 import { Lateness } from "./lateness.ts";
 import type { Machine } from "./machine.ts";
-import type { Span } from "./told_outage.ts";
+import type { Span } from "./reported_outage.ts";
 
 /** The observed parts. */
 export interface Observed {

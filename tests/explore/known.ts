@@ -117,7 +117,7 @@ export const KNOWN: readonly Known[] = [
     history: "claims_from_a_voter_without_memory",
     fault: {
       name: "a voter without memory counts as agreeing to who had the group last",
-      file: "votes/votes.ts",
+      file: "votes/vote_counter.ts",
       from: "(holder !== this.local.me || released)",
       to: "(holder !== this.local.me || (released && false))",
     },

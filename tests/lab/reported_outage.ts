@@ -9,7 +9,7 @@ import { styleFor } from "../../core/base/style.ts";
 import { SWITCH_UPDATE_SHARE } from "../../core/cluster/stopping/stop_budget.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { buildWhyReport } from "../../core/features/history/outage/report.ts";
-import { apartMs, meantBy, spanText } from "../../sandbox/demo/told_outage.ts";
+import { apartMs, meantBy, spanText } from "../../sandbox/demo/reported_outage.ts";
 import type { LabCluster } from "./cluster.ts";
 import { OUTAGE_MS } from "./bounds.ts";
 import { nowMs } from "./commands.ts";

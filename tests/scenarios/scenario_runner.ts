@@ -10,7 +10,7 @@ import type { Machine } from "../../core/simulation/machine.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { clause } from "../../core/messages/why.ts";
 import type { WorkConditions } from "../../core/simulation/conditions.ts";
-import { terminationOf } from "../../core/simulation/work.ts";
+import { terminationOf } from "../../core/simulation/resource_operations.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
 import { clusterOf, exclusionOf, groupOf, monitorOf } from "./cluster_spec.ts";
 import { escalation } from "./escalation.ts";

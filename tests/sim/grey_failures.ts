@@ -6,7 +6,7 @@
  * not be lost repeatedly.
  *
  * With a tie-breaker, responses that take longer than a lease are only covered for one server with a fast disk
- * (`core/cluster/protocol/detection_promise.ts`). It has to persist that it waits longer before the active server may
+ * (`core/cluster/protocol/promised_detection_time.ts`). It has to persist that it waits longer before the active server may
  * rely on that. And of four servers, two healthy ones have no majority without the tie-breaker, which waits for both
  * slow ones. So in those cases the links are less slow.
  */
@@ -141,7 +141,7 @@ function forceMove(world: World, slow: readonly Machine[], spare: number, random
  * Lets time pass, and asserts that no group is down for longer than the bound at a time, or is lost repeatedly. Apart
  * from the move, each slow server may lose it twice, and then it must be on a healthy one. The limit can't be lower:
  * randomly late links are prompt at first, and a slow processor only shows by two short leases
- * (`core/cluster/protocol/lateness.ts`). The second slow server may get the group from the first, but neither gets it
+ * (`core/cluster/protocol/ack_latency.ts`). The second slow server may get the group from the first, but neither gets it
  * back.
  *
  * A healthy server loses no group without a request, unless it needs a tie-breaker. Then it may lose the group when the

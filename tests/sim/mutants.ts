@@ -86,7 +86,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "half of the votes are a majority",
     within: 300,
-    file: "local.ts",
+    file: "local_context.ts",
     from: "return Math.floor(this.totalVotes / 2) + 1;",
     to: "return Math.ceil(this.totalVotes / 2);",
   },
@@ -100,7 +100,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a claim may have an epoch that was used before",
     within: 200,
-    file: "votes/ballot.ts",
+    file: "votes/election.ts",
     from: "return this.latestEpoch(group) + 1;",
     to: "return Math.max(1, this.latestEpoch(group));",
   },
@@ -290,7 +290,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a dead man's switch never fires",
     within: 200,
-    file: "../simulation/work.ts",
+    file: "../simulation/resource_operations.ts",
     from: "    if (!hosted || hosted.host.isDown || this.#unguarded.has(group) || this.#waiting.has(group)) return;\n",
     to: "    return;\n",
   },
@@ -396,7 +396,7 @@ export const HARMLESS: readonly { name: string; why: string }[] = [
   {
     name: "groups are claimed while servers ask different witnesses",
     why: "not in 3,000 histories, nor with a cut right after the apply: something else holds the claim back too. The " +
-      "law itself is in tests/unit/cluster/regrouping_test.ts",
+      "law itself is in tests/unit/cluster/old_config_guard_test.ts",
   },
   {
     name: "a voter without memory does not abstain",

@@ -44,7 +44,7 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
   {
     name: "a server that leaves stops its frozen groups",
     within: 300,
-    file: "groups/leave.ts",
+    file: "groups/agent_shutdown.ts",
     from: "      if (run.frozen || run.blocked) continue;\n",
     to: "      if (run.blocked) continue;\n",
   },
@@ -72,7 +72,7 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
   {
     name: "a server that thaws a group ends the pin of a server that is away",
     within: 1_000,
-    file: "groups/succession.ts",
+    file: "groups/takeover_checks.ts",
     from: "      if (waits !== undefined) return waits;\n",
     to: "",
   },
@@ -87,7 +87,7 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
   {
     name: "a frozen group keeps an epoch that no majority can confirm",
     within: 1,
-    file: "votes/ballot.ts",
+    file: "votes/election.ts",
     from: "if (!run.frozen || lease === null) return undefined;",
     to: "if (run || lease === null) return undefined;",
     history: "thaw_after_a_withdrawn_claim.txt",

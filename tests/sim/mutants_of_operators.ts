@@ -5,7 +5,7 @@ export const MUTANTS_OF_OPERATORS: readonly Mutant[] = [
   {
     name: "a drained server takes groups",
     within: 100,
-    file: "groups/restraints.ts",
+    file: "groups/placement_constraints.ts",
     from: "!drain.force && this.#ranHereLast(run)",
     to: "true",
   },

@@ -87,7 +87,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "failback: a server does not say that its checks have not passed",
     within: 500,
     services: true,
-    file: "groups/fitness.ts",
+    file: "groups/local_eligibility.ts",
     from: 'return unproven ? { ...self, unwell: { kind: "unchecked", monitor: unproven.name } } : self;',
     to: "return self;",
   },
@@ -190,7 +190,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
   {
     name: "a group goes back to a server whose agent is stopping",
     within: 1,
-    file: "groups/candidates.ts",
+    file: "groups/candidate_servers.ts",
     from: "return this.others.isLeaving(server) || ",
     to: "return ",
     history: "failback_to_a_server_that_leaves.txt",

@@ -23,7 +23,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
   {
     name: "heartbeats wait for the disk",
     within: 500,
-    file: "votes/disk.ts",
+    file: "votes/state_disk.ts",
     from: "const HEARTBEAT_HOLD_MS = 20;",
     to: "const HEARTBEAT_HOLD_MS = 60_000;",
   },
@@ -37,7 +37,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
   {
     name: "whose claim hangs at its disk does not step aside",
     within: 500,
-    file: "votes/ballot.ts",
+    file: "votes/election.ts",
     from: "return slow === undefined || this.isRequested(run) ? undefined : slow;",
     to: "return slow === undefined || run.epoch > 0 ? undefined : slow;",
   },
@@ -60,7 +60,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
   {
     name: "a server that is answered late is named again at once",
     within: 4_000,
-    file: "protocol/lateness.ts",
+    file: "protocol/ack_latency.ts",
     from: "if (!lost && this.local.nowMs - latestMs >= this.local.spec.timing.detectionMs) return undefined;",
     to: "if (this.local.nowMs - latestMs >= 0) return undefined;",
   },
@@ -84,7 +84,7 @@ export const SLOW_MUTANTS: readonly Mutant[] = [
     name: "a claim beside a tie-breaker does not wait for late answers",
     within: 500,
     kind: "two-and-tie-breaker",
-    file: "votes/ballot.ts",
+    file: "votes/election.ts",
     from: "askedMs + timing.leaseMs + peers.extraLeaseMs(server)",
     to: "askedMs + timing.leaseMs",
   },

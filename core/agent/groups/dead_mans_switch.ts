@@ -86,7 +86,7 @@ import type { Contexts } from "../contexts.ts";
 import { fenceOf, mayCleanUp } from "./group_fences.ts";
 import { dropInStop } from "./switch_drop_ins.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
-import { switchWaitsMs } from "../../cluster/freeze/restarts.ts";
+import { switchWaitsMs } from "../../cluster/freeze/agent_restarts.ts";
 import { uptimeMs } from "../../os/machine_facts.ts";
 import { InheritedSwitch, type WaitingSwitch } from "./inherited_switch.ts";
 import { TICK_MS } from "../../os/switch_lines.ts";

@@ -286,7 +286,7 @@ export class GroupOrders {
     return undefined;
   }
 
-  /** Repairs a resource in place. Resolves with false if that is not allowed now; `repairs.ts` has the proof. */
+  /** Repairs a resource in place. Resolves with false if that is not allowed now; `address_repairs.ts` has the proof. */
   async repair(name: string, timeoutMs: number): Promise<boolean> {
     const resource = this.group.resources.find((one) => one.name === name);
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;

@@ -1,6 +1,6 @@
 /**
  * Hands a group's dead man's switch (the separate process that stops the group if the agent dies) from one agent to the
- * next, so that the group keeps running during a restart of the agent (`core/cluster/freeze/restarts.ts`). The switch
+ * next, so that the group keeps running during a restart of the agent (`core/cluster/freeze/agent_restarts.ts`). The switch
  * fires at a fixed time, unless the next agent has taken it over. A note in the state directory informs that agent
  * about it.
  *

@@ -3,7 +3,7 @@
  *
  * Normally a server that fails to stop a resource shuts down or reboots its machine (a *power action*). If the resource
  * is new, the cause is most likely a mistake in the configuration. So Baton *blocks* the group instead: the machine
- * stays up, and no other server may start the group (`core/cluster/groups/blocks.ts`). Both outcomes keep the group
+ * stays up, and no other server may start the group (`core/cluster/groups/blocked_groups.ts`). Both outcomes keep the group
  * from running twice, so a lost write or a wrong guess here costs only availability.
  *
  * The resources that have been online are listed in `resources.json`, which earlier Baton versions ignore. Without that

@@ -1,6 +1,6 @@
 /**
  * Detects servers that are alive although their heartbeats can't be used, so that the engine does not mistake them for
- * dead (`core/cluster/protocol/presence.ts`). There are three kinds of evidence:
+ * dead (`core/cluster/protocol/unusable_packets.ts`). There are three kinds of evidence:
  *
  * - unreadable packets from a server's address;
  * - packets in a server's name from another address;

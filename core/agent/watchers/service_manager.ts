@@ -1,6 +1,6 @@
 /**
  * Reports to the engine what the service manager says about the services that run here, such as "an administrator's job
- * is running". The engine decides what that means for a failed check (`core/cluster/recovery/maintenance.ts`).
+ * is running". The engine decides what that means for a failed check (`core/cluster/recovery/service_maintenance.ts`).
  *
  * Services are polled. In addition, the engine may need a report before it can evaluate a check's result (a verdict).
  * The verdict then waits here for that report, and is handed over unchanged.
@@ -11,7 +11,7 @@ import { bounded, elapsed } from "../../base/deadline.ts";
 import { defined } from "../../base/defined.ts";
 import type { EngineVerdict, Event } from "../../cluster/events.ts";
 import type { Queries } from "../../cluster/queries.ts";
-import { REPORT_MAX_AGE_MS } from "../../cluster/recovery/maintenance.ts";
+import { REPORT_MAX_AGE_MS } from "../../cluster/recovery/service_maintenance.ts";
 import type { ServiceHealth } from "../../os/machine_state.ts";
 import type { ServiceControl } from "../../os/service_control.ts";
 import type { Background } from "../background.ts";

@@ -23,17 +23,17 @@ import type { Event } from "../events.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Election } from "../votes/ballot.ts";
+import type { Election } from "../votes/election.ts";
 import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import { isPromisedTo } from "../votes/vote_record.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import { FORGOTTEN_BOOT, isInForce, isRestart, type Pin } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
-import type { FrozenSince } from "./reminders.ts";
+import type { FrozenSince } from "./freeze_durations.ts";
 
 /** The delay before retrying to arm the dead man's switch, in milliseconds. */
 const REARM_DELAY_MS = 2_000;
@@ -49,7 +49,7 @@ export interface FrozenSwitch {
 export interface FreezeState {
   /** Group -> its dead man's switch. */
   guards: Map<string, FrozenSwitch>;
-  /** Group -> when its freeze began, if the operator gave a planned duration (`reminders.ts`). */
+  /** Group -> when its freeze began, if the operator gave a planned duration (`freeze_durations.ts`). */
   since: Map<string, FrozenSince>;
   /** Group -> the period for which its lease has been valid without a gap, while a freeze or a thaw waits for it. */
   leased: Map<string, { sinceMs: number; untilMs: number }>;

@@ -32,7 +32,7 @@ export const FORGOTTEN_BOOT = "forgotten";
 export const OFF_BOOT = "off";
 
 /**
- * The `boot` of a pin that blocks its group (`groups/blocks.ts`), before and after its confirmation. Neither is a real
+ * The `boot` of a pin that blocks its group (`groups/blocked_groups.ts`), before and after its confirmation. Neither is a real
  * boot ID, so no agent, of any Baton release, takes such a group for a frozen one that it could adopt.
  */
 export const BLOCK_BOOT = "blocked";
@@ -43,7 +43,7 @@ export function isBlock({ boot }: Pin): boolean {
   return boot === BLOCK_BOOT || boot === BLOCK_CONFIRMED_BOOT;
 }
 
-/** The `boot` of a pin that expires (`restarts.ts`) is this prefix, followed by the lifetime in milliseconds. */
+/** The `boot` of a pin that expires (`agent_restarts.ts`) is this prefix, followed by the lifetime in milliseconds. */
 export const RESTART_BOOT = "restart ";
 
 /** Returns whether the pin bridges a restart of the agent rather than freezing the group. */

@@ -5,9 +5,9 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
-import type { StateDisk } from "../votes/disk.ts";
-import type { WriteQuorum } from "../votes/written_votes.ts";
+import type { LocalContext } from "../local_context.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
+import type { WriteQuorum } from "../votes/write_quorum.ts";
 import type { Pin } from "./pin.ts";
 
 /** The votes that have persisted this server's pins. */

@@ -107,7 +107,7 @@ export class Pins {
 
   /**
    * Returns the servers to which a group is pinned, apart from `except`. For a server that was removed from the
-   * configuration, only a restart pin (`restarts.ts`) counts: it extends a lease, and expires by itself.
+   * configuration, only a restart pin (`agent_restarts.ts`) counts: it extends a lease, and expires by itself.
    */
   servers(group: string, except?: string): string[] {
     const merged = this.#all(group);

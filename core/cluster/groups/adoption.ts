@@ -21,7 +21,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { HeartbeatGroup } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";

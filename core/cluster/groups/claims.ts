@@ -6,26 +6,26 @@
  * server with a higher epoch.
  *
  * A claim that only *clears* a group starts nothing. Winning it proves that the group no longer runs anywhere under an
- * earlier configuration (`reconfiguration/regrouping.ts`).
+ * earlier configuration (`reconfiguration/old_config_guard.ts`).
  *
  * @module
  */
 import { assert } from "../assert.ts";
-import type { DiscardRequests } from "../replicas/discards.ts";
+import type { DiscardRequests } from "../replicas/discard_requests.ts";
 import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
-import type { OldConfigGuard } from "../reconfiguration/regrouping.ts";
+import type { OldConfigGuard } from "../reconfiguration/old_config_guard.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { hasNext } from "../numbers.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { Election } from "../votes/ballot.ts";
+import type { Election } from "../votes/election.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
 import type { StartThrottle } from "./start_throttle.ts";
-import type { TakeoverChecks } from "./succession.ts";
+import type { TakeoverChecks } from "./takeover_checks.ts";
 
 /** The facts that are needed when a claim is won. */
 export interface ClaimsState {

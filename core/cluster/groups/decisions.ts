@@ -4,15 +4,15 @@
  *
  * Operators' requests arrive as *intents* (`intents.ts`), in which `run` says whether the group should be online. To
  * *clear* a group is to claim it without starting it, which proves that it no longer runs anywhere under an earlier
- * configuration (`reconfiguration/regrouping.ts`). Some fields have their names from the heartbeat (`placement.ts`):
+ * configuration (`reconfiguration/old_config_guard.ts`). Some fields have their names from the heartbeat (`placement.ts`):
  * `crowded` is an exclusion rule or a drain, `unwell` a failing monitor, and the condition `copy` a fault of the local
  * replica.
  *
  * @module
  */
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
-import type { OldConfigGuard } from "../reconfiguration/regrouping.ts";
-import type { CandidateServers } from "./candidates.ts";
+import type { OldConfigGuard } from "../reconfiguration/old_config_guard.ts";
+import type { CandidateServers } from "./candidate_servers.ts";
 import type { Claims } from "./claims.ts";
 import type { Dependencies } from "./dependencies.ts";
 import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
@@ -21,7 +21,7 @@ import { groupOf } from "../recovery/grace.ts";
 import type { MonitorState } from "../recovery/monitor_run.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";

@@ -5,11 +5,11 @@
  *
  * @module
  */
-import type { OldConfigGuard } from "../reconfiguration/regrouping.ts";
-import type { CandidateServers } from "./candidates.ts";
+import type { OldConfigGuard } from "../reconfiguration/old_config_guard.ts";
+import type { CandidateServers } from "./candidate_servers.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";

@@ -1,6 +1,6 @@
 /**
  * Moves the groups of a drained server to other servers. The drained server still votes, but takes over no group
- * (`restraints.ts`).
+ * (`placement_constraints.ts`).
  *
  * The groups move one at a time: the next one moves when the previous one is online again. A group that no other server
  * can take stays until one can. A group that fails to start elsewhere comes back, and stays until an operator resets
@@ -9,11 +9,11 @@
  * @module
  */
 import type { Obstacle } from "../protocol/obstacle.ts";
-import type { CandidateServers } from "./candidates.ts";
+import type { CandidateServers } from "./candidate_servers.ts";
 import type { Dependencies } from "./dependencies.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { type Candidate, place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
 import type { PassedOver, Requester, Why } from "../reasons/why.ts";

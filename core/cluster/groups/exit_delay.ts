@@ -6,10 +6,10 @@
  *
  * @module
  */
-import type { StateDisk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
 import type { Command } from "../events.ts";
 import type { GroupRun } from "./group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 
 /** The state of the delayed exit. */
 export interface ExitDelayState {

@@ -18,7 +18,7 @@ import { assert } from "../assert.ts";
 import { isWon, type Lease, type LeaseExtension, markTimingStale, newLease, waive } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import { isBlock } from "../freeze/pin.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { type GroupHooks, type Phase, STATUS } from "./phase.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import { checkOf, monitorsAfterStart } from "../recovery/grace.ts";
@@ -73,7 +73,7 @@ export class GroupRun extends GroupFacts {
 
   /**
    * True if the group is blocked on this server, because a resource that has never been online has failed to stop
-   * (`blocks.ts`).
+   * (`blocked_groups.ts`).
    */
   get blocked(): boolean {
     return isBlock(this.local.pins.of(this.name, this.local.me));
@@ -431,7 +431,7 @@ export class GroupRun extends GroupFacts {
     if (this.state.startedFrom !== Infinity) this.#finishStart();
   }
 
-  /** Sets whether heartbeats waive the lease, which lets another server take over at once (`votes/waivers.ts`). */
+  /** Sets whether heartbeats waive the lease, which lets another server take over at once (`votes/lease_waivers.ts`). */
   waive(waives: boolean): void {
     if (waives !== this.waives) this.local.urgent = true;
     this.state.emergency.waives = waives;
@@ -534,14 +534,14 @@ export class GroupRun extends GroupFacts {
     if (failure) return this.#enterPhase("sweeping", { kind: "not-adopted", failure });
     this.state.raised = this.spec.resources.length;
     this.state.epoch = epoch;
-    // The previous agent may have exited during a claim for a thaw (`votes/ballot.ts`).
+    // The previous agent may have exited during a claim for a thaw (`votes/election.ts`).
     const wonMs = this.voter.voteRecord(this.name).won ? this.local.nowMs : null;
     this.state.lease = { ...newLease(this.name, epoch, this.groupWaits.timing(this.spec)), wonMs };
     this.#enterPhase("online", { kind: "adopted" });
     this.freeze(true);
   }
 
-  /** Takes over a group that has kept running through a restart of the agent (`freeze/restarts.ts`). */
+  /** Takes over a group that has kept running through a restart of the agent (`freeze/agent_restarts.ts`). */
   inherit(epoch: number, extension: LeaseExtension): void {
     this.adopt(epoch);
     this.freeze(false);

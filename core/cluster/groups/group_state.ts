@@ -8,7 +8,7 @@
 import type { Lease } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
 import { type FailedCleanup, newSelfFencing, type Pause, type SelfFencingState } from "../stopping/self_fencing.ts";
-import { newResourceFailures, ResourceFailures, type ResourceFailuresState } from "../recovery/failures.ts";
+import { newResourceFailures, ResourceFailures, type ResourceFailuresState } from "../recovery/resource_failures.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupSpec } from "../spec.ts";
 import type { Phase } from "./phase.ts";
@@ -243,7 +243,7 @@ export class GroupFacts {
     return this.state.emergency.fence === "final" || this.pauseState?.isHeld === true;
   }
 
-  /** True while heartbeats waive its lease, so that another server can take over at once (`votes/waivers.ts`). */
+  /** True while heartbeats waive its lease, so that another server can take over at once (`votes/lease_waivers.ts`). */
   get waives(): boolean {
     return this.state.emergency.waives;
   }

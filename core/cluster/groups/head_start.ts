@@ -8,13 +8,13 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import { LOST_HEARTBEATS } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
-import type { VoteCounter } from "../votes/votes.ts";
+import type { VoteCounter } from "../votes/vote_counter.ts";
 import type { GroupRun } from "./group.ts";
 import { mayBeActive } from "./status.ts";
 

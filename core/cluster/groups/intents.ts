@@ -6,7 +6,7 @@
  * @module
  */
 import type { OperatorRequest } from "../events.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { type AdmittedHeartbeat, type Intent, overrules } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
 import type { Obstacle } from "../protocol/obstacle.ts";

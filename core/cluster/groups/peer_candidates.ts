@@ -5,12 +5,12 @@
  * @module
  */
 import type { Obstacle } from "../protocol/obstacle.ts";
-import { pickEligibility } from "./fitness.ts";
-import type { LocalContext } from "../local.ts";
+import { pickEligibility } from "./local_eligibility.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Candidate } from "./placement.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { type GroupStatus, mayBeActive } from "./status.ts";
-import type { AbsenceReasons } from "../votes/absence.ts";
+import type { AbsenceReasons } from "../votes/absence_reasons.ts";
 
 /** The other servers, as one server knows them. */
 export class PeerCandidates {
@@ -36,7 +36,7 @@ export class PeerCandidates {
 
   /**
    * Returns another server on which the group may be active; undefined if none is known. `holder` is checked first. A
-   * server that has waived its lease (`votes/waivers.ts`) is skipped, because it does not block a takeover.
+   * server that has waived its lease (`votes/lease_waivers.ts`) is skipped, because it does not block a takeover.
    */
   activeServer(group: string, holder: string | null): { server: string; status: GroupStatus } | undefined {
     const holderStatus = holder === null ? undefined : this.status(holder, group);

@@ -45,7 +45,7 @@ export const STATUS: Readonly<Record<Phase, GroupStatus>> = {
 
 /** The callbacks from a group's state machine to the engine. */
 export interface GroupHooks {
-  /** Blocks a group whose new resource failed to stop (`blocks.ts`). Returns false if the final action must follow. */
+  /** Blocks a group whose new resource failed to stop (`blocked_groups.ts`). Returns false if the final action must follow. */
   block(group: string): boolean;
   /** Executes a final action. Returns false if there is none, or if it is only reported. */
   resourceFailed(group: string, action: GroupFinalAction, cause: FinalCause, why: Why): boolean;

@@ -6,10 +6,10 @@
  */
 import type { OperatorRequest } from "../events.ts";
 import type { FreezeRequests } from "../freeze/freeze_requests.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { CandidateServers } from "./candidates.ts";
+import type { CandidateServers } from "./candidate_servers.ts";
 import type { GroupRun } from "./group.ts";
 
 /** The parts of the engine that a restart needs. */

@@ -21,8 +21,8 @@
  */
 import { isWon } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
-import type { LocalContext } from "../local.ts";
-import type { AckLatency } from "../protocol/lateness.ts";
+import type { LocalContext } from "../local_context.ts";
+import type { AckLatency } from "../protocol/ack_latency.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Leases } from "../votes/lease.ts";
 

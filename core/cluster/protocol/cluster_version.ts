@@ -30,12 +30,12 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { HeartbeatVersion } from "./message.ts";
 import type { Peers } from "./peers.ts";
-import type { StateDisk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
 import { FIRST_VERSION, STOP_TIME_VERSION, versionOf } from "../votes/durable.ts";
 
 /** The volatile state. The version in use is in the durable state. */

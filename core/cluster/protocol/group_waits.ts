@@ -16,7 +16,7 @@
  * 4. The witness has W in its record. If the record has been deleted, a server waits for the time that it has itself
  *    promised as a voter.
  * 5. A tie-breaker keeps no state, and lets any other server claim alone. So it confirms such a lease only while
- *    *every* other server has echoed W. Its own waits also last W: for silence, for unusable packets (`presence.ts`),
+ *    *every* other server has echoed W. Its own waits also last W: for silence, for unusable packets (`unusable_packets.ts`),
  *    and for an unbroken series of successful probes.
  *
  * If the others may be unable to promise W, as with an earlier Baton release, a server claims with the timing of a
@@ -24,10 +24,10 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { GroupSpec } from "../spec.ts";
 import { type GroupTiming, groupTiming, neededWaitMs, safeDetectionMs } from "../timing.ts";
-import type { StateDisk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
 import { STOP_TIME_VERSION } from "../votes/durable.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { ClusterVersion } from "./cluster_version.ts";

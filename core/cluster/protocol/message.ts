@@ -56,7 +56,7 @@ export interface Heartbeat {
   third: boolean;
   /** How long the sender, as a voter, waits for a silent holder, in milliseconds of its clock. */
   detectionMs: number;
-  /** Server -> the send time of its latest packet that the sender authenticated but could not use (`presence.ts`). */
+  /** Server -> the send time of its latest packet that the sender authenticated but could not use (`unusable_packets.ts`). */
   signs?: Record<string, Moment>;
   /**
    * True if the sender never reboots or powers off a machine, its own or another (`--no-power`). No decision depends on
@@ -77,7 +77,7 @@ export interface Heartbeat {
   editions?: HeartbeatRevision;
   /**
    * The identifiers of the sender's machine, and the machines that it has on record
-   * (`reconfiguration/replacements.ts`).
+   * (`reconfiguration/machine_replacements.ts`).
    */
   machine?: readonly string[];
   machines?: Readonly<Record<string, KnownMachine>>;
@@ -193,7 +193,7 @@ export interface HeartbeatGroup {
   voteRecord: VoteRecord;
   /**
    * The sender's vote in memory, if it is not persisted yet. While the two differ, the sender confirms no lease
-   * (`disk.ts`). Absent if they are the same.
+   * (`state_disk.ts`). Absent if they are the same.
    */
   promise?: VoteRecord;
   /**
@@ -222,7 +222,7 @@ export interface HeartbeatGroup {
   paused?: true;
   /**
    * True if the group is fenced on the sender, which will count no confirmation of this heartbeat or an earlier one
-   * (`votes/waivers.ts`). Absent if it may count them.
+   * (`votes/lease_waivers.ts`). Absent if it may count them.
    */
   waives?: true;
   /** True if the next server may already probe for the addresses (`groups/overlap.ts`). Absent if it must wait. */

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
-import type { PromisedDetectionTime } from "./detection_promise.ts";
+import type { LocalContext } from "../local_context.ts";
+import type { PromisedDetectionTime } from "./promised_detection_time.ts";
 import type { Ack, AdmittedHeartbeat } from "./message.ts";
 
 /** This server's knowledge of one other server. */
@@ -23,7 +23,7 @@ export interface Peer {
   lost: boolean;
   /** When its silence was last reset without a heartbeat, for example because this server received another vote. */
   anewMs: number;
-  /** Since when its heartbeats have waived a lease (`votes/waivers.ts`); Infinity if the latest one does not. */
+  /** Since when its heartbeats have waived a lease (`votes/lease_waivers.ts`); Infinity if the latest one does not. */
   waivesMs: number;
   /** When it last acknowledged a newer heartbeat than before. */
   advancedMs: number;

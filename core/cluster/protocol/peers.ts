@@ -26,9 +26,9 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Ack, AdmittedHeartbeat, Heartbeat, HeartbeatGroup } from "./message.ts";
-import type { PromisedDetectionTime } from "./detection_promise.ts";
+import type { PromisedDetectionTime } from "./promised_detection_time.ts";
 import { newPeer, type Peer } from "./peer.ts";
 import { info, warning } from "../reasons.ts";
 import type { VoterSet } from "../votes/voter_set.ts";
@@ -104,7 +104,7 @@ export class Peers {
 
   /**
    * Records whether the peer waives a lease, that is, lets others take over its fenced group at once
-   * (`votes/waivers.ts`). Also responds at once when the peer reports a paused group: each round trip until the group
+   * (`votes/lease_waivers.ts`). Also responds at once when the peer reports a paused group: each round trip until the group
    * resumes is downtime.
    */
   #trackPausesAndWaivers(peer: Peer, { groups }: Heartbeat): void {
@@ -132,7 +132,7 @@ export class Peers {
 
   /**
    * Postpones the start of each server's silence by the extra wait that this server has promised
-   * (`detection_promise.ts`).
+   * (`promised_detection_time.ts`).
    */
   #applyPromisedWait(): void {
     const { lateByMs } = this.promisedDetectionTime;
@@ -347,7 +347,7 @@ export class Peers {
   }
 
   /**
-   * Returns the send time of this server's latest packet that `name` reports as received but unusable (`presence.ts`).
+   * Returns the send time of this server's latest packet that `name` reports as received but unusable (`unusable_packets.ts`).
    */
   reportedSignMs(name: string): number {
     const sign = this.heartbeat(name)?.signs?.[this.local.me];
@@ -360,7 +360,7 @@ export class Peers {
     const heartbeat = this.peers.get(name)?.heartbeat;
     if (!heartbeat?.left) return false;
     // A server that shut down to restart its agent has left its groups running. It counts as having left only while its
-    // restart pin, which reserves those groups for it, lasts (`freeze/restarts.ts`). Afterwards it is merely silent.
+    // restart pin, which reserves those groups for it, lasts (`freeze/agent_restarts.ts`). Afterwards it is merely silent.
     return Object.entries(heartbeat.groups).every(([group, { pins }]) =>
       !isRestart(pins?.[name] ?? NO_PIN) || isRestart(this.local.pins.of(group, name))
     );

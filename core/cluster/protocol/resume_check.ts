@@ -22,7 +22,7 @@
  */
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "./peers.ts";
 import { error, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";

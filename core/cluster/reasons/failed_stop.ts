@@ -1,6 +1,6 @@
 /**
  * The journal events and reasons for what follows a failed stop: a power action (shutdown or reboot), or a *blocked*
- * group, which stays reserved for its server until the stop succeeds (`groups/blocks.ts`).
+ * group, which stays reserved for its server until the stop succeeds (`groups/blocked_groups.ts`).
  *
  * @module
  */

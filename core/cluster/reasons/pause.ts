@@ -1,6 +1,6 @@
 /**
  * The journal events and reasons about pauses, and about the cleanup of a fenced group. A pause is self-fencing that
- * halts a group's processes so that they can resume (`stopping/pauses.ts`).
+ * halts a group's processes so that they can resume (`stopping/paused_groups.ts`).
  *
  * @module
  */

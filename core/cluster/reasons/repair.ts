@@ -1,6 +1,6 @@
 import type { ReportedFailure } from "./kinds.ts";
 
-/** The journal events about repairs of a cloud address without a restart (`recovery/repairs.ts`). */
+/** The journal events about repairs of a cloud address without a restart (`recovery/address_repairs.ts`). */
 export interface RepairJournalEvents {
   /**
    * The fault that `failure` describes has ended now. It began between the latest check that passed (null: none has

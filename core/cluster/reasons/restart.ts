@@ -1,5 +1,5 @@
 /**
- * The journal events and reasons about restarting the agent while its groups keep running (`freeze/restarts.ts`).
+ * The journal events and reasons about restarting the agent while its groups keep running (`freeze/agent_restarts.ts`).
  *
  * @module
  */

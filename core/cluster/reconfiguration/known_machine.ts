@@ -1,5 +1,5 @@
 /**
- * The identity of the machine on which a server runs, as its peers persist it. `replacements.ts` uses it to recognize a
+ * The identity of the machine on which a server runs, as its peers persist it. `machine_replacements.ts` uses it to recognize a
  * replacement machine.
  *
  * @module

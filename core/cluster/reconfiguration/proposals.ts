@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
 import type { ApplyObstacle } from "../reasons/configuration.ts";
 import type { Fencing } from "../stopping/fencing.ts";
@@ -17,7 +17,7 @@ import type { Witness } from "../votes/witness.ts";
 import type { Difference } from "./difference.ts";
 import { FINAL_RETIMING_STAGE, nextRevision, type Proposal, stampKey } from "./revision.ts";
 import type { ConfigRevisions } from "./revisions.ts";
-import type { OldConfigGuard } from "./regrouping.ts";
+import type { OldConfigGuard } from "./old_config_guard.ts";
 import type { Retiming } from "./retiming.ts";
 
 /** The configuration that an operator wants to apply. */
@@ -221,7 +221,7 @@ export class ConfigProposals {
     if (removesServer && absentButKept.length > 0 && durable.voteTransfer.closed[me] === undefined) {
       obstacles.push({ kind: "unacquainted", servers: absentButKept });
     }
-    // A replacement machine is held back only if this server has recorded the old machine (`replacements.ts`).
+    // A replacement machine is held back only if this server has recorded the old machine (`machine_replacements.ts`).
     for (const server of difference.replaced.filter((one) => notProvenGone.includes(one))) {
       if (this.local.durable.machines?.[server] === undefined) obstacles.push({ kind: "machine-unknown", server });
     }

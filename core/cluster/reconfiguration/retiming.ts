@@ -34,12 +34,12 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Failure } from "../events.ts";
 import { type ClusterTimes, neededWaitMs } from "../timing.ts";
-import type { StateDisk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
 import type { Leases } from "../votes/lease.ts";
 import { type Lease, newLease } from "../votes/lease_record.ts";
 import { type ConfigRevisionRecord, FINAL_RETIMING_STAGE } from "./revision.ts";

@@ -1,7 +1,7 @@
 /**
  * The configuration revision: a summary of all configuration changes so far, from which a server with an outdated
  * configuration learns what it may no longer do. Each `baton apply` increments the *generation*, and derives the next
- * revision from the previous one. `revisions.ts` and `regrouping.ts` have the rules.
+ * revision from the previous one. `revisions.ts` and `old_config_guard.ts` have the rules.
  *
  * The revision also keeps a resource from running twice. If an address moves from group A to group B, a server with the
  * old configuration may still run it in A, so B must wait until the old A is confirmed down everywhere.

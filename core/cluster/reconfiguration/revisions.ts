@@ -67,13 +67,13 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
 import type { AdmittedHeartbeat, HeartbeatRevision } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { warning } from "../reasons.ts";
 import type { Condition } from "../reasons/why.ts";
-import type { StateDisk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
 import { REVISIONS_VERSION } from "../votes/durable.ts";
 import {
   type ConfigRevision,

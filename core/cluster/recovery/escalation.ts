@@ -9,7 +9,7 @@
  * @module
  */
 import type { Failure } from "../events.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { info, warning } from "../reasons.ts";
 import type { JournalEvent } from "../reasons/journal_events.ts";
 import type { Step, Why } from "../reasons/why.ts";

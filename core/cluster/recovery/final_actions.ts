@@ -8,7 +8,7 @@
  * - If no other server could run the groups, a shutdown becomes a reboot.
  * - While a group is frozen (in maintenance mode) here, the machine stays on.
  * - A resource that has never been online causes no power action if it fails to stop. It only *blocks* its group, which
- *   then stays reserved for this server (`groups/blocks.ts`). Such a resource is called *new*.
+ *   then stays reserved for this server (`groups/blocked_groups.ts`). Such a resource is called *new*.
  *
  * The action after failed self-fencing can't be suppressed, because another server relies on it. `last_resort.ts`
  * decides whether it is really necessary.
@@ -19,8 +19,8 @@
  *
  * @module
  */
-import type { TakeoverAssessment } from "./alternatives.ts";
-import type { BlockedGroups } from "../groups/blocks.ts";
+import type { TakeoverAssessment } from "./takeover_assessment.ts";
+import type { BlockedGroups } from "../groups/blocked_groups.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import {
@@ -30,8 +30,8 @@ import {
   selfFencingAgain,
   type TakeoverStatus,
 } from "../stopping/last_resort.ts";
-import type { AgentShutdown } from "../groups/leave.ts";
-import type { LocalContext } from "../local.ts";
+import type { AgentShutdown } from "../groups/agent_shutdown.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { GroupHooks } from "../groups/phase.ts";
 import { error, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";

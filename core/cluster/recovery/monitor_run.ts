@@ -12,7 +12,7 @@
  * @module
  */
 import type { EngineVerdict, Failure } from "../events.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import {
   type AllowedSteps,
   Escalation,

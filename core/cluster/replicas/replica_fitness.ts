@@ -23,12 +23,12 @@
  * must have fenced this one. If this server has held the lease itself meanwhile, it knows that the other one did not.
  *
  * Otherwise the group waits until the other server is reachable, or until an operator discards the writes that only
- * that server may have (`discards.ts`).
+ * that server may have (`discard_requests.ts`).
  *
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";

@@ -12,7 +12,7 @@
  * 1. **Shrink first.** When the active server loses the connection to another replica, its mirror stops acknowledging
  *    writes (`Replica.held`). The active server creates a record without that replica. Writes resume when a majority of
  *    votes has persisted this record *together with a vote record that names the active server and its epoch*
- *    (`written_votes.ts`).
+ *    (`write_quorum.ts`).
  * 2. **Only a server with a current replica wins a claim.** A voter refuses a server that its data record does not
  *    list, or whose volume has changed since.
  * 3. **Grow late.** The active server adds a replica only after it has seen it connected and up to date. After a loss,
@@ -45,7 +45,7 @@
  */
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { hasNext } from "../numbers.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
@@ -54,7 +54,7 @@ import type { Leases } from "../votes/lease.ts";
 import { isWon } from "../votes/lease_record.ts";
 import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
-import type { WriteQuorum } from "../votes/written_votes.ts";
+import type { WriteQuorum } from "../votes/write_quorum.ts";
 import type { Replica } from "./replica.ts";
 import type { DataRecord, OwnReplica, RecordPosition } from "./data_record.ts";
 import { isSyncedWith, volumeOf } from "./connected_replicas.ts";

@@ -16,7 +16,7 @@
  * for every server before it, as a VRRP router waits its skew time (RFC 5798, section 6.1). A server that is itself
  * being stopped must not fence others; the fence plugin ensures that.
  *
- * A server whose packets arrive but can't be used (`presence.ts`) is not silent. If both sides may believe that they
+ * A server whose packets arrive but can't be used (`unusable_packets.ts`) is not silent. If both sides may believe that they
  * have won, it sees this server as present too, so neither fences the other. Otherwise a wrong cluster key would power
  * off both machines.
  *
@@ -32,10 +32,10 @@ import { isBlock } from "../freeze/pin.ts";
 import { isWon, type Lease } from "../votes/lease_record.ts";
 import type { Event } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { isUpOrStarting } from "../groups/status.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { UnusablePackets } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/unusable_packets.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { FenceWait, Why } from "../reasons/why.ts";
 import type { Voter } from "../votes/voter.ts";

@@ -1,7 +1,7 @@
 /**
  * Decides what happens to a group that could not self-fence (be paused, killed or stopped by its own server) after its
  * lease expired, or after its agent died: it gets more time, or the machine shuts down or reboots (the *last resort*).
- * None of this applies to a group that is fenced (`cleanups.ts`), or is being paused (`pauses.ts`).
+ * None of this applies to a group that is fenced (`failed_cleanups.ts`), or is being paused (`paused_groups.ts`).
  *
  * ## Why the machine may stay on
  *

@@ -10,7 +10,7 @@
  * @module
  */
 import type { Lease } from "../votes/lease_record.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { error, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupTiming } from "../timing.ts";
@@ -30,7 +30,7 @@ export interface SelfFenceRetry {
   withheld: boolean;
 }
 
-/** A pause of the group's processes, from the moment it is ordered (`pauses.ts`). */
+/** A pause of the group's processes, from the moment it is ordered (`paused_groups.ts`). */
 export interface Pause {
   /** True once the agent has confirmed that the processes are paused. */
   isHeld: boolean;
@@ -44,7 +44,7 @@ export interface Pause {
   askedMs: number | null;
 }
 
-/** A cleanup that has failed (`cleanups.ts`). */
+/** A cleanup that has failed (`failed_cleanups.ts`). */
 export interface FailedCleanup {
   failures: number;
   /** When it is retried; Infinity while it runs. */
@@ -66,7 +66,7 @@ export interface SelfFencingState {
    * as long as the kill that ends the pause succeeds. `final`: it was killed or stopped.
    */
   fence: "frozen" | "final" | null;
-  /** True while the heartbeats give up the lease, so that the voters need not wait for it (`votes/waivers.ts`). */
+  /** True while the heartbeats give up the lease, so that the voters need not wait for it (`votes/lease_waivers.ts`). */
   waives: boolean;
   pause: Pause | null;
   cleanup: FailedCleanup | null;

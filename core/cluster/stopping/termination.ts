@@ -29,10 +29,10 @@
  */
 import type { Event } from "../events.ts";
 import { isInForce } from "../freeze/pin.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { AdmittedHeartbeat } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { UnusablePackets } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/unusable_packets.ts";
 import type { Fencing } from "./fencing.ts";
 
 /** The terminations of the instances of other servers. */

@@ -1,6 +1,6 @@
 /**
  * The engine's durable state, which must survive a restart and a power loss. A server makes no promise based on it
- * before it is on disk (`disk.ts`).
+ * before it is on disk (`state_disk.ts`).
  *
  * @module
  */

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Lease } from "./lease_record.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Why } from "../reasons/why.ts";
 import type { TieBreaker } from "./tie_breaker.ts";

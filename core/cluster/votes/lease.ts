@@ -18,10 +18,10 @@
  */
 import { confirm, extendedUntilMs, isWon, type Lease, recordLatest } from "./lease_record.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
-import { slowWriteMs } from "./disk.ts";
+import { slowWriteMs } from "./state_disk.ts";
 import { TIE_BREAKER_VOTE } from "./vote_names.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { type AdmittedHeartbeat, effectiveVoteRecord } from "../protocol/message.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { ResumeCheck } from "../protocol/resume_check.ts";

@@ -28,7 +28,7 @@ export interface Lease {
   retimings?: number;
   /** The time that a majority had confirmed when the voter set changed. */
   heldMs?: number;
-  /** The extra time for a restart of the agent (`freeze/restarts.ts`). */
+  /** The extra time for a restart of the agent (`freeze/agent_restarts.ts`). */
   extension?: LeaseExtension;
   /**
    * Grows if the holder continues under a later epoch. Earlier confirmations stay valid, because it is the same lease.
@@ -57,7 +57,7 @@ export interface Lease {
    * When the lease ended, on this server's clock. Later confirmations only prove that no other server has the group.
    */
   endedMs: number | null;
-  /** The lease was waived at this time: no heartbeat sent until then can confirm it (`waivers.ts`). */
+  /** The lease was waived at this time: no heartbeat sent until then can confirm it (`lease_waivers.ts`). */
   waivedMs?: number;
 }
 

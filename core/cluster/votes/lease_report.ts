@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { AbsenceReasons } from "./absence.ts";
+import type { AbsenceReasons } from "./absence_reasons.ts";
 import type { ExternalVote } from "./external_vote.ts";
 import type { Leases } from "./lease.ts";
 import type { Lease } from "./lease_record.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition, Why } from "../reasons/why.ts";

@@ -36,7 +36,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 
 /**
  * Returns the servers whose heartbeat a voter without stored state still needs. It has those of `received`, and needs

@@ -11,7 +11,7 @@
  */
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { type AdmittedHeartbeat, effectiveVoteRecord, type HeartbeatGroup } from "../protocol/message.ts";
 import { error } from "../reasons.ts";
 import { isPromisedTo } from "./vote_record.ts";

@@ -28,7 +28,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { AdmittedHeartbeat, HeartbeatGroup, SwitchRelease } from "../protocol/message.ts";
 import type { Peer } from "../protocol/peer.ts";
 import type { Peers } from "../protocol/peers.ts";

@@ -13,11 +13,11 @@
  * - A server that has restarted and receives nothing from this one can't be verified (`peers.ts`), but it is alive. The
  *   tie-breaker does not stand in for it, and does not confirm an active server from which that server is about to take
  *   over.
- * - It does not stand in for a server whose packets arrive but can't be used (`presence.ts`).
+ * - It does not stand in for a server whose packets arrive but can't be used (`unusable_packets.ts`).
  *
  * ## A vote that is being persisted
  *
- * X claims, and Y's heartbeat shows that Y has granted its vote but not yet persisted it (`disk.ts`). Y's vote does not
+ * X claims, and Y's heartbeat shows that Y has granted its vote but not yet persisted it (`state_disk.ts`). Y's vote does not
  * count, because a power loss would erase it. Short of a power loss, Y receives X's heartbeats and refuses every other
  * claim with an earlier epoch. So Y is no more of a threat to X than a server that has persisted its vote. The
  * tie-breaker therefore stands in for Y once Y has taken longer than a healthy disk may.
@@ -50,7 +50,7 @@
  *
  * A standby whose acknowledgements take longer than a lease would thus make every lease of the active server expire,
  * although it never takes over. Such a server promises to wait longer for a silent one, and the active server may count
- * that much further (`protocol/detection_promise.ts`). This applies only to the tie-breaker: a server's vote confirms
+ * that much further (`protocol/promised_detection_time.ts`). This applies only to the tie-breaker: a server's vote confirms
  * what it has received, and no more.
  *
  * For a claim, the detection time counts from the first response, not from the sending of that probe. While the probe
@@ -59,9 +59,9 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { UnusablePackets } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/unusable_packets.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { VoterSet } from "./voter_set.ts";

@@ -33,11 +33,11 @@
  *
  * @module
  */
-import type { StateDisk } from "./disk.ts";
-import type { LocalContext } from "../local.ts";
+import type { StateDisk } from "./state_disk.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { AdmittedHeartbeat, HeartbeatVoteTransfer } from "../protocol/message.ts";
 import { hasNext } from "../numbers.ts";
-import type { PromisedDetectionTime } from "../protocol/detection_promise.ts";
+import type { PromisedDetectionTime } from "../protocol/promised_detection_time.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";

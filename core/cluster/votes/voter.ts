@@ -33,8 +33,8 @@
  *
  * ## Paused groups
  *
- * "Stopped" above means fenced: unable to act (`stopping/pauses.ts`). A fenced holder may waive its lease, so that the
- * voters need not wait (`waivers.ts`).
+ * "Stopped" above means fenced: unable to act (`stopping/paused_groups.ts`). A fenced holder may waive its lease, so that the
+ * voters need not wait (`lease_waivers.ts`).
  *
  * ## Frozen groups
  *
@@ -46,7 +46,7 @@
 import { assert } from "../assert.ts";
 import { generationOf, NO_REVISION } from "../reconfiguration/revision.ts";
 import { isInForce } from "../freeze/pin.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import {
   type AdmittedHeartbeat,
   effectiveVoteRecord,
@@ -189,7 +189,7 @@ export class Voter {
   /**
    * Returns whether `mine` is a promise that the sender's later epoch does not end. With a tie-breaker, or after a lost
    * disk, the later epoch may have been won and ended before this promise was made. So a server that is active under
-   * the earlier epoch continues (`raiseEpoch` in `ballot.ts`). While the holder is reachable, other voters accept only
+   * the earlier epoch continues (`raiseEpoch` in `election.ts`). While the holder is reachable, other voters accept only
    * its own report that it has finished.
    */
   #isStillBinding(
@@ -309,7 +309,7 @@ export class Voter {
       : -Infinity;
   }
 
-  /** Returns when the holder's waiver of its lease ends the promise to it (`waivers.ts`); Infinity if there is none. */
+  /** Returns when the holder's waiver of its lease ends the promise to it (`lease_waivers.ts`); Infinity if there is none. */
   #waivedAtMs(group: string, holder: string): number {
     const report = this.peers.groupReport(holder, group);
     // A delayed heartbeat shows nothing about an epoch that this voter has learned from another source.

@@ -13,7 +13,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Heartbeat } from "../protocol/message.ts";
 import { info, warning } from "../reasons.ts";
 import type { ClusterSpec } from "../spec.ts";

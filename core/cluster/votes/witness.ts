@@ -48,11 +48,11 @@ import { type Stamp, stampKey } from "../reconfiguration/revision.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../replicas/data_record.ts";
-import type { StateDisk } from "./disk.ts";
+import type { StateDisk } from "./state_disk.ts";
 import type { Command, Event, WitnessOutcome, WitnessRecord } from "../events.ts";
 import { mergePins } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Leases } from "./lease.ts";
@@ -493,7 +493,7 @@ export class Witness {
     const { intervalMs } = this.local.spec.timing;
     if (this.local.nowMs - this.leases.confirmedMs(lease, WITNESS_VOTE) < intervalMs) return false;
     // A paused group always needs the witness. A restarted server's confirmation renews the lease, but is not enough to
-    // resume the group (`stopping/pauses.ts`).
+    // resume the group (`stopping/paused_groups.ts`).
     if (isPaused) return true;
     const servers = this.leases.majority(lease, WITNESS_VOTE);
     return this.local.nowMs - servers.confirmedMs > 2 * intervalMs + ROUND_TRIP_MS;

@@ -1,7 +1,7 @@
 /**
  * Lets a replacement machine join the cluster: a new instance with a configured server's name but a different address,
  * as an Auto Scaling group launches it. It asks the other servers to write its address into the configuration. They do
- * so with an ordinary apply, once the old instance is proven to be gone (`core/cluster/reconfiguration/replacements.ts`).
+ * so with an ordinary apply, once the old instance is proven to be gone (`core/cluster/reconfiguration/machine_replacements.ts`).
  *
  * @module
  */

@@ -11,7 +11,7 @@ import { ClusterMark } from "../../agent/votes/cluster_mark.ts";
 import { printResult } from "../../cli/result.ts";
 import { renderReadiness } from "../../cli/status/details.ts";
 import { folded, styleFor } from "../../base/style.ts";
-import { slowWriteMs } from "../../cluster/votes/disk.ts";
+import { slowWriteMs } from "../../cluster/votes/state_disk.ts";
 import { Contexts } from "../../agent/contexts.ts";
 import { bounded } from "../../base/deadline.ts";
 import { identify } from "../../agent/identity.ts";

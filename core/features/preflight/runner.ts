@@ -10,7 +10,7 @@
 import type { PreflightReport, PreflightState, Readiness } from "../../agent/reports.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
-import { slowWriteMs } from "../../cluster/votes/disk.ts";
+import { slowWriteMs } from "../../cluster/votes/state_disk.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";

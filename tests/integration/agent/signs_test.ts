@@ -15,7 +15,7 @@ import {
 } from "../../../core/agent/interconnect/beacon_packet.ts";
 import type { UnclearEvent } from "../../../core/agent/interconnect/beacons.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
-import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
+import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { eventually, freePorts, heartbeatOf, sleep } from "../../unit/agent/helpers.ts";

@@ -5,7 +5,7 @@ import { problemsOf } from "../../../core/problems/problems.ts";
 import { describeProblem } from "../../../core/messages/problems/describe.ts";
 import assert from "node:assert/strict";
 import { newKey } from "../../../core/agent/keys/key.ts";
-import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
+import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
 import { eventually, sleep } from "../../unit/agent/helpers.ts";
 import { DETECTION_MS, pair, type Server } from "./two_agents.ts";
 

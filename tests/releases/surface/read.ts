@@ -113,7 +113,8 @@ const PRINTING: Readonly<Record<string, string>> = UNDECLARED ? {} : {
   "plugin test": "core/cli/plugin/test.ts",
   "report": "core/cli/report/report.ts",
 };
-const PRINTED_OBJECT = /(?:print(?:Result|Whole|FinalJson)\(\s*options,\s*|\b(?:show|done)\(|const data = )\{([^{}]*)\}/g;
+const PRINTED_OBJECT =
+  /(?:print(?:Result|Whole|FinalJson)\(\s*options,\s*|\b(?:show|done)\(|const data = )\{([^{}]*)\}/g;
 
 /** The files that give variables to programs of users. */
 const SCRIPTS: Readonly<Record<string, readonly string[]>> = {

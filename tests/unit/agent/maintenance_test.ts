@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Background } from "../../../core/agent/background.ts";
 import { ServiceManagerWatch } from "../../../core/agent/watchers/service_manager.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
-import { newServiceMaintenance, ServiceMaintenance } from "../../../core/cluster/recovery/maintenance.ts";
+import { newServiceMaintenance, ServiceMaintenance } from "../../../core/cluster/recovery/service_maintenance.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import type { EngineVerdict } from "../../../core/cluster/events.ts";
 import { newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";

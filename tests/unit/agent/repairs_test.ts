@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { delay } from "../../../core/base/deadline.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { AddressRepairs } from "../../../core/cluster/recovery/repairs.ts";
+import { AddressRepairs } from "../../../core/cluster/recovery/address_repairs.ts";
 import { normal, type Verdict } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../fake_clock.ts";
 import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";

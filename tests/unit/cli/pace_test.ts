@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { latencyText, sustainableDetectionMs } from "../../../core/features/preflight/latency.ts";
 import { timingFor } from "../../../core/cluster/timing.ts";
-import { slowWriteMs } from "../../../core/cluster/votes/disk.ts";
+import { slowWriteMs } from "../../../core/cluster/votes/state_disk.ts";
 
 Deno.test("pace: the detection time recommended for a machine allows for twice the measured delay", () => {
   for (const pace of [{ lateMs: 1, writeMs: 1 }, { lateMs: 77, writeMs: 1 }, { lateMs: 1, writeMs: 230 }]) {

@@ -11,7 +11,7 @@ import type { Status } from "../../../core/cli/agent_client.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { renderReport } from "../../../core/status/text.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
+import { UNCLEAR_CODE } from "../../../core/cluster/protocol/unusable_packets.ts";
 import { causesOf, meaningOf } from "../../../core/explain/codes.ts";
 import { explainName } from "../../../core/explain/subject.ts";
 import { readFrom } from "../http/endpoint.ts";

@@ -4,8 +4,11 @@
  */
 import assert from "node:assert/strict";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { LocalContext, newLocalContext } from "../../../core/cluster/local.ts";
-import { newPromisedDetectionTime, PromisedDetectionTime } from "../../../core/cluster/protocol/detection_promise.ts";
+import { LocalContext, newLocalContext } from "../../../core/cluster/local_context.ts";
+import {
+  newPromisedDetectionTime,
+  PromisedDetectionTime,
+} from "../../../core/cluster/protocol/promised_detection_time.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "../../sim/kinds.ts";

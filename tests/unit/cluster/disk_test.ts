@@ -1,6 +1,6 @@
 /** Tests which parts of a heartbeat may be sent while a write of the stored state is in flight. */
 import assert from "node:assert/strict";
-import { slowWriteMs } from "../../../core/cluster/votes/disk.ts";
+import { slowWriteMs } from "../../../core/cluster/votes/state_disk.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";

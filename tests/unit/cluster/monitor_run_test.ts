@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "../../../core/messages/journal.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
-import { LocalContext, newLocalContext } from "../../../core/cluster/local.ts";
+import { LocalContext, newLocalContext } from "../../../core/cluster/local_context.ts";
 import type { RecoveryActions } from "../../../core/cluster/recovery/escalation.ts";
 import type { EngineVerdict } from "../../../core/cluster/events.ts";
 import { MonitorRun, newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";

@@ -2,7 +2,7 @@
 import { strict as assert } from "node:assert";
 import { type Reason, warning } from "../../../core/cluster/reasons.ts";
 import { Escalation, newEscalation, type RecoveryActions } from "../../../core/cluster/recovery/escalation.ts";
-import type { LocalContext } from "../../../core/cluster/local.ts";
+import type { LocalContext } from "../../../core/cluster/local_context.ts";
 import type { MonitorSpec } from "../../../core/cluster/spec.ts";
 
 const HOUR_MS = 3_600_000;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { serverStateSchema } from "../../../core/agent/schemas.ts";
 import { troublesForHeartbeat } from "../../../core/cluster/protocol/trouble.ts";
 import { STATUS } from "../../../core/cluster/groups/phase.ts";
-import { ServingTracker } from "../../../core/cluster/recovery/serving.ts";
+import { ServingTracker } from "../../../core/cluster/recovery/serving_tracker.ts";
 import { serviceOf } from "../../../core/config/checked_service.ts";
 import { problemsOf, verdictOf } from "../../../core/problems/problems.ts";
 import { serves } from "../../../core/problems/troubles.ts";

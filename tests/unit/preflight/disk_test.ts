@@ -1,6 +1,6 @@
 /** The findings of a preflight about a disk that is slow. */
 import assert from "node:assert/strict";
-import { slowWriteMs } from "../../../core/cluster/votes/disk.ts";
+import { slowWriteMs } from "../../../core/cluster/votes/state_disk.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { CODES } from "../../../core/explain/codes.ts";
 import { speedFindings } from "../../../core/features/preflight/machine.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { apartMs, meantBy, spanText, type ToldStory } from "../../../sandbox/demo/told_outage.ts";
+import { apartMs, meantBy, spanText, type ToldStory } from "../../../sandbox/demo/reported_outage.ts";
 
 const UNKNOWN = { intervalMs: 200, silentMs: 200, switchMs: 75 };
 

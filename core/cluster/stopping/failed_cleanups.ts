@@ -7,11 +7,11 @@
  *
  * @module
  */
-import type { CandidateServers } from "../groups/candidates.ts";
+import type { CandidateServers } from "../groups/candidate_servers.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { AgentShutdown } from "../groups/leave.ts";
-import type { LocalContext } from "../local.ts";
-import type { TakeoverAssessment } from "../recovery/alternatives.ts";
+import type { AgentShutdown } from "../groups/agent_shutdown.ts";
+import type { LocalContext } from "../local_context.ts";
+import type { TakeoverAssessment } from "../recovery/takeover_assessment.ts";
 import type { FinalActions } from "../recovery/final_actions.ts";
 import type { GroupFinalAction } from "../spec.ts";
 import { maxStopDelayMs } from "./last_resort.ts";

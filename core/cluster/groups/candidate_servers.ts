@@ -7,13 +7,13 @@
  */
 import { blockingObstacle, type Obstacle } from "../protocol/obstacle.ts";
 import type { Adoption } from "./adoption.ts";
-import type { LocalEligibility } from "./fitness.ts";
+import type { LocalEligibility } from "./local_eligibility.ts";
 import type { GroupRun } from "./group.ts";
 import type { Intents } from "./intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { PeerCandidates } from "./peer_candidates.ts";
 import { type Candidate, place, type Placement } from "./placement.ts";
-import type { PreferredServerWait } from "./precedence.ts";
+import type { PreferredServerWait } from "./preferred_server_wait.ts";
 import type { Why } from "../reasons/why.ts";
 import { type GroupStatus, mayBeActive } from "./status.ts";
 import type { Voter } from "../votes/voter.ts";

@@ -16,7 +16,7 @@
  */
 import type { EngineVerdict, ServiceReport } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Trouble } from "../protocol/trouble.ts";
 import { info, warning } from "../reasons.ts";
 import type { MaintenanceOutcome } from "../reasons/service.ts";

@@ -8,16 +8,16 @@
 import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Candidate } from "./placement.ts";
-import type { AckLatency } from "../protocol/lateness.ts";
-import type { UnusablePackets } from "../protocol/presence.ts";
-import type { PlacementConstraints } from "./restraints.ts";
+import type { AckLatency } from "../protocol/ack_latency.ts";
+import type { UnusablePackets } from "../protocol/unusable_packets.ts";
+import type { PlacementConstraints } from "./placement_constraints.ts";
 import type { Condition } from "../reasons/why.ts";
 import { isUnproven, type MonitorState } from "../recovery/monitor_run.ts";
 import { probationMs } from "../recovery/probation.ts";
-import type { StateDisk } from "../votes/disk.ts";
-import type { VoteCounter } from "../votes/votes.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
+import type { VoteCounter } from "../votes/vote_counter.ts";
 
 /** A server's own report of its eligibility for a group. */
 export type Eligibility = Pick<Candidate, "ready" | "why" | "crowded" | "unwell" | "slow" | "hangs" | "errors">;
@@ -86,7 +86,7 @@ export class LocalEligibility {
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
     if (run.phase === "stuck" || run.failedCleanup) return { kind: "stuck", why: run.why };
-    // This server is stopping its groups before a shutdown or reboot (`leave.ts`), and will never announce that it has
+    // This server is stopping its groups before a shutdown or reboot (`agent_shutdown.ts`), and will never announce that it has
     // left. If it reported itself ready, the others would wait for it to start the groups that it has released.
     if (this.shutdownState.evacuationEndsMs !== null) return { kind: "not-ready" };
     const mustYield = this.unusablePackets.whyMustYield();

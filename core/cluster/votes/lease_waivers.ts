@@ -23,10 +23,10 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
-import type { VoteCounter } from "./votes.ts";
+import type { VoteCounter } from "./vote_counter.ts";
 
 /** The length of such a gap, in detection times. It must be finite, or two such holders would never reconnect. */
 const GAP_DETECTION_TIMES = 3;

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { CandidateServers } from "../groups/candidates.ts";
+import type { CandidateServers } from "../groups/candidate_servers.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Why } from "../reasons/why.ts";
 import type { TakeoverStatus } from "../stopping/last_resort.ts";

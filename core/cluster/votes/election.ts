@@ -8,11 +8,11 @@
 import { assert } from "../assert.ts";
 import type { GroupRun } from "../groups/group.ts";
 import { mayBeActive } from "../groups/status.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { hasNext } from "../numbers.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { StateDisk } from "./disk.ts";
+import type { StateDisk } from "./state_disk.ts";
 import type { Leases } from "./lease.ts";
 import { isWon, type Lease, newLease } from "./lease_record.ts";
 import { isPromisedTo, type VoteRecord } from "./vote_record.ts";

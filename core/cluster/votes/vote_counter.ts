@@ -7,7 +7,7 @@
 import type { ExternalVote } from "./external_vote.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition, Why } from "../reasons/why.ts";

@@ -13,7 +13,7 @@
 import type { EngineVerdict } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import { isUpOrStarting } from "../groups/status.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Trouble } from "../protocol/trouble.ts";
 import { error, info } from "../reasons.ts";
 import type { MonitorSpec } from "../spec.ts";

@@ -17,14 +17,14 @@ import type { Dependencies } from "./dependencies.ts";
 import type { ConfigRevisions } from "../reconfiguration/revisions.ts";
 import type { GroupRun } from "./group.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { StopOccasion } from "../spec.ts";
 import type { Leases } from "../votes/lease.ts";
-import type { AgentRestarts } from "../freeze/restarts.ts";
+import type { AgentRestarts } from "../freeze/agent_restarts.ts";
 
 /** The longest evacuation, unless a group has a longer `stopTime`. The stuck group is down meanwhile. */
 const EVACUATION_MS = 60_000;
@@ -138,7 +138,7 @@ export class AgentShutdown {
       if (!stopWait) run.stop("stop", { kind: "leaves", server: this.local.me });
     }
     if (this.groups.some((run) => run.phase === "stuck")) return;
-    // A blocked group (`blocks.ts`) has a resource that failed to stop. Wait for its first cleanup, which stops its
+    // A blocked group (`blocked_groups.ts`) has a resource that failed to stop. Wait for its first cleanup, which stops its
     // other resources.
     if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
     if (this.groups.some((run) => (run.leased && !this.agentRestarts.isReady(run)) || run.phase === "claiming")) return;

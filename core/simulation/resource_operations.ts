@@ -18,8 +18,8 @@ import type { Invariants } from "./invariants.ts";
 import type { Mirror } from "./mirror.ts";
 import type { Random } from "./random.ts";
 import type { Server, WorldView } from "./world_view.ts";
-import { EarlyReleases, type ReleaseWorld } from "./switch_release.ts";
-import { switchWaitsMs } from "../cluster/freeze/restarts.ts";
+import { EarlyReleases, type ReleaseWorld } from "./early_releases.ts";
+import { switchWaitsMs } from "../cluster/freeze/agent_restarts.ts";
 
 /** Operations that fail the next few times, regardless of the machine's conditions: resource -> remaining failures. */
 export interface InjectedFailures {

@@ -16,13 +16,13 @@
 import type { OperatorRequest } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import { mayBeActive } from "../groups/status.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { UnusablePackets } from "../protocol/presence.ts";
+import type { UnusablePackets } from "../protocol/unusable_packets.ts";
 import { warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import type { VoteCounter } from "../votes/votes.ts";
+import type { VoteCounter } from "../votes/vote_counter.ts";
 import type { ReplicasState } from "./replicas.ts";
 import { isLater } from "./data_record.ts";
 import { lacksData } from "./replica_fitness.ts";

@@ -41,7 +41,7 @@ import { copyOf } from "../copy.ts";
 import { type GroupPins, NO_PINS } from "../freeze/pin.ts";
 import type { DurableState, DurableVoteTransfer, Write } from "./durable.ts";
 import { emptyDurableState } from "./durable.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { info, warning } from "../reasons.ts";
 import type { Condition } from "../reasons/why.ts";
 import { emptyVoteRecord, type VoteRecord } from "./vote_record.ts";

@@ -32,7 +32,7 @@
  * ## Why a pause does not delay a takeover
  *
  * Without quorum, the server *waives* its lease: its heartbeats tell the voters that they need not wait for the lease
- * to expire (`votes/waivers.ts`). With quorum, it resumes within a round trip, or gives up after a short time. That
+ * to expire (`votes/lease_waivers.ts`). With quorum, it resumes within a round trip, or gives up after a short time. That
  * time accumulates over the whole pause, so a flapping link can't renew it.
  *
  * @module
@@ -41,11 +41,11 @@ import type { ReplicaFitness } from "../replicas/replica_fitness.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import { isUpOrStarting } from "../groups/status.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Why } from "../reasons/why.ts";
-import type { TakeoverAssessment } from "../recovery/alternatives.ts";
-import type { Election } from "../votes/ballot.ts";
+import type { TakeoverAssessment } from "../recovery/takeover_assessment.ts";
+import type { Election } from "../votes/election.ts";
 import type { Leases } from "../votes/lease.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import { WITNESS_VOTE } from "../votes/vote_names.ts";

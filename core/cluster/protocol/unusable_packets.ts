@@ -59,7 +59,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { WARNING_OFFSET } from "../numbers.ts";
 import type { AdmittedHeartbeat, Moment } from "./message.ts";
 import type { Peers } from "./peers.ts";

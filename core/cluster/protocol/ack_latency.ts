@@ -15,7 +15,7 @@
  * in time, and links with heavy jitter.
  *
  * Apart from that rule, only the acknowledgements of continuously reachable servers count. Unreachable servers are a
- * matter of quorum (`votes.ts`). Servers that have just reconnected always appear late, until the next heartbeats have
+ * matter of quorum (`vote_counter.ts`). Servers that have just reconnected always appear late, until the next heartbeats have
  * made a round trip.
  *
  * @module
@@ -23,7 +23,7 @@
 import type { Lease } from "../votes/lease_record.ts";
 import type { ExternalVote } from "../votes/external_vote.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "./peers.ts";
 import type { Leases } from "../votes/lease.ts";
 import type { Condition } from "../reasons/why.ts";

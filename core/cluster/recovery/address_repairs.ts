@@ -20,7 +20,7 @@
 import type { EngineVerdict } from "../events.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { warning } from "../reasons.ts";
 import type { ReportedFailure } from "../reasons/kinds.ts";
 import type { MonitorSpec } from "../spec.ts";

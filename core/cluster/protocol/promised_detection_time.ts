@@ -32,7 +32,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { info } from "../reasons.ts";
 import { LOST_HEARTBEATS, MAX_DETECTION_MS, worstConfirmationMs } from "../timing.ts";
 

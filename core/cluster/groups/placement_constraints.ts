@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { ExclusionSpec } from "../spec.ts";

@@ -9,10 +9,10 @@
 import type { DataRecord } from "../replicas/data_record.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { effectiveVoteRecord } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { StateDisk } from "./disk.ts";
+import type { StateDisk } from "./state_disk.ts";
 import { WITNESS_VOTE } from "./vote_names.ts";
 import { isPromisedTo } from "./vote_record.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";

@@ -1,17 +1,17 @@
 /**
  * The one place that decides whether a failed check counts. The agent passes on every check result ("verdict")
  * unchanged, with the facts that it has gathered. A failure is dropped if it comes from an unscheduled check, triggers
- * a repair (`repairs.ts`), or is explained by maintenance (`maintenance.ts`).
+ * a repair (`address_repairs.ts`), or is explained by maintenance (`service_maintenance.ts`).
  *
  * @module
  */
 import type { EngineVerdict } from "../events.ts";
 import { isFailedExtraCheck } from "./evidence.ts";
-import type { ServiceMaintenance } from "./maintenance.ts";
+import type { ServiceMaintenance } from "./service_maintenance.ts";
 import type { MonitorRun } from "./monitor_run.ts";
 import type { Monitors } from "./monitors.ts";
-import type { AddressRepairs } from "./repairs.ts";
-import type { ServingTracker } from "./serving.ts";
+import type { AddressRepairs } from "./address_repairs.ts";
+import type { ServingTracker } from "./serving_tracker.ts";
 
 /** Routes each verdict through the filters to its monitor. */
 export class VerdictRouter {

@@ -7,9 +7,9 @@
 import type { GroupRun } from "./group.ts";
 import type { HeadStart } from "./head_start.ts";
 import type { Intents } from "./intents.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
-import type { PlacementConstraints } from "./restraints.ts";
+import type { PlacementConstraints } from "./placement_constraints.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Voter } from "../votes/voter.ts";
 

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { MAX_CLOCK_MS } from "../numbers.ts";
 import type { AdmittedHeartbeat, Intent } from "../protocol/message.ts";
 import type { Intents } from "../groups/intents.ts";

@@ -28,10 +28,10 @@
  */
 import { BLOCK_BOOT, BLOCK_CONFIRMED_BOOT, isBlock, isInForce } from "../freeze/pin.ts";
 import type { PinVotes } from "../freeze/pin_votes.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import type { StateDisk } from "../votes/disk.ts";
+import type { StateDisk } from "../votes/state_disk.ts";
 import type { Leases } from "../votes/lease.ts";
 import type { Voter } from "../votes/voter.ts";
 import type { GroupRun } from "./group.ts";

@@ -33,7 +33,7 @@
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { info } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";

@@ -1,6 +1,6 @@
 /** Tests that groups wait after a change of the witness, because servers with different witnesses share no quorum. */
 import assert from "node:assert/strict";
-import { OldConfigGuard } from "../../../core/cluster/reconfiguration/regrouping.ts";
+import { OldConfigGuard } from "../../../core/cluster/reconfiguration/old_config_guard.ts";
 
 /**
  * Generation 3 has changed the witness. `runs` has the generation of server1, and that of server2 if it is reachable.

@@ -7,13 +7,13 @@
  */
 import { isRestart, OFF_BOOT } from "../freeze/pin.ts";
 import type { GroupRun } from "./group.ts";
-import type { LocalContext } from "../local.ts";
+import type { LocalContext } from "../local_context.ts";
 import { warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import type { AbsenceReasons } from "../votes/absence.ts";
+import type { AbsenceReasons } from "../votes/absence_reasons.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
-import type { VoteCounter } from "../votes/votes.ts";
+import type { VoteCounter } from "../votes/vote_counter.ts";
 
 /** The preconditions for a takeover by this server. */
 export class TakeoverChecks {
@@ -74,7 +74,7 @@ export class TakeoverChecks {
     if (released) return { kind: "released", server: holder, epoch };
     const condition = this.absenceReasons.of(holder);
     // Don't repeat what the placement's reason says about the holder. That includes `sees-minority`: a holder without
-    // quorum is not silent, but has waived its lease (`votes/waivers.ts`).
+    // quorum is not silent, but has waived its lease (`votes/lease_waivers.ts`).
     const isExplained = placement.kind === "next" &&
       placement.before.some((passed) =>
         passed.server === holder && [condition.kind, "sees-minority"].includes(passed.is.kind)
