@@ -14,8 +14,8 @@ export interface HeapSnapshot {
 
 /** Objects of these classes own what is nearer to them than to another owner. The bundler may add `_` or a number. */
 const OWNERS: readonly [owner: string, classes: RegExp][] = [
-  ["engine", /^_?(?:Engine|GroupRun|Local)\d*$/],
-  ["interconnect", /^_?(?:Interconnect|NewsReader|Door)\d*$/],
+  ["engine", /^_?(?:Engine|GroupRun|LocalContext)\d*$/],
+  ["interconnect", /^_?(?:Interconnect|StateReader|PacketFilter)\d*$/],
   ["groups and monitors", /^_?(?:GroupOrders|MonitorRunner)\d*$/],
   ["journal, history, preflight", /^_?(?:Journal|AgentHistory|Recorder|PreflightRunner)\d*$/],
   ["client of AWS", /^_?(?:EC2Client|Ec2Sdk)\d*$/],

@@ -108,8 +108,8 @@ export const KNOWN: readonly Known[] = [
     fault: {
       name: "a vote that is nowhere does not go back to its owner",
       file: "votes/vote_transfer.ts",
-      from: "(known || this.#isNowhere(heartbeat.from, ask.serial));",
-      to: "known;",
+      from: "(knowsNotPassedOn || this.#isHeldNowhere(heartbeat.from, ask.serial));",
+      to: "knowsNotPassedOn;",
     },
     bounds: { small: "three", only: ["leave", "lose-disk"], budget: 4, haste: ONLY_WHEN_SETTLED },
   },

@@ -76,11 +76,11 @@ export const MUTANTS: readonly Mutant[] = [
     name: "the end of a lease is looked at after the event instead of before",
     within: 3_000,
     file: "engine.ts",
-    from: "this.#enforceLeases(event, earlier);\n    // 2. Handle the events.\n" +
-      "    this.#handleAll(event, earlier);",
+    from: "this.#enforceLeases(event, earlierEvents);\n    // 2. Handle the events.\n" +
+      "    this.#handleAll(event, earlierEvents);",
     to: "const sleptMs = this.#parts.resumeCheck.detectStall(event);\n" +
-      "    this.#parts.starts.recordStep();\n    this.#handleAll(event, earlier);\n" +
-      "    this.#checkLeases(event, earlier);\n" +
+      "    this.#parts.starts.recordStep();\n    this.#handleAll(event, earlierEvents);\n" +
+      "    this.#checkLeases(event, earlierEvents);\n" +
       "    if (sleptMs !== undefined) this.#parts.resumeCheck.handleLongStall(sleptMs);",
   },
   {
@@ -124,8 +124,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a group is released before its resources are down",
     within: 200,
     file: "groups/group.ts",
-    from: "if (this.raised > this.state.floor && top) return this.#commandStop(top);",
-    to: "if (this.raised > this.state.floor && top) this.#commandStop(top);",
+    from: "if (this.raised > this.state.floor && lastActive) return this.#commandStop(lastActive);",
+    to: "if (this.raised > this.state.floor && lastActive) this.#commandStop(lastActive);",
   },
   {
     name: "a server that has slept asks to be woken at once until everything is down",
@@ -155,31 +155,31 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a holder that is heard counts as idle",
     within: 200,
     file: "votes/voter.ts",
-    from: "if (learnt.holder === heartbeat.from && report.idle && coversClaim && !learnt.released) {",
-    to: "if (learnt.holder === heartbeat.from && coversClaim && !learnt.released) {",
+    from: "if (updated.holder === heartbeat.from && report.idle && coversClaim && !updated.released) {",
+    to: "if (updated.holder === heartbeat.from && coversClaim && !updated.released) {",
   },
   {
     name: "a vote that is taken over does not bring what it promised",
     within: 1,
     history: "vote_left_by_the_carriers_last_friend.txt",
     file: "votes/vote_transfer.ts",
-    from: "if (!this.#inherit(heartbeat, this.#bound)) return;",
-    to: "this.local.remember();",
+    from: "if (!this.#inheritPromises(heartbeat, this.#isBoundByPromises)) return;",
+    to: "this.local.markDirty();",
   },
   {
     name: "a vote that comes back does not bring what it promised",
     within: 2_000,
     file: "votes/vote_transfer.ts",
-    from: "if (!this.#inherit(heartbeat, this.#bound || back.length > 0)) return;",
-    to: "this.local.remember();",
+    from: "if (!this.#inheritPromises(heartbeat, this.#isBoundByPromises || undeliveredVotes.length > 0)) return;",
+    to: "this.local.markDirty();",
   },
   {
     name: "the witness does not wait for a holder that has reported no release",
     within: 100,
     kind: "two-and-witness",
     file: "votes/witness.ts",
-    from: "if (isAway && this.#ownRecord(holder, group, epoch)?.released) return undefined;",
-    to: "if (this.#ownRecord(holder, group, epoch)) return undefined;",
+    from: "if (hasExited && this.#reportedVoteRecord(holder, group, epoch)?.released) return undefined;",
+    to: "if (this.#reportedVoteRecord(holder, group, epoch)) return undefined;",
   },
   {
     name: "a voter refuses two promises to one server",
@@ -202,8 +202,8 @@ export const MUTANTS: readonly Mutant[] = [
     within: 1,
     history: "vote_left_by_the_carriers_last_friend.txt",
     file: "votes/vote_transfer.ts",
-    from: "    this.peers.resetSilence();\n    this.local.remember();\n",
-    to: "    this.local.remember();\n",
+    from: "    this.peers.resetSilence();\n    this.local.markDirty();\n",
+    to: "    this.local.markDirty();\n",
   },
   {
     name: "a vote that was given away is still used",
@@ -216,8 +216,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a vote that was given back is taken again from a late message",
     within: 200,
     file: "votes/vote_transfer.ts",
-    from: "    state.closed[heartbeat.from] = ask.serial;\n    this.local.remember();",
-    to: "    this.local.remember();",
+    from: "    state.closed[heartbeat.from] = ask.serial;\n    this.local.markDirty();",
+    to: "    this.local.markDirty();",
   },
   {
     name: "a vote that was passed on is taken again from a late message",
@@ -276,8 +276,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "the end of an emergency stop is not waited for",
     within: 200,
     file: "groups/group.ts",
-    from: '    this.local.order({ do: "emergency-stop", group: this.name',
-    to: '    this.release(this.why);\n    this.local.order({ do: "emergency-stop", group: this.name',
+    from: '    this.local.issueCommand({\n      do: "emergency-stop",\n      group: this.name',
+    to: "    this.release(this.why);\n" + '    this.local.issueCommand({ do: "emergency-stop", group: this.name',
   },
   {
     name: "an emergency stop that does not end in time is not answered",
@@ -291,7 +291,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a dead man's switch never fires",
     within: 200,
     file: "../simulation/resource_operations.ts",
-    from: "    if (!hosted || hosted.host.isDown || this.#unguarded.has(group) || this.#waiting.has(group)) return;\n",
+    from:
+      "    if (!hosted || hosted.host.isDown || this.#disarmedGroups.has(group) || this.#awaitingNextAgent.has(group)) return;\n",
     to: "    return;\n",
   },
   {

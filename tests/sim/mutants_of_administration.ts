@@ -56,6 +56,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     admin: true,
     file: "recovery/address_repairs.ts",
     from: "      return verdict;\n    }\n    this.#recordResult(",
-    to: '      return this.local.order({ do: "repair", monitor }) as undefined;\n    }\n' + "    this.#recordResult(",
+    to: '      return this.local.issueCommand({ do: "repair", monitor }) as undefined;\n    }\n' +
+      "    this.#recordResult(",
   },
 ];

@@ -23,7 +23,7 @@ export const MUTANTS_OF_BLOCKS: readonly Mutant[] = [
     within: 1,
     history: "block_on_a_server_that_is_cut_off.txt",
     file: "groups/blocked_groups.ts",
-    from: "if (this.#isConfirmed(run)) return true;",
+    from: "if (this.#isBlockConfirmed(run)) return true;",
     to: "",
   },
   {

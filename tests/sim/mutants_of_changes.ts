@@ -15,7 +15,7 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     within: 400,
     changes: true,
     file: "reconfiguration/old_config_guard.ts",
-    from: "if (runs < closed || !this.#isConfirmed(run, closed)) return false;",
+    from: "if (runningGeneration < closedGeneration || !this.#isConfirmed(run, closedGeneration)) return false;",
     to: "if (run.lease === null) return false;",
   },
   {
@@ -23,7 +23,8 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     within: 1,
     history: "resource_that_is_dropped_and_given_to_another_group.txt",
     file: "reconfiguration/revision.ts",
-    from: "gainers.length === 0 ? [] : [...revision.losers, ...uncleared(revision.removed)]",
+    from: "groupsGainingResources.length === 0\n    ? []\n" +
+      "    : [...previous.losers, ...onlyUncleared(previous.removed)]",
     to: "[] as string[]",
   },
   {
@@ -63,7 +64,7 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     within: 1,
     history: "removed_group_after_a_restart.txt",
     file: "engine.ts",
-    from: "if (restarts.of(run.name)?.server === local.me) return;",
+    from: "if (restarts.restartInProgress(run.name)?.server === local.me) return;",
     to: "",
   },
   {
@@ -130,8 +131,8 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     name: "a claim that was never won hides the holder from a voter without memory",
     within: 1,
     file: "votes/vote_record.ts",
-    from: "if (mayServe && !later.won",
-    to: "if (!earlier && mayServe && !later.won",
+    from: "if (mayEarlierHolderBeActive && !later.won",
+    to: "if (!earlier && mayEarlierHolderBeActive && !later.won",
     history: "voter_without_memory_hears_of_a_claim_that_was_never_won.txt",
   },
   {
@@ -202,8 +203,9 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     name: "a resource changes its group without an edition beside an absent server of the first version",
     within: 1,
     file: "reconfiguration/proposals.ts",
-    from: "if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {",
-    to: "if (!old) {",
+    from: "if (\n      outdatedServers.length > 0 &&\n" +
+      "      (mayAbsentServerReturn(requested) || requested.presented || unknownStamps.length > 0)\n" + "    ) {",
+    to: "if (!outdatedServers) {",
     history: "regrouping_beside_an_absent_server_of_the_first_version.txt",
   },
   {

@@ -11,7 +11,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "deleted_stamp_of_a_prepared_file.txt",
     file: "reconfiguration/revisions.ts",
-    from: "else if (!isShown(key))",
+    from: "else if (!isInWitness(key))",
     to: "else if (false)",
   },
   {
@@ -59,7 +59,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "lost_state_beside_an_open_claim.txt",
     file: "votes/voter.ts",
-    from: "return isOpen && ",
+    from: "return isPendingClaim && ",
     to: "return false && ",
   },
   {
@@ -107,7 +107,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "new_server_removes_the_only_common_one.txt",
     file: "reconfiguration/proposals.ts",
-    from: "removes && absentButKept.length > 0 &&",
+    from: "removesServer && absentButKept.length > 0 &&",
     to: "false &&",
   },
   {
@@ -139,7 +139,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "change_after_deleted_stamps.txt",
     file: "reconfiguration/proposals.ts",
-    from: "unproven.length > 0 && this.witness.hasLostRecord",
+    from: "notProvenGone.length > 0 && this.witness.hasLostRecord",
     to: "false",
   },
   {
@@ -163,7 +163,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "old_server_removes_the_one_that_stamped.txt",
     file: "reconfiguration/proposals.ts",
-    from: " || unknown.length > 0))",
+    from: " || unknownStamps.length > 0)\n    )",
     to: "))",
   },
   {
@@ -203,7 +203,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "restart_soon_after_a_lost_state.txt",
     file: "votes/voter.ts",
-    from: "return winsAlone || durable",
+    from: "return canWinAlone || durable",
     to: "return durable",
   },
   {
@@ -211,7 +211,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "lost_state_after_a_win_with_a_given_vote.txt",
     file: "votes/voter.ts",
-    from: " || durable.voteTransfer.unsure.length > 0 ?",
+    from: " || durable.voteTransfer.unsure.length > 0\n      ?",
     to: " ?",
   },
   {
@@ -219,7 +219,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "epoch_won_just_before_a_loss_of_power.txt",
     file: "votes/vote_record.ts",
-    from: "return weak ? mine : advancedTo(mine, theirs.epoch);",
+    from: "return hasWeakVote ? mine : advancedTo(mine, theirs.epoch);",
     to: "return mine;",
   },
   {
@@ -236,7 +236,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "later_epoch_that_was_over_before_the_promise.txt",
     file: "votes/voter.ts",
-    from: "return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);",
+    from: "return (isLaterEpochOver || tieBreaker) && silentMs < this.#waitMs(group, holder);",
     to: "return false;",
   },
   {
@@ -244,7 +244,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "votes_that_come_back_crosswise.txt",
     file: "votes/vote_transfer.ts",
-    from: "this.votes.length > 0 || this.#returning;",
+    from: "this.votes.length > 0 || this.#isReturningVote;",
     to: "this.votes.length > 0;",
   },
   {
@@ -308,16 +308,17 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "vote_in_two_hands_after_the_giver_forgot.txt",
     file: "votes/vote_transfer.ts",
-    from: "if (away > state.serial && !this.state.giving) {",
-    to: "if (away > Infinity && state.given === null) {",
+    from: "if (awaySerial > state.serial && !this.state.giving) {",
+    to: "if (awaySerial > Infinity && state.given === null) {",
   },
   {
     name: "a server that may have forgotten passing a vote on says that it never came",
     within: 1,
     history: "vote_in_two_hands_after_its_taker_forgot.txt",
     file: "votes/vote_transfer.ts",
-    from: "const known = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);",
-    to: "const known = (state.moved[heartbeat.from] ?? 0) < ask.serial;",
+    from:
+      "const knowsNotPassedOn = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);",
+    to: "const knowsNotPassedOn = (state.moved[heartbeat.from] ?? 0) < ask.serial;",
   },
   {
     name: "a server without memory takes its own pin for one that was never confirmed",
@@ -332,7 +333,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "group_between_two_drained_servers.txt",
     file: "groups/draining.ts",
-    from: ".filter((other) => !this.standing.drain(other.server))",
+    from: ".filter((other) => !this.standingRequests.drain(other.server))",
     to: "",
   },
 ];

@@ -15,15 +15,15 @@ export const MUTANTS_OF_LOAD: readonly Mutant[] = [
     name: "the machine stays on although nobody has confirmed anything since the emergency stop began",
     within: 300,
     file: "stopping/last_resort.ts",
-    from: "if (nowMs >= backing.confirmedUntilMs) return undefined;",
+    from: "if (nowMs >= status.confirmedUntilMs) return undefined;",
     to: "",
   },
   {
     name: "the machine stays on after what was confirmed during the emergency stop has ended",
     within: 3_000,
     file: "stopping/last_resort.ts",
-    from: "if (nowMs >= backing.confirmedUntilMs) return undefined;",
-    to: "if (backing.confirmedUntilMs === -Infinity) return undefined;",
+    from: "if (nowMs >= status.confirmedUntilMs) return undefined;",
+    to: "if (status.confirmedUntilMs === -Infinity) return undefined;",
   },
   {
     name: "all groups begin at once",

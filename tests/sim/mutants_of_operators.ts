@@ -27,7 +27,7 @@ export const MUTANTS_OF_OPERATORS: readonly Mutant[] = [
     name: "nobody hears of a drain but the server that was asked",
     within: 100,
     file: "protocol/heartbeat.ts",
-    from: "...(standingRequests === undefined ? {} : { standing: standingRequests }),",
+    from: "...(requestsInForce === undefined ? {} : { standing: requestsInForce }),",
     to: "",
   },
   {

@@ -59,7 +59,7 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     pauses: true,
     kind: "two-and-tie-breaker",
     file: "stopping/paused_groups.ts",
-    from: "askedForMs >= withinMs ?",
+    from: "withQuorumMs >= withinMs ?",
     to: "false ?",
   },
   {
@@ -93,7 +93,7 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     pauses: true,
     kind: "two-and-witness",
     file: "engine.ts",
-    from: "if (!this.#parts.waivers.keepsSilent) ",
+    from: "if (!this.#parts.leaseWaivers.keepsSilent) ",
     to: "",
   },
   {
@@ -163,7 +163,7 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     pauses: true,
     kind: "two",
     file: "groups/group.ts",
-    from: "epoch === this.epoch) this.#emergency.markFenced();",
+    from: "epoch === this.epoch) this.#selfFencing.markFenced();",
     to: "epoch === this.epoch) this.release(this.why);",
   },
   {

@@ -95,7 +95,7 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     within: 200,
     recovery: true,
     file: "recovery/monitor_run.ts",
-    from: "if (checks && !keeps) {",
+    from: "if (checks && !keepsService) {",
     to: "if (checks) {",
   },
   {

@@ -7,7 +7,7 @@ export const MUTANTS_OF_RELEASES: readonly Mutant[] = [
     within: 500,
     kind: "three",
     file: "votes/switch_release.ts",
-    from: "return last.incarnation === incarnation && theirs.epoch === epoch;",
+    from: "return lastHeartbeat.incarnation === incarnation && theirs.epoch === epoch;",
     to: "return (this.voter.write(group, { ...this.voter.voteRecord(group), released: true }), true);",
   },
   {

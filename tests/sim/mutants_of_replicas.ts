@@ -138,7 +138,8 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     history: "forgotten_failure_beside_a_replaced_volume.txt",
     file: "replicas/replica_fitness.ts",
     from: "return this.local.durable.forgot[name] ?",
-    to: "return this.local.durable.forgot[name] && volumeOf(unsynced, name, this.peers) === record.current[unsynced] ?",
+    to:
+      "return this.local.durable.forgot[name] && volumeOf(unsyncedPeer, name, this.peers) === record.current[unsyncedPeer] ?",
   },
   {
     name: "a group goes on with a copy that lacks the latest writes, because nobody has them any more",
@@ -210,7 +211,7 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     within: 1,
     history: "new_server_in_the_place_of_one_that_went_on_alone.txt",
     file: "replicas/replica_fitness.ts",
-    from: "news.copy?.volume !== known",
+    from: "report.copy?.volume !== known",
     to: "false",
   },
   {
@@ -218,7 +219,7 @@ export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
     within: 1,
     history: "disk_that_fails_twice.txt",
     file: "replicas/replicas.ts",
-    from: "earlier[one[0]] === one[1]",
+    from: "volumesAtEarlierFailure[one[0]] === one[1]",
     to: "true",
   },
 ];

@@ -48,8 +48,8 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "grace: its time is never over",
     within: 200,
     file: "recovery/monitor_run.ts",
-    from: "if (!isCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;",
-    to: "if (!isCertain) return undefined;",
+    from: "if (!isFailureCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;",
+    to: "if (!isFailureCertain) return undefined;",
   },
   {
     name: "successes: one pass is enough",
@@ -88,8 +88,8 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 500,
     services: true,
     file: "groups/local_eligibility.ts",
-    from: 'return unproven ? { ...self, unwell: { kind: "unchecked", monitor: unproven.name } } : self;',
-    to: "return self;",
+    from: 'return unproven ? { ...eligibility, unwell: { kind: "unchecked", monitor: unproven.name } } : eligibility;',
+    to: "return eligibility;",
   },
   {
     name: "failback: the carrier does not wait for the checks of the other server",
@@ -104,7 +104,8 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 200,
     services: true,
     file: "recovery/final_actions.ts",
-    from: "if (mayRelax(nowMs, run.relaxations, this.#backingForStop(run, this.alternatives.lenientBacking(run)))) {",
+    from:
+      "if (mayRelax(nowMs, run.relaxations, this.#statusForStop(run, this.takeoverAssessment.lenientStatusOf(run)))) {",
     to: "if (false) {",
   },
   {
@@ -112,7 +113,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 1,
     history: "slow_stop_that_loses_its_lease_four_times.txt",
     file: "stopping/last_resort.ts",
-    from: "(relaxations < MAX_RELAXATIONS || !othersReady)",
+    from: "(relaxations < MAX_RELAXATIONS || !isStandbyReady)",
     to: "true",
   },
   {
@@ -120,7 +121,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 200,
     services: true,
     file: "engine.ts",
-    from: 'if (run.phase === "sweeping") run.holdWhileSweeping();',
+    from: 'if (run.phase === "sweeping") run.collectConfirmationsDuringCleanup();',
     to: "",
   },
   {
@@ -191,7 +192,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "a group goes back to a server whose agent is stopping",
     within: 1,
     file: "groups/candidate_servers.ts",
-    from: "return this.others.isLeaving(server) || ",
+    from: "return this.peerCandidates.isLeaving(server) || ",
     to: "return ",
     history: "failback_to_a_server_that_leaves.txt",
   },
@@ -232,7 +233,7 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     within: 100,
     overlap: true,
     file: "groups/group.ts",
-    from: "this.state.lostServer = lost;",
-    to: "this.state.lostServer = lost; this.state.kept = this.spec.resources.map(({ name }) => name);",
+    from: "this.state.lostServer = lostServer;",
+    to: "this.state.lostServer = lostServer; this.state.kept = this.spec.resources.map(({ name }) => name);",
   },
 ];

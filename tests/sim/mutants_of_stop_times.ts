@@ -16,7 +16,7 @@ export const MUTANTS_OF_STOP_TIMES: readonly Mutant[] = [
     name: "a voter does not wait for the stop time",
     within: 1,
     file: "votes/voter.ts",
-    from: "isOff ? this.local.spec.timing.detectionMs : this.waits.waitMs(group)",
+    from: "isOff ? this.local.spec.timing.detectionMs : this.groupWaits.waitMs(group)",
     to: "this.local.spec.timing.detectionMs",
     history: "slow_stop_on_a_server_that_is_cut_off.txt",
   },

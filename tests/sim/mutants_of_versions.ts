@@ -16,7 +16,7 @@ export const MUTANTS_OF_VERSIONS: readonly Mutant[] = [
     name: "only the server that was asked uses the new version",
     within: 200,
     file,
-    from: "this.#use(Math.max(...used.filter((version) => version <= this.state.speaks)));",
+    from: "this.#use(Math.max(...versionsInUse.filter((version) => version <= this.state.speaks)));",
     to: "",
   },
 ];

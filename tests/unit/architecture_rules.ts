@@ -305,7 +305,7 @@ const WITHOUT_DURATIONS = ["core/cluster", "core/simulation", "sandbox", "packag
  */
 const REASON_PACKAGES = ["core/cluster", "core/agent", "core/drop_ins"];
 const MESSAGE_PORT =
-  /\b(?:complain|note|onTrouble|record|refused|say|tell|warn)\??(?:\(|: (?:readonly )?\()(?:text|message|sentence): string\b|\bkind: "said"/g;
+  /\b(?:complain|log|note|onTrouble|record|refused|report|say|tell|warn)\??(?:\(|: (?:readonly )?\()(?:text|message|sentence): string\b|\bkind: "said"/g;
 
 /**
  * Matches a reason's fact that is a prose message. That is allowed only for external text (`message`), and next to the
