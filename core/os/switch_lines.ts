@@ -23,7 +23,8 @@ const MAX_WAIT_MS = 99_999_999;
 
 /**
  * The protocol from the agent to a dead man's switch, the process that stops a group ("fires") if the agent dies or
- * hangs. The *last resort* is a reboot or shutdown. The *release* lets other servers take over early.
+ * hangs. The *last resort* is a reboot or shutdown. The *release* is a signed message that the group has stopped
+ * here, which lets other servers take over early.
  *
  *     disarm           exit without running anything
  *     alive 00001.500  fire unless the next line arrives within that many seconds
@@ -80,6 +81,6 @@ function line(text: string): string {
 
 /**
  * The timeout of the command that sends the release. It starts a runtime, which may take longer than a short stop time.
- * A later release would do no harm, but would hardly come before the detection time is over.
+ * Waiting longer would gain little: by then the other servers have detected the failure themselves.
  */
 export const RELEASE_TIMEOUT_MS = 8_000;

@@ -26,7 +26,7 @@ const RETIRED: Readonly<Record<string, string>> = {
 const CONTRIBUTOR_TERMS = ["resume check", "fault", "runner"];
 
 /** The files that use a retired word in another sense: as a term of the guide, or as an ordinary verb. */
-const SPARED = new Map([["docs/guide.md", ["acknowledgement device"]], ["core/os/switch_lines.ts", ["beat"]]]);
+const SPARED = new Map([["docs/guide.md", ["acknowledgement device"]]]);
 
 /** The words that no identifier or file name in `core` and `plugins` may contain, each with its replacement. */
 const RETIRED_IN_NAMES: Readonly<Record<string, string>> = {

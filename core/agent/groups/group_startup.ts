@@ -34,21 +34,25 @@ const CLEANUP_RETRY_DELAY_MS = 5_000;
 /** The parts of the agent that a group's startup uses. */
 export interface GroupStartupParts {
   switches: SwitchPidFiles;
+  /** The timing of the group's current lease. Its `stopMs` includes its `stopTimeMs`, the extra time granted so far. */
   timing(): StopTiming;
   /**
    * Returns how long the acknowledgements of this agent's heartbeats still keep other servers from taking the group, in
    * milliseconds.
    */
   leaseLeftMs(): number;
-  /** Returns whether the persisted vote names this server as the group's holder, and the group is not released. */
+  /** Returns whether the persisted vote names this server as the group's holder, and it has not given the group up. */
   holds(): boolean;
   /** Returns whether an operator has called off the startup cleanup. */
   isCleanupCancelled?(): boolean;
   /** Resolves with whether the machine has booted since the agent before this one. */
   booted: Promise<boolean>;
-  /** The configured stop time. A group that can be killed at once has a shorter one, and a longer lease instead. */
+  /**
+   * The cluster's time for self-fencing. For a group that can be killed at once, `timing().stopMs` is shorter than this,
+   * and the lease is longer in return.
+   */
   usualStopMs?: number;
-  /** The group's configured `stopTime`. */
+  /** The extra time for a graceful stop that the group's key `stopTime` asks for, granted by the voters or not. */
   stopTimeMs?: number | undefined;
   resources: readonly Pick<ResourceConfig, "deactivateTimeoutMs">[];
   signal: AbortSignal;
@@ -75,6 +79,7 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
       (parts.holds() || parts.frozen !== undefined) && !booted && !isDown,
     );
     if (signal.aborted) return;
+    // `swept` is the result of the startup cleanup.
     parts.handle({ type: "swept", group, ...cleanupFailure });
     if (!cleanupFailure || parts.isCleanupCancelled?.()) break;
     if (!await elapsed(CLEANUP_RETRY_DELAY_MS, signal)) return;
@@ -94,6 +99,7 @@ async function waitForPreviousSwitch(group: string, parts: GroupStartupParts): P
   // `stopTime`, which this agent's own timing may not include yet.
   const { leaseMs = 0, stopMs, stopTimeMs = 0, ...rest } = parts.timing();
   const timing = { ...rest, stopMs: stopMs - stopTimeMs + (parts.stopTimeMs ?? 0) };
+  // The switch's own deadline, plus a generous allowance for stop commands that overrun it.
   const switchTimeMs = deadlineMs(leaseMs, timing) + overtimeMs(timing) * (2 + resources.length) + SWITCH_MARGIN_MS;
   const stopTimeoutsMs = resources.reduce((sum, { deactivateTimeoutMs }) => sum + deactivateTimeoutMs, 0);
   let [deadlineAtMs, reportFailureAtMs] = [startedMs, startedMs + Math.max(switchTimeMs, stopTimeoutsMs)];

@@ -36,7 +36,7 @@ interface FailedStart {
   digest: string;
   /** The operator's intent for the group (run, stop, move or freeze) when it was last examined. */
   intent: Intent | undefined;
-  /** The checks that did not pass, for as long as the checks themselves may be at fault. */
+  /** The checks that did not pass. Emptied once they have passed on another server, and so are not at fault. */
   checks: readonly string[];
   onlineElsewhereMs?: number;
 }
@@ -60,6 +60,7 @@ export class FailedStarts {
   /** Reads a line of the journal. */
   readLine(line: Reason): void {
     if (line.kind === "operator-resets" || line.kind === "online") this.#failed.delete(line.group);
+    // A configuration was reloaded. `options` lists the groups whose options have changed.
     if (line.kind === "file-goes-on") {
       const { options, monitors } = line.changes;
       for (const [group, { digest, checks }] of this.#failed) {

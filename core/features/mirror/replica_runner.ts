@@ -4,7 +4,10 @@
  *
  * The engine decides from the order of these reports which server may use the data, so the polls run one at a time. If
  * the mirror begins to hold back writes during a poll, the result is discarded: it may have seen the other replica
- * before its loss.
+ * before its loss. DRBD then runs a *handler*, a program that asks this agent whether writes may resume.
+ *
+ * The plugin contract calls a replica a `copy` and a poll a `look`. `together` lists the servers whose replicas are
+ * connected and in sync, and `frozen` means that writes are held back.
  *
  * @module
  */
