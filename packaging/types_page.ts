@@ -23,8 +23,9 @@ types require. Write the options of a type next to its \`type\` key:
 vip: { type: aws-vip, ip: 10.1.0.20, createRoute: true }
 \`\`\`
 
-An option marked "per server" needs its own value on each server, which you set under
-[\`individually\`](configuration.md#syntax-and-limits). Each section starts with its types' defaults for the
+If you set an option marked "per server", give each server its own value under
+[\`individually\`](configuration.md#syntax-and-limits). An _interconnect address_ is a server's address under
+\`servers\`, and the [glossary](glossary.md) defines other terms. Each section starts with its types' defaults for the
 [general keys](reference/file.md), such as timeouts.`;
 
 /** The part of the page for one kind of type. */
@@ -46,7 +47,7 @@ const SECTIONS: readonly Section[] = [
       activateRetries: "activation.retries",
       deactivateTimeoutMs: "deactivation.timeout",
     },
-    legend: "`baton check` rejects a configuration in which two resources share something that must be unique.",
+    legend: "Activation is the start of a resource, and deactivation its stop.",
   },
   {
     kind: "monitor",
@@ -60,15 +61,15 @@ const SECTIONS: readonly Section[] = [
     },
     legend: "A monitor with the timing `always` also runs on standbys. With `active`, it runs only where the " +
       "monitored resource or group is active. A monitor is in error after more than `retries` consecutive failed " +
-      "checks. The `aws-eip` and `aws-vip` checks call the EC2 API directly and the `floating-ip` check is local, so " +
-      "they are cheap enough to run this often.",
+      "checks.",
   },
   {
     kind: "quorum",
     title: "Witnesses and tie-breakers",
     columns: { intervalMs: "interval", timeoutMs: "timeout" },
-    legend: "A tie-breaker's default interval and timeout are at most the heartbeat interval. A witness has no " +
-      "interval, and its default timeout is at most a quarter of the lease time.",
+    legend: "These types go under the key [`quorum`](configuration.md#votes). A tie-breaker's default interval and " +
+      "timeout are at most the heartbeat interval. A witness's default timeout is at most a quarter of the " +
+      "[lease](configuration.md#timing).",
   },
   {
     kind: "fence",
@@ -84,13 +85,27 @@ const REASONS: Readonly<Record<string, string>> = {
   "aws-dns-resource": "The default `ttl` is short, so that a cached record does not outlast a slow failover. " +
     "Route 53 usually propagates a change within the default `sync`. `delete` is off because resolvers would cache " +
     "that the name does not exist.",
-  "aws-vip-resource": "`createRoute` is off because [NEC's guide](guide.md) has you create the routes manually.",
+  "aws-vip-resource": "`createRoute` is off because " +
+    "[NEC's EXPRESSCLUSTER guide](guide.md) has you create the routes manually.",
   "floating-ip-resource": "`force` is off because a duplicate address does more harm than a missing one.",
-  "aws-az-monitor": "A check costs one API call, which is considered lost after the default timeout.",
-  "aws-dns-monitor": "The default interval is long because Route 53 limits an account to five requests per second.",
-  "floating-ip-monitor": "`link` is on because an interface without a link cannot serve clients.",
-  "ip-monitor": "The default timing is the same as in [NEC's guide](guide.md).",
+  "aws-dns-monitor":
+    "Before you shorten the interval, note that Route 53 limits an account to five requests per second.",
 };
+
+/** The descriptions that this page words differently from `baton help`, by the anchor of the type. */
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  "floating-ip-monitor": "Checks that the floating IP address is on this server.",
+  "service-monitor":
+    "Checks that a systemd unit or Windows service is running. It also checks each unit that systemd " +
+    "stops along with this one, if this one requires it. For a target or oneshot unit, that includes the `PartOf=` " +
+    "units that it wants.",
+  "ping-quorum": "A tie-breaker that pings IP addresses; one reply is enough. NAT gateways don't reply to pings; " +
+    "behind one, use [`tcp`](#tcp-quorum) instead.",
+  "script-fence": "Fences an unreachable server by running your own program.",
+};
+
+/** A cause of at least this many symptoms is listed once, instead of under each of them. */
+const SHARED_CAUSE_SYMPTOMS = 3;
 
 const ALL = new Intl.ListFormat("en-GB", { type: "conjunction" });
 const EITHER = new Intl.ListFormat("en-GB", { type: "disjunction" });
@@ -119,8 +134,9 @@ export async function typesPage(): Promise<string> {
       earlier.push(entry);
     }
   }
-  const unknown = Object.keys(REASONS).filter((anchor) => !earlier.some((entry) => anchorOf(entry) === anchor));
-  if (unknown.length > 0) throw new Error(`REASONS names types that do not exist: ${unknown.join(", ")}`);
+  const unknown = Object.keys({ ...REASONS, ...DESCRIPTIONS })
+    .filter((anchor) => !earlier.some((entry) => anchorOf(entry) === anchor));
+  if (unknown.length > 0) throw new Error(`the page has text for types that do not exist: ${unknown.join(", ")}`);
   return `${[...parts, ...symptomSection()].join("\n\n")}\n`;
 }
 
@@ -162,7 +178,7 @@ function describeType(entry: Entry, earlier: readonly Entry[]): string[] {
   ];
   return [
     `### ${code(name)} (${plugin.kind})`,
-    plugin.description,
+    DESCRIPTIONS[anchorOf(entry)] ?? plugin.description,
     own.length === 0 ? "" : markdownTable([["Option", "Default", "Meaning"], ...own.map((one) => optionRow(...one))]),
     notes.filter(Boolean).join(" "),
   ].filter(Boolean);
@@ -182,28 +198,37 @@ function optionRow(name: string, spec: OptionSpec): string[] {
 function uniqueClaims(plugin: Plugin): string[] {
   const claims = plugin.kind === "resource" ? plugin.claims ?? [] : [];
   return [...Map.groupBy(claims, ({ within }) => within)].map(([within, inScope]) => {
-    const things = inScope.map(({ what, options }) => `${what} (${options.map(code).join(", ")})`);
-    return `The ${ALL.format(things)} must be unique ${within === "cluster" ? "in the cluster" : "on each server"}.`;
+    const things = inScope.map(({ options }) =>
+      `${options.length > 1 ? "combination of " : ""}${ALL.format(options.map(code))}`
+    );
+    return `No two resources${within === "server" ? " on one server" : ""} may share their ${
+      EITHER.format(new Set(things))
+    }.`;
   });
 }
 
 /** Returns the paragraphs that list the symptoms, each with the causes that `baton explain` gives. */
 function symptomSection(): string[] {
-  const items = SYMPTOMS.map((symptom) => {
-    const matches = CODES.flatMap(({ code, causes }) =>
-      causes.filter(({ symptoms }) => symptoms?.includes(symptom)).map(({ what }) => ({ code, what }))
-    );
+  const causes = CODES.flatMap(({ code, causes }) =>
+    causes.map(({ what, symptoms }) => ({ code, what, symptoms: SYMPTOMS.filter((one) => symptoms?.includes(one)) }))
+  );
+  const shared = causes.filter(({ symptoms }) => symptoms.length >= SHARED_CAUSE_SYMPTOMS);
+  const entries = SYMPTOMS.map((symptom) => {
+    const matches = causes.filter(({ symptoms }) => symptoms.includes(symptom));
     const codes = [...new Set(matches.map(({ code }) => code))];
-    const causes = [...new Set(matches.map(({ what }) => what))];
-    const head = `- ${code(symptom)}${codes.length === 0 ? "" : ` (${codes.join(", ")})`}`;
-    if (causes.length === 0) return head;
-    return `${head}:${causes.map((cause) => causes.length === 1 ? ` ${cause}` : `\n  - ${cause}`).join("")}`;
+    const own = [...new Set(matches.filter((cause) => !shared.includes(cause)).map(({ what }) => what))];
+    const list = own.map((cause) => own.length === 1 ? ` ${cause}` : `\n  - ${cause}`).join("");
+    return { symptom, text: `${codes.length === 0 ? "" : ` (${codes.join(", ")})`}${list && `:${list}`}` };
   });
+  // Symptoms with the same codes and causes share an item.
+  const items = [...Map.groupBy(entries, ({ text }) => text)]
+    .map(([text, alike]) => `- ${alike.map(({ symptom }) => code(symptom)).join(", ")}${text}`);
   return [
     "## Symptoms",
     "A symptom is a stable name for a failure, which scripts can match. It is the `symptom` field in " +
-    "`GET /api/v1/status`, in the journal and in the output of `baton check --json`. Each entry gives the " +
-    "[error codes](reference/codes.md) that the symptom occurs with, and the likely causes that `baton explain` shows.",
+    "`GET /api/v1/status`, in the [journal](history.md) and in the output of `baton check --json`. Each entry gives " +
+    "its [error codes](reference/codes.md), and the likely causes that `baton explain` shows.",
     items.join("\n"),
+    ...shared.map(({ what, symptoms }) => `${ALL.format(symptoms.map(code))} have one more cause: ${what}`),
   ];
 }
