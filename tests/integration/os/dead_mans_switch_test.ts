@@ -22,7 +22,10 @@ const running = async (pid: number) =>
 /** The switch does not keep the event loop going by itself. */
 async function ended(guard: DeadMansSwitch): Promise<void> {
   await until(async () => await running(guard.pid) ? undefined : true);
-  await guard.ended;
+  // A switch does not keep the event loop alive, so poll instead of awaiting its promise.
+  let hasEnded = false;
+  void guard.ended.then(() => hasEnded = true);
+  await until(() => Promise.resolve(hasEnded || undefined));
 }
 
 async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
