@@ -92,18 +92,6 @@ const REASONS: Readonly<Record<string, string>> = {
     "Before you shorten the interval, note that Route 53 limits an account to five requests per second.",
 };
 
-/** The descriptions that this page words differently from `baton help`, by the anchor of the type. */
-const DESCRIPTIONS: Readonly<Record<string, string>> = {
-  "floating-ip-monitor": "Checks that the floating IP address is on this server.",
-  "service-monitor":
-    "Checks that a systemd unit or Windows service is running. It also checks each unit that systemd " +
-    "stops along with this one, if this one requires it. For a target or oneshot unit, that includes the `PartOf=` " +
-    "units that it wants.",
-  "ping-quorum": "A tie-breaker that pings IP addresses; one reply is enough. NAT gateways don't reply to pings; " +
-    "behind one, use [`tcp`](#tcp-quorum) instead.",
-  "script-fence": "Fences an unreachable server by running your own program.",
-};
-
 /** A cause of at least this many symptoms is listed once, instead of under each of them. */
 const SHARED_CAUSE_SYMPTOMS = 3;
 
@@ -134,7 +122,7 @@ export async function typesPage(): Promise<string> {
       earlier.push(entry);
     }
   }
-  const unknown = Object.keys({ ...REASONS, ...DESCRIPTIONS })
+  const unknown = Object.keys(REASONS)
     .filter((anchor) => !earlier.some((entry) => anchorOf(entry) === anchor));
   if (unknown.length > 0) throw new Error(`the page has text for types that do not exist: ${unknown.join(", ")}`);
   return `${[...parts, ...symptomSection()].join("\n\n")}\n`;
@@ -178,7 +166,7 @@ function describeType(entry: Entry, earlier: readonly Entry[]): string[] {
   ];
   return [
     `### ${code(name)} (${plugin.kind})`,
-    DESCRIPTIONS[anchorOf(entry)] ?? plugin.description,
+    plugin.description,
     own.length === 0 ? "" : markdownTable([["Option", "Default", "Meaning"], ...own.map((one) => optionRow(...one))]),
     notes.filter(Boolean).join(" "),
   ].filter(Boolean);

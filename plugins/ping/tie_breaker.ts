@@ -9,8 +9,8 @@ import { pingAny, type PingOptions } from "./probe.ts";
 
 const ping: TieBreakerPlugin<PingOptions> = {
   kind: "quorum",
-  description: "A tie-breaker that pings IP addresses; one reply is enough. NAT gateways don't reply to pings, so " +
-    "use the type tcp with them.",
+  description: "A tie-breaker that pings IP addresses; one reply is enough. NAT gateways don't reply to pings; " +
+    "behind one, use the type tcp instead.",
   vote: "weak",
   options: {
     addresses: { type: "addresses", required: true, description: "IP addresses to ping" },

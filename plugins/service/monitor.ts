@@ -25,8 +25,8 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
   kind: "monitor",
   observes: "service-manager",
   description:
-    "Checks that a systemd unit or Windows service is running, with the units that it requires and that stop with " +
-    "it. For a target or oneshot unit, also checks the units that it wants and that declare PartOf= on it.",
+    "Checks that a systemd unit or Windows service is running. Also checks each required unit that systemd stops " +
+    "along with it, and for a target or oneshot unit, each wanted unit that declares PartOf= on it.",
   options: {
     service: { type: "string", required: true, description: "name of the systemd unit or the Windows service" },
     restarts: {
