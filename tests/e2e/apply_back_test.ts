@@ -56,7 +56,7 @@ Deno.test("apply: if a server can't start with the new configuration, all server
     const after = await cluster.answer(server1);
     assert.equal(after.startedAt, before.startedAt);
     assert.deepEqual(
-      [after.view.groups[0]!.activeServer, after.view.groups[0]!.epoch],
+      [after.view.groups[0]!.carrier, after.view.groups[0]!.epoch],
       ["server1", before.view.groups[0]!.epoch],
     );
     assertContains((await cluster.answer(cluster.machine("server2"))).reasons, {

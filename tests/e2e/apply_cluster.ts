@@ -32,7 +32,7 @@ export interface Seen {
   startedAt: string;
   file: SeenFile;
   view: {
-    groups: { name: string; status: string; activeServer: string | null; epoch: number }[];
+    groups: { name: string; status: string; carrier: string | null; epoch: number }[];
     servers: { name: string; status: string }[];
     votes: { total: number };
   };
@@ -181,8 +181,8 @@ ${groups}monitors:
   async moveGroupTo(group: string, machine: Machine): Promise<void> {
     await until(`${machine.name} carries ${group}`, async () => {
       const groups = (await this.seen(machine))?.view.groups ?? [];
-      const { activeServer, status } = groups.find(({ name }) => name === group) ?? {};
-      if (activeServer === machine.name && status === "online") return true;
+      const { carrier, status } = groups.find(({ name }) => name === group) ?? {};
+      if (carrier === machine.name && status === "online") return true;
       await machine.baton("move", group, machine.name, "--url", machine.statusUrl);
       return false;
     });

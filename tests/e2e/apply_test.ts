@@ -28,7 +28,7 @@ Deno.test("apply: a changed monitor interval takes effect at once, without an ag
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
     const seen = await cluster.answer(server2);
-    assert.deepEqual([seen.view.groups[0]!.activeServer, seen.view.groups[0]!.epoch], ["server1", epoch]);
+    assert.deepEqual([seen.view.groups[0]!.carrier, seen.view.groups[0]!.epoch], ["server1", epoch]);
     assert.equal(seen.file.generation, 1);
     for (const { directory } of cluster.machines) {
       assert.equal(await Deno.readTextFile(join(directory, "cluster.yaml")), text);
@@ -58,7 +58,7 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
     const [first] = (await cluster.answer(server3)).view.groups;
-    assert.deepEqual([first!.activeServer, first!.epoch], ["server1", epoch]);
+    assert.deepEqual([first!.carrier, first!.epoch], ["server1", epoch]);
 
     const four = cluster.file({ groups: ADDED, servers: 4, top: "emergencyStop: reboot\n" });
     const refused = await cluster.apply(server3, four, "--json");
@@ -68,7 +68,7 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     assertContains(why, { group: "failover1", server: "server1" });
     assertContains(why, { group: "failover2", server: /^server\d$/ });
     assert.match(error, /--allow-restart/);
-    const activeServers = (await cluster.answer(server3)).view.groups.map(({ activeServer }) => activeServer);
+    const activeServers = (await cluster.answer(server3)).view.groups.map(({ carrier: activeServer }) => activeServer);
     const grown = await cluster.apply(server3, four, "--allow-restart", "--json");
     assert.equal(grown.status, 0, grown.text);
     const order = JSON.parse(grown.answer).results.map(({ about }) => about).filter((name) => NAMES.includes(name));
@@ -77,7 +77,8 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     await cluster.allRun(four);
     await until("a majority of four carries both groups", async () => {
       const seen = await cluster.seen(server3);
-      return seen?.view.votes.total === 4 && seen.view.groups.every(({ activeServer }) => activeServer !== null);
+      return seen?.view.votes.total === 4 &&
+        seen.view.groups.every(({ carrier: activeServer }) => activeServer !== null);
     });
   }));
 
@@ -190,7 +191,7 @@ export default { kind: "monitor", description: "Well.", options: {},
       "server1 waits for server3",
       async () => (await cluster.seen(server1!))?.file.waits?.kind === "comes-before",
     );
-    assert.equal((await cluster.answer(server1!)).view.groups[0]?.activeServer, "server1");
+    assert.equal((await cluster.answer(server1!)).view.groups[0]?.carrier, "server1");
     const shown = await server1!.baton("status", "--url", server1!.statusUrl, "--json");
     assertContains(JSON.parse(shown.answer).problems, {
       kind: "file-differs",
@@ -204,7 +205,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     await cluster.allRun(text);
     await until(
       "the group is carried again",
-      async () => typeof (await cluster.seen(server2!))?.view.groups[0]?.activeServer === "string",
+      async () => typeof (await cluster.seen(server2!))?.view.groups[0]?.carrier === "string",
     );
   }));
 
@@ -244,9 +245,9 @@ Deno.test("apply: changed options of one group move that group once; no agent re
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), started);
     const after = await groups();
-    assert.deepEqual([after.failover1!.activeServer, after.failover1!.epoch], ["server1", before.failover1!.epoch]);
+    assert.deepEqual([after.failover1!.carrier, after.failover1!.epoch], ["server1", before.failover1!.epoch]);
     await until("failover2 is online on server1", async () => {
-      const { activeServer, status } = (await groups()).failover2!;
+      const { carrier: activeServer, status } = (await groups()).failover2!;
       return activeServer === "server1" && status === "online";
     });
     // It was started with the new options.
@@ -287,7 +288,7 @@ Deno.test("apply: a change with which a group starts nowhere is undone, also if 
     await until("it is undone", async () => (await cluster.answer(server3)).file.generation === 2);
     await cluster.allRun(cluster.file({ groups: own("true") }));
     await until("it is online again", async () => {
-      const { activeServer, epoch: now } = await group();
+      const { carrier: activeServer, epoch: now } = await group();
       const seen = activeServer && await cluster.answer(cluster.machine(activeServer));
       return now > epoch && seen && seen.view.groups[1].status === "online";
     });

@@ -38,7 +38,7 @@ Deno.test("apply: with two servers and a tie-breaker, the active server moves it
     assertContains(JSON.parse(answer).results, { about: "failover1", state: "done", text: /server2/ });
     await cluster.allRun(text);
     const group = (await cluster.answer(server2)).view.groups[0]!;
-    assert.deepEqual([group.activeServer, group.status], ["server2", "online"]);
+    assert.deepEqual([group.carrier, group.status], ["server2", "online"]);
     // Without the other server's vote it would have been down for the detection time, 3 s, and then back on server1.
     assert.ok(longestMs < 2_000 + 3 * lateMs, `down for ${longestMs} ms; this machine was late by ${lateMs} ms`);
   }, 2));
@@ -58,7 +58,7 @@ Deno.test("apply: a new tie-breaker, new recovery rules and a new group need no 
     await cluster.allRun(text);
     await until("both know the new group", async () => {
       const seen = await Promise.all(cluster.machines.map((machine) => cluster.seen(machine)));
-      return seen.every((one) => one?.view.groups[1]?.activeServer === "server1");
+      return seen.every((one) => one?.view.groups[1]?.carrier === "server1");
     });
 
     const wrong = cluster.file({ tieBreaker: "10.0.30.100", groups: added }).replace(
@@ -70,7 +70,7 @@ Deno.test("apply: a new tie-breaker, new recovery rules and a new group need no 
     assert.match(refused.text, /server\d can't reach .*tie-breakers/);
     assert.deepEqual(await startedAt(cluster), before);
     const seen = await cluster.answer(server2);
-    assert.deepEqual([seen.view.groups[0]!.activeServer, seen.view.groups[0]!.epoch], ["server1", epoch]);
+    assert.deepEqual([seen.view.groups[0]!.carrier, seen.view.groups[0]!.epoch], ["server1", epoch]);
     const good = await cluster.apply(server2, text);
     assert.equal(good.status, 0, good.text);
     assert.deepEqual(await startedAt(cluster), before);

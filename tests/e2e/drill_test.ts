@@ -15,7 +15,7 @@ import { allReady, answerOf, ensureActiveOn, online, until } from "./waiting.ts"
 const EXACT_MS = 200;
 
 interface Result {
-  activeServer: string;
+  carrier: string;
   passed: boolean;
   outageMs: number;
   promisedMs: number;
@@ -83,7 +83,7 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
     assert.equal((await answerOf(server1)).view.groups[0]!.epoch, epoch);
 
     const moved = await measured(server2);
-    assert.deepEqual([moved.activeServer, moved.story!.drill.how, moved.story!.to.server], [
+    assert.deepEqual([moved.carrier, moved.story!.drill.how, moved.story!.to.server], [
       "server1",
       "move",
       "server2",
@@ -91,7 +91,7 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
 
     // The standby requests that the active server's agent be killed, and reports the outage afterwards.
     const killed = await measured(server1, "--how", "agent");
-    assert.deepEqual([killed.activeServer, killed.story!.to.server], ["server2", "server1"]);
+    assert.deepEqual([killed.carrier, killed.story!.to.server], ["server2", "server1"]);
     const { story } = JSON.parse((await server1.baton("why", "--json")).answer);
     assertContains(story, {
       group: "failover1",
@@ -107,7 +107,7 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
 
     // The isolated server self-fences, and rejoins by itself.
     const isolated = await measured(server2, "--how", "isolation");
-    assert.deepEqual([isolated.activeServer, isolated.story!.to.server], ["server1", "server2"]);
+    assert.deepEqual([isolated.carrier, isolated.story!.to.server], ["server1", "server2"]);
     await until("server1 is heard again", () => allReady(server2));
     assert.ok(await online(server2));
     const journal = jsonLines((await server1.baton("journal", "--since", "10min", "--json")).answer);
