@@ -229,3 +229,16 @@ Deno.test("with strong votes and no stalls there is never split brain, whatever 
     { numRuns: 60 },
   );
 });
+
+Deno.test("a simulated failure of a check does not date an outage by the check's last pass", () => {
+  const base = specOf("three"), group = base.groups[0]!.name;
+  const recovery = { target: { kind: "group", group }, maxReactivations: 1, maxFailovers: 1, finalAction: "none" };
+  const monitor = { name: "up", timing: "active", retries: 0, service: { group }, recovery };
+  const fault = { kind: "monitor", monitor: "up", server: "server1", status: "error" };
+  const { trace } = simulateScenario({
+    ...whatIf({ ...base, monitors: [monitor] }, [], { monitorIntervals: new Map([["up", 1_000]]) }),
+    faults: [{ atMs: 0, fault }],
+  });
+  const kinds = new Set(trace.map(({ reason }) => reason.kind));
+  assert.deepEqual([kinds.has("monitor-error"), kinds.has("service-fails")], [true, false]);
+});

@@ -33,7 +33,9 @@ export class SimulatedCluster {
 
   constructor(private readonly scenario: Scenario, watch?: (world: World) => void) {
     const { spec, seed, times } = scenario;
-    this.world = new World(spec, seed, conditionsOf(scenario));
+    // A simulated check is silent while it passes, so the engine would date a service's failure far too early.
+    const monitors = spec.monitors.map(({ service: _, ...monitor }) => monitor);
+    this.world = new World({ ...spec, monitors }, seed, conditionsOf(scenario));
     this.world.keepTrace = true;
     this.world.tolerated = [];
     this.world.rebootMs = times.rebootMs;
