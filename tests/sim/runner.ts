@@ -440,7 +440,8 @@ const ACTS: Readonly<Record<string, Act>> = {
 
 /** An active server, two other servers, and a group that the active server runs. */
 interface Roles {
-  activeServer: string;
+  /** The active server. Plans name the roles by these keys, as in `@carrier`. */
+  carrier: string;
   /** The server that stays in contact with the active server the longest. */
   friend: string;
   /** The server that wants the group. */
@@ -471,7 +472,7 @@ function rolesOf(world: World, pick: number): Roles | undefined {
   if (!friend || !challenger || !group) return undefined;
   const [fourth, fifth] = others.filter((machine) => machine !== friend && machine !== challenger);
   return {
-    activeServer: activeServer.name,
+    carrier: activeServer.name,
     friend: friend.name,
     challenger: challenger.name,
     group: group.name,

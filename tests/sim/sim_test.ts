@@ -27,6 +27,16 @@ Deno.test("simulator: a broken service fails over in time, and one with a broken
   }
 });
 
+Deno.test("simulator: the roles that a plan names are resolved to servers", () => {
+  // An unresolved role would turn its fault into a silent no-op.
+  for (const seed of [6, 15, 180]) {
+    const { plan, resolved } = history(seed);
+    const count = (actions) => JSON.stringify(actions).split('"@carrier"').length;
+    // While no group runs, nobody has the role.
+    assert.ok(count(resolved) < count(plan.actions), `seed ${seed}`);
+  }
+});
+
 Deno.test("simulator: an administrator's restart causes no recovery, and a crash or a locked route does", () => {
   for (let seed = 1; seed <= 30; seed++) {
     assert.equal(history(seed, { admin: true }).violation, undefined, `deno task sim --admin --trace ${seed}`);
