@@ -45,7 +45,7 @@ const CAUGHT: Readonly<Record<string, string>> = {
   DryRunExit: "baton mirror, which prints what its dry run would do",
   PermanentError: "who has asked another agent, and tells it with the name of that server",
   BindError: "the interconnect, which makes an InterconnectError of it",
-  Occupied: "the coordinator, which answers with its sentence",
+  PrepareConflict: "the coordinator, which answers with its sentence",
   CallbackError: "the agent, which tells it with its place and leaves in order",
   ApplyRefused: "the status endpoint, which answers with its sentence",
   Declined: "who has asked another agent, and tells its sentence",

@@ -22,10 +22,9 @@ const running = async (pid: number) =>
 /** The switch does not keep the event loop going by itself. */
 async function ended(guard: DeadMansSwitch): Promise<void> {
   await until(async () => await running(guard.pid) ? undefined : true);
-  // A switch does not keep the event loop alive, so poll instead of awaiting its promise.
-  let hasEnded = false;
-  void guard.ended.then(() => hasEnded = true);
-  await until(() => Promise.resolve(hasEnded || undefined));
+  // A switch does not keep the event loop alive, so a timer has to.
+  const keepAlive = setTimeout(() => {}, 20_000);
+  await guard.ended.finally(() => clearTimeout(keepAlive));
 }
 
 async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
