@@ -254,8 +254,9 @@ export class HostMain {
   }
 
   #send(message: FromHost): void {
-    if (this.#unsent >= MAX_UNSENT) {
-      if (message.t !== "log") this.#hasFailed = true;
+    // The failure report is sent only once, so it may exceed the limit.
+    if (this.#unsent >= MAX_UNSENT && message.t !== "fell") {
+      if (message.t !== "log") this.reportFailure("it sent too many messages to the agent");
       return;
     }
     let frame: Uint8Array;
