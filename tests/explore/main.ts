@@ -22,7 +22,7 @@ const ONLY_WHEN_SETTLED = 99;
 
 const USAGE = folded(
   `deno task explore [--cluster NAME,...] [--budget N] [--at-rest]
-                  [--only THEME,...] [--for SECONDS] [--jobs J] [--room WORLDS]
+                  [--only THEME,...] [--for SECONDS] [--jobs J] [--capacity N]
                   [--complete N] [--save FILE]
 deno task explore --play FILE | --known TEXT
 
@@ -37,7 +37,7 @@ of faults. Prints the shortest history that breaks a rule.
   --complete N     only budgets up to N have to be finished in that time;
                    default: all
   --jobs J         how many processes; default: one for each processor
-  --room WORLDS    how many states to remember; default ${CAPACITY}
+  --capacity N     how many states to remember; default ${CAPACITY}
   --save FILE      keep the search here when it is ended, by its time or
                    Ctrl-C; the same command continues it
   --play FILE      print a history
@@ -57,7 +57,7 @@ const args = taskOptions(USAGE, {
   for: { type: "string" },
   complete: { type: "string" },
   jobs: { type: "string" },
-  room: { type: "string" },
+  capacity: { type: "string" },
   save: { type: "string" },
   play: { type: "string" },
   known: { type: "string" },
@@ -68,7 +68,7 @@ function wrong(what: string): never {
   Deno.exit(2);
 }
 
-function number(name: "budget" | "for" | "complete" | "jobs" | "room", fallback: number): number {
+function number(name: "budget" | "for" | "complete" | "jobs" | "capacity", fallback: number): number {
   const value = Number(args[name] ?? fallback);
   return value >= 0 ? value : wrong(`--${name} ${args[name]}: a number is needed`);
 }
@@ -130,7 +130,7 @@ Deno.exit(unfinished.length > 0 ? 3 : 0);
 async function runSearch(bounds: Bounds, shouldContinue: () => boolean): Promise<boolean> {
   const path = args.save === undefined ? undefined : `${args.save}.${bounds.small}.${bounds.budget}`;
   const exploration = (path && await load(path)) ||
-    newExploration(bounds, VisitedStates.withCapacity(number("room", CAPACITY)));
+    newExploration(bounds, VisitedStates.withCapacity(number("capacity", CAPACITY)));
   if (JSON.stringify(exploration.bounds) !== JSON.stringify(bounds)) wrong(`${path} is of a search with other bounds`);
   const startedMs = performance.now();
   const before = exploration.figures.passes;

@@ -7,7 +7,7 @@ import { explore, newExploration } from "./pool.ts";
 import type { Caught, SearchRequest } from "./search_request.ts";
 import { VisitedStates } from "./seen.ts";
 
-const { bounds, room, forMs }: SearchRequest = JSON.parse(Deno.args[0] ?? "");
+const { bounds, capacity, forMs }: SearchRequest = JSON.parse(Deno.args[0] ?? "");
 const untilMs = performance.now() + forMs;
 let caught: Caught | null = null;
 for (
@@ -15,7 +15,7 @@ for (
   budget <= bounds.budget && caught === null && performance.now() < untilMs;
   budget++
 ) {
-  const exploration = newExploration({ ...bounds, budget }, VisitedStates.withCapacity(room));
+  const exploration = newExploration({ ...bounds, budget }, VisitedStates.withCapacity(capacity));
   await explore(exploration, 1, () => performance.now() < untilMs);
   const { found, figures } = exploration;
   if (!found) continue;

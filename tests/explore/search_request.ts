@@ -5,7 +5,7 @@ import type { Bounds } from "./search.ts";
 export interface SearchRequest {
   bounds: Bounds;
   /** The capacity of the table of visited states. */
-  room: number;
+  capacity: number;
   /** In milliseconds. */
   forMs: number;
 }

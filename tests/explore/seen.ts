@@ -53,6 +53,6 @@ export class VisitedStates {
       Atomics.store(slots, 2 * at + 1, rest | (left + 1));
       return "again";
     }
-    throw new Error("the table of worlds is full: give it more room (--room)");
+    throw new Error("the table of states is full: raise --capacity");
   }
 }

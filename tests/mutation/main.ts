@@ -17,9 +17,9 @@ const USAGE = `deno task mutants [--count N] [--jobs J] [--seed S] [--only TEXT]
                   [--least SHARE] [--for SECONDS] [--save FILE] [--remember]
 
 Breaks random lines around the engine, and prints which faults no test notices,
-with a figure for each room. Needs Linux and root.
+with a figure for each package. Needs Linux and root.
 
-  --count N      how many faults in each room; default 100
+  --count N      how many faults in each package; default 100
   --jobs J       how many at once; default 2
   --seed S       another seed draws other lines; default 1
   --only TEXT    only faults with this text in their file or line

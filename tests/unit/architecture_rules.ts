@@ -382,7 +382,7 @@ export function violations(path: string, source: string): string[] {
     if (path !== MACHINE_CHOICE) forbid(code, REAL_MACHINES, `is made in ${MACHINE_CHOICE} only`);
   }
   if (path.startsWith("tests/unit/") && !SLOW_HELPERS.includes(path)) {
-    forbid(code, SLOW_CODE, "is not for tests/unit; tests/integration has the same rooms");
+    forbid(code, SLOW_CODE, "is not for tests/unit; tests/integration has the same directories");
   }
   if (pkg.startsWith("core/") && path !== "core/base/held_files.ts") {
     forbid(code, /\bDeno\.rename\(/g, "fails on Windows while a file is open; use core/base/held_files.ts");
