@@ -279,3 +279,17 @@ timerTest(
     contexts.close();
   },
 );
+
+timerTest("a switch whose supervisor can't be started is reported", async () => {
+  const os = new FakeOs(), reported = [], weakness = Promise.withResolvers();
+  const spawn = os.deadMansSwitch.bind(os);
+  os.deadMansSwitch = async (plan) => Object.assign(await spawn(plan), { weakened: weakness.promise });
+  const { guard, contexts } = guarded(os, reported);
+  await guard.arm(signal);
+  assert.deepEqual(reported, []);
+  weakness.resolve("no supervisor");
+  await sleep(1);
+  assert.deepEqual(reported, [{ kind: "switch-lost", group: "g", message: "no supervisor" }]);
+  await guard.disarm();
+  contexts.close();
+});
