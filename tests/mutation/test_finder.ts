@@ -12,7 +12,7 @@ import { importsOf } from "../unit/source_scanner.ts";
 const ELIGIBLE_TEST = /^tests\/(?:unit|integration|environment)\/.+\/.+_test\.ts$/;
 
 /** Coverage misses some of what such a test runs: programs that are killed, or that don't inherit its environment. */
-const USES_SUBPROCESS = /\bDeno\.execPath\(\)|\/core\/host\//;
+const USES_SUBPROCESS = /\bDeno\.execPath\(\)|\/core\/drop_ins\//;
 
 /** Finds the tests of the files below `root`. */
 export class TestFinder {
