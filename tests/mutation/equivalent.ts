@@ -15,6 +15,12 @@ export interface Equivalent {
 /** All known equivalent mutants. */
 export const EQUIVALENT: readonly Equivalent[] = [
   {
+    file: "core/config/quorum.ts",
+    from: "if (servers > 1 && servers % 2 === 0 && hasNoExtraVote) {",
+    to: "if (servers >= 1 && servers % 2 === 0 && hasNoExtraVote) {",
+    why: "one is odd, so the second condition excludes it",
+  },
+  {
     file: "core/aws/retry.ts",
     from: "const splitsBudget = !plan.mutating && leftMs >= MIN_SPLIT_BUDGET_MS && attempts < MAX_ATTEMPTS;",
     to: "const splitsBudget = !plan.mutating && leftMs > MIN_SPLIT_BUDGET_MS && attempts < MAX_ATTEMPTS;",
