@@ -172,3 +172,18 @@ timerTest(
     }, os);
   },
 );
+
+timerTest("self-fencing that a majority turns into a normal stop lifts the switch's deadline first", async () => {
+  const os = new FakeOs(), calls = [];
+  const spawn = os.deadMansSwitch.bind(os);
+  os.deadMansSwitch = async (plan) => ({ ...await spawn(plan), calm: () => calls.push("calm") });
+  const deactivate = ({ reason }) => unabortable(300, () => calls.push(reason))();
+  await withOrders(recording([], ["app"], { deactivate }), async ({ order }) => {
+    await order(up("app"));
+    const fencing = order(selfFencing(1_000));
+    await sleep(50);
+    assert.deepEqual([os.hurried, calls], [1, []]);
+    await Promise.all([fencing, order({ ...down("app"), confirmed: true })]);
+    assert.deepEqual(calls, ["calm", "emergency-stop"], "the running stop finishes, and is not repeated");
+  }, os);
+});

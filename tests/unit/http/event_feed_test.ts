@@ -127,3 +127,16 @@ timerTest("events: a client that comes back and has missed nothing gets nothing 
   assert.deepEqual(textsIn(await again.next()), ["line 2"]);
   feed.endAll();
 });
+
+timerTest("events: clients are served 50 at a time, so that many of them delay no heartbeat", async () => {
+  const { feed, open, tell: addLines } = feedOf();
+  const clients = await Promise.all(Array.from({ length: 120 }, () => open()));
+  let served = 0;
+  const reads = clients.map((client) => client.next().then(() => served += 1));
+  addLines(1);
+  await reads[0];
+  const inFirstTurn = served;
+  await Promise.all(reads);
+  feed.endAll();
+  assert.deepEqual([inFirstTurn, served], [50, 120]);
+});
