@@ -148,7 +148,8 @@ export class Machine {
   async powerOff(): Promise<void> {
     const dying = this.kill();
     this.endApp();
-    for (const ip of this.addresses()) Deno.removeSync(join(this.#addressDirectory, ip));
+    // The dead man's switch may remove an address first.
+    for (const ip of this.addresses()) rmSync(join(this.#addressDirectory, ip), { force: true });
     await dying;
   }
 
