@@ -20,7 +20,8 @@ import { type VersionMetadata, watchSchema } from "./config_store.ts";
 const storedSchema = z.object({ format: z.literal(1), generation: count, watch: watchSchema });
 
 export class ChangeWatch {
-  #watched: { generation: number; watch: RollbackWatch } | undefined;
+  /** By generation: the latest one, and the one that it replaces. */
+  #watches = new Map<number, RollbackWatch | undefined>();
   readonly #path: string;
 
   constructor(stateDir: string, private readonly server: string) {
@@ -32,26 +33,30 @@ export class ChangeWatch {
     try {
       const stored = storedSchema.parse(JSON.parse(await Deno.readTextFile(this.#path)));
       await Deno.remove(this.#path);
-      this.#watched = stored;
+      this.#watches.set(stored.generation, stored.watch);
     } catch {
       // Without a watch, nothing is rolled back.
     }
   }
 
   async handOver(): Promise<void> {
-    if (!this.#watched?.watch.groups.length) return;
-    await writePrivate(this.#path, JSON.stringify({ format: 1, ...this.#watched })).catch(() => {});
+    const generation = Math.max(...this.#watches.keys());
+    const watch = this.of(generation);
+    if (watch) await writePrivate(this.#path, JSON.stringify({ format: 1, generation, watch })).catch(() => {});
   }
 
-  /** Starts to watch a configuration that is about to be committed. */
-  begin({ generation, watch }: VersionMetadata): void {
-    this.#watched = watch && { generation, watch };
+  /**
+   * Starts to watch a configuration that is about to be committed. The watch of the `current` generation continues,
+   * because the commit takes time and may fail, and a missing watch tells peers and the CLI that no undo will follow.
+   */
+  begin({ generation, watch }: VersionMetadata, current: number): void {
+    this.#watches = new Map([[current, this.of(current)], [generation, watch]]);
   }
 
   /** Returns the watch of a generation; undefined if it has ended. */
   of(generation: number): RollbackWatch | undefined {
-    const { watch, generation: watched } = this.#watched ?? {};
-    return watched === generation && watch?.groups.length ? watch : undefined;
+    const watch = this.#watches.get(generation);
+    return watch?.groups.length ? watch : undefined;
   }
 
   heartbeatField(generation: number): HeartbeatConfigWatch | undefined {
@@ -62,11 +67,11 @@ export class ChangeWatch {
   /** Updates the watch after a step of the engine, which runs the configuration of this generation. */
   onStep(generation: number, state: EngineState): void {
     const watch = this.of(generation);
-    if (watch) this.#watched = { generation, watch: afterStep(watch, this.server, state) };
+    if (watch) this.#watches.set(generation, afterStep(watch, this.server, state));
   }
 
   receive({ generation, watch: news }: HeartbeatConfig): void {
     const watch = this.of(generation);
-    if (watch) this.#watched = { generation, watch: afterHeartbeat(watch, news) };
+    if (watch) this.#watches.set(generation, afterHeartbeat(watch, news));
   }
 }

@@ -361,7 +361,7 @@ export class Participant {
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
     // Watch for a failed change only if this server runs the version that a rollback would return to.
-    if (versions.isRunning) this.#watch.begin(own);
+    if (versions.isRunning) this.#watch.begin(own, versions.applied.generation);
     try {
       await this.#commitLocally(own, this.#change);
     } finally {
@@ -548,6 +548,8 @@ export class Participant {
     };
     const files = [{ ...this.heartbeatConfig, server: host.server }, ...this.peerConfigs.all()];
     const next = undoOf(watch, applied, host.view(), files);
+    // A peer has already committed the undo or another change, and this server is about to follow.
+    if ("waits" in next && this.peerConfigs.generation > generation) return void (this.#pendingRollback = undefined);
     waitFor("waits" in next ? next.waits : { kind: "begun" });
     if ("waits" in next || !isMine) return;
     const by = rollbackAuthor(host.server, generation, { kind: "failed", message: failure.message }).slice(

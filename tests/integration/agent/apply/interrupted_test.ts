@@ -106,6 +106,44 @@ Deno.test("a server prepares an undo only while it watches the group", (t) =>
     assert.equal(three.applying.versions.prepared, undefined);
   }));
 
+/** Commits a change with which a group has failed on server1, and prepares its undo. */
+async function prepareUndo(server: ApplyServer) {
+  const failure = { group: "g", server: "server1", name: "db", message: "it failed" };
+  const groups = [{ group: "g", server: "server1", size: 1, affected: ["db"], added: [] }];
+  await server.applying.commit(await prepare(server, { order: servers, watch: { groups, storage: [], failure } }));
+  await server.loadCommitted();
+  return await prepare(server, { generation: 2, plan: undefined, back: true, undoes: failure });
+}
+
+Deno.test("a failed change stays watched while its undo is written, and if that write fails", () =>
+  withServers(async ([, two]) => {
+    const undo = await prepareUndo(two);
+    const watched = () => two.applying.heartbeatConfig.watch?.groups;
+    const { store } = two.applying.versions;
+    let whileWriting;
+    store.commit = () => {
+      whileWriting = watched();
+      return Promise.reject(new Error("I/O error"));
+    };
+    await assert.rejects(two.applying.commit(undo), /I\/O error/);
+    assert.deepEqual([whileWriting, watched()], [["g"], ["g"]]);
+    delete store.commit;
+    await two.applying.commit(undo);
+    assert.equal(watched(), undefined);
+  }));
+
+Deno.test("a server that has already committed an undo is not reported as its obstacle", () =>
+  withServers(async ([, two]) => {
+    await prepareUndo(two);
+    const { applying } = two;
+    const rollback = () => applying.view.waits?.rollback?.kind;
+    for (const peer of ["server1", "server3"]) applying.receive(peer, applying.heartbeatConfig);
+    await eventually("the undo has begun", () => (applying.poll(), rollback() === "begun"));
+    applying.receive("server1", { ...applying.heartbeatConfig, generation: 2, watch: undefined });
+    await eventually("the heartbeat has had its effect", () => (applying.poll(), rollback() !== "begun"));
+    assert.equal(rollback(), undefined);
+  }));
+
 /** Makes the agent of `server` begin to stop while it writes the stamp (the new revision, in the witness record). */
 function stopsWhileStamping(server: ApplyServer, stamping: "done" | "waits"): void {
   server.stamping = () => {

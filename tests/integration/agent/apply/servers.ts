@@ -146,6 +146,7 @@ export async function withServers(work: (servers: ApplyServer[]) => Promise<void
     }
     await work([...servers.values()]);
   } finally {
+    await Promise.all(servers.values().map(({ applying }) => applying?.close()));
     await Deno.remove(directory, { recursive: true });
   }
 }
