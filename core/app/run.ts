@@ -146,7 +146,12 @@ class StopController {
     const { agent, manager } = this;
     if (!agent || !manager?.isRestarting) return void agent?.request({ op: "leave", by });
     const restarts = manager.isRestarting();
-    const end = async () => await restarts ? await agent.restart(by) : agent.request({ op: "leave", by });
+    const end = async (): Promise<void> => {
+      const isRestart = await restarts;
+      if (isRestart) return await agent.restart(by);
+      if (isRestart === undefined) agent.journal.record([warning({ kind: "restart-unknown" })]);
+      agent.request({ op: "leave", by });
+    };
     end().catch(agent.reportUncaught);
   }
 }

@@ -78,6 +78,8 @@ const CODES: Readonly<Record<Exclude<JournalEvent["kind"], ReasonCode | Operator
   "thawed": "freeze",
   "restart-keeps": "leaving",
   "restart-stops": "leaving",
+  "restart-stops-group": "leaving",
+  "restart-unknown": "leaving",
   "restart-expired": "peer-silent",
   "inherited": "started",
   "own-unit-unknown": "started",

@@ -25,6 +25,10 @@ export const RESTART_MESSAGES: Formatters<RestartJournalEvents> = {
     `${group} keeps running while the agent restarts. If the agent does not return, ` +
     `the group fails over after ${measured(withinMs)}.`,
   "restart-stops": ({ cause }) => `The agent must stop its groups before it restarts: ${OBSTACLES[cause]}.`,
+  "restart-stops-group": ({ group }) =>
+    `The agent must stop ${group} before it restarts: only a fully online group with a confirmed lease can keep running.`,
+  "restart-unknown": () =>
+    "The agent could not ask systemd whether it is being stopped or restarted, and assumes a stop.",
   "own-unit-unknown": () =>
     "The agent was started by systemd, but can't find its own service unit in /proc/self/cgroup. A restart of the " +
     "agent will therefore move its groups, and at a shutdown systemd may stop their services before the agent does. " +

@@ -3,10 +3,10 @@ export interface ServiceManager {
   /** Reports that the agent is up and responsive. */
   ready(): void;
   /**
-   * Resolves with whether the stop that has begun is part of a restart. Absent if that can't be determined. Never
-   * rejects.
+   * Resolves with whether the stop that has begun is part of a restart, or with undefined if the query fails. Absent
+   * if the service manager can't tell. Never rejects.
    */
-  isRestarting?: (() => Promise<boolean>) | undefined;
+  isRestarting?: (() => Promise<boolean | undefined>) | undefined;
   /** Resolves with true if the agent can't find the unit in which it runs. Never rejects. */
   isUnitUnknown?: (() => Promise<boolean>) | undefined;
   /** Reports the exit status, just before the process ends. */

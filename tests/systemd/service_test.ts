@@ -49,6 +49,25 @@ Deno.test("systemd: however the agent exits, its services stop, and the unit res
     assert.equal(await waitForRestart(guest, "app"), run);
   });
 
+  /** Restarts the agent, whose query for the kind of stop first runs `fault`. */
+  const restartWith = async (fault: string) => {
+    const wrapper = "/usr/local/sbin/systemctl";
+    await guest.write(wrapper, `#!/bin/sh\n[ "$1" != list-jobs ] || ${fault}\nexec /usr/bin/systemctl "$@"\n`);
+    await guest.up("baton status | grep -Eq '^web +online'", SLOW_MS);
+    await guest.run(`chmod +x ${wrapper} && /usr/bin/systemctl restart baton && rm ${wrapper}`, SLOW_MS);
+  };
+
+  await step("restart: the group keeps running when systemd is slow to answer", async () => {
+    await restartWith("sleep 7");
+    assert.equal(await waitForRestart(guest, "app"), run);
+  });
+
+  await step("restart: without an answer the group stops, and the journal says why", async () => {
+    await restartWith("exit 1");
+    run = await waitForRestart(guest, "app", run);
+    await guest.run("journalctl -u baton | grep -q 'could not ask systemd'");
+  });
+
   await step("stop and start: the group goes down gracefully and comes up again", async () => {
     await guest.run("systemctl stop baton && systemctl start baton", SLOW_MS);
     run = await waitForRestart(guest, "app", run);

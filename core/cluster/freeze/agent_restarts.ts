@@ -94,12 +94,16 @@ export class AgentRestarts {
   /** Keeps `groups` running through the shutdown that begins now, where possible. */
   keepRunning(groups: readonly string[]): void {
     const { pins, me, others } = this.local;
-    this.state.kept = this.groups.filter((run) => {
+    const candidates = this.groups.filter((run) => {
       const pin = pins.of(run.name, me);
       const canPin = (!isInForce(pin) || isRestart(pin)) && hasNext(pin.number + 2) &&
         !pins.isFreezeRequested(run.name);
-      return groups.includes(run.name) && isFullyOnline(run) && canPin;
-    }).map(({ name }) => name);
+      return groups.includes(run.name) && canPin;
+    });
+    this.state.kept = candidates.filter(isFullyOnline).map(({ name }) => name);
+    for (const { name: group, epoch } of candidates.filter((run) => run.active && !isFullyOnline(run))) {
+      this.local.log(warning({ kind: "restart-stops-group", group, epoch }));
+    }
     // The next agent must find the groups with the definitions under which they were started, so none is kept during a
     // configuration change. For the same reason, an agent that is shutting down commits no configuration.
     if (this.revisions.isChanging) this.#giveUp("configuration");

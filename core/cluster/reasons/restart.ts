@@ -17,6 +17,10 @@ export interface RestartJournalEvents {
    */
   "restart-keeps": { group: string; epoch: number; withinMs: number; switchMs: number };
   "restart-stops": { cause: RestartObstacle };
+  /** The group is not fully online, so the next agent can't inherit it. */
+  "restart-stops-group": { group: string; epoch: number };
+  /** Systemd has not answered whether it is stopping or restarting the agent. */
+  "restart-unknown": unknown;
   /** Systemd runs the agent, but its cgroup names no service. */
   "own-unit-unknown": unknown;
   /** `switchAgoMs`: roughly how long ago the dead man's switch on `peer` began to stop the group. */
