@@ -243,6 +243,7 @@ export class Agent {
       watchdog: this.core.watchdog,
       timing: (group) => engine.timing(group),
       hasStandby: (group) => engine.queries.hasStandby(group, parts.server),
+      mayExtendStart: (group, resource) => engine.queries.mayExtendStart(group, resource),
       holds: (group) => engine.queries.holds(group),
       sweeps: (group) => engine.queries.sweeps(group),
       adopts: (group) => engine.queries.adopts(group),

@@ -402,6 +402,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
       agentRestarts,
       serviceMaintenance,
       servingTracker,
+      monitors.monitors,
     ),
   };
 }

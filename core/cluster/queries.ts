@@ -18,6 +18,7 @@ import type { AgentRestarts } from "./freeze/agent_restarts.ts";
 import type { EngineVerdict } from "./events.ts";
 import type { Trouble } from "./protocol/trouble.ts";
 import type { ServiceMaintenance, ServiceQuery } from "./recovery/service_maintenance.ts";
+import type { MonitorRun } from "./recovery/monitor_run.ts";
 import type { ServingTracker } from "./recovery/serving_tracker.ts";
 
 /** The facts from the latest heartbeat of a peer. */
@@ -42,6 +43,7 @@ export class Queries {
     private readonly agentRestarts: AgentRestarts,
     private readonly serviceMaintenance: ServiceMaintenance,
     private readonly servingTracker: ServingTracker,
+    private readonly monitors: readonly MonitorRun[],
   ) {}
 
   /** Returns the state of a group here; undefined if there is no such group. */
@@ -88,6 +90,14 @@ export class Queries {
   online(group: string): string | undefined {
     const run = this.groups.find(({ name }) => name === group);
     return run && this.candidateServers.onlineServer(run);
+  }
+
+  /** Returns whether the resource's unfinished start may outlast its timeout (`groups/overlap.ts`). */
+  mayExtendStart(group: string, resource: string): boolean {
+    return this.groups.some((run) => run.name === group && run.isUnfinished(resource)) &&
+      this.monitors.some(({ spec: { checks }, findsServiceAlive }) =>
+        checks?.group === group && checks.resource === resource && findsServiceAlive
+      );
   }
 
   /** Returns whether a server other than `me` could take the group over now. */

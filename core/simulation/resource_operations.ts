@@ -48,6 +48,7 @@ export interface OperationsWorld extends ReleaseWorld, TerminationWorld {
   readonly mirrors: ReadonlyMap<string, Mirror>;
   /** The share of starts of services with a `check` that are reported before their start job has finished. */
   readonly unfinishedStarts: number;
+  readonly startJobMs: readonly [number, number];
 }
 
 /** The duration of inspecting a frozen group, and of arming or disarming a dead man's switch. */
@@ -60,8 +61,6 @@ const CLEANUP_RETRY_DELAY_MS = 1_000;
 const SWITCH_SHARE = [0.05, 0.9] as const;
 /** The failure of a misconfigured resource. */
 const MISCONFIGURED_FAILURE: Failure = { code: 1, message: "ctl ended with status 5: app.conf is missing" };
-/** The time for which the job of an unfinished start goes on. */
-const JOB_MS: readonly [number, number] = [1, 4_000];
 /** The duration of resuming a paused group. */
 const RESUME_MS: [number, number] = [1, 9];
 /** The delay after a stall before the process checks its lease again. */
@@ -495,7 +494,7 @@ export class ResourceOperations {
   /** Reports a start before its job has ended. The job ends with `failure`. */
   #runJob({ group, resource, epoch }: Extract<Command, { do: "activate" }>, failure: Failure | undefined): void {
     const { machine, world: { invariants } } = this;
-    const inMs = this.random.between(...JOB_MS);
+    const inMs = this.random.between(...this.world.startJobMs);
     const job = { endsMs: machine.clockMs + inMs * machine.rate };
     this.#startJobs.set(group, job);
     invariants.setStartUnfinished(machine, group, true);

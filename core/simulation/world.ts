@@ -56,6 +56,8 @@ export class World implements MachineWorld {
   /** The share of the losses of power that EC2 reports as terminations. */
   terminated = 0;
   unfinishedStarts = 0;
+  /** The range of the time for which the job of an unfinished start goes on. */
+  startJobMs: readonly [number, number] = [1, 4_000];
   /** The faults of the messages with which a dead man's switch releases its group early. Null: it sends none. */
   releases: ReleaseFaults | null = null;
   /** The time for which a machine that went down stays down. Null: until somebody starts it. */

@@ -53,6 +53,15 @@ Deno.test("readyOn: a job that fails after the check has passed fails the start"
     assert.doesNotMatch(await guest.run("journalctl -u baton"), /main is online/);
   }));
 
+Deno.test("readyOn: a service that answers is not stopped when its job outlasts the start timeout", () =>
+  onServer("readyOn: check, activation: { timeout: 15s },", async (guest) => {
+    await guest.run("systemctl start baton", SLOW_MS);
+    await guest.up(HAS_ADDRESS, SLOW_MS);
+    await guest.run(`sleep 18 && ${HAS_ADDRESS} && echo 0 >/run/job`, SLOW_MS);
+    await guest.up(ONLINE, SLOW_MS);
+    assert.doesNotMatch(await guest.run("journalctl -u baton"), /Failed to start/);
+  }));
+
 for (
   const [name, more, before] of [
     ["by default", "", "true"],

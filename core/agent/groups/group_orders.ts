@@ -39,7 +39,7 @@ import { GroupStops } from "./group_stops.ts";
 import { InFlightStarts, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupProcesses } from "./group_processes.ts";
-import { Overlaps, type UnfinishedStart } from "./overlaps.ts";
+import { Overlaps, type UnfinishedStart, withExtensibleTimeout } from "./overlaps.ts";
 import { StartPolicies } from "./start_policies.ts";
 import { type CleanupFailure, evaluateCleanup, STARTUP_CLEANUP_TIMEOUT_MS } from "./cleanup_failures.ts";
 import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
@@ -74,6 +74,8 @@ export interface GroupOrdersExtras extends SwitchExtras {
   staysUp?(): number;
   /** Returns the port of a resource's check, if that check may pass before the start has ended. */
   readyPort?(resource: ResourceConfig): number | undefined;
+  /** Returns whether the resource's unfinished start may outlast its timeout. */
+  mayExtendStart?(resource: string): boolean;
   /** Lets the startup cleanups of all groups share one process scan. */
   scanBarrier?: ScanBarrier;
   startupCleanupQueue?: CleanupQueue;
@@ -579,7 +581,7 @@ export class GroupOrders {
       for (const address of preactivates.map((name) => this.#resource(name))) {
         this.#overlaps.preactivate(address.name, (own) => address.plugin.preactivate!(this.#context(address, own)));
       }
-      const inspectProcesses = await bounded(signal, resource.activateTimeoutMs, async (within) => {
+      const start = async (within: AbortSignal): Promise<() => Promise<void>> => {
         await this.#inFlightStarts.ended(resource.name, within);
         await this.#switch.arm(within);
         await this.extras.watchdog?.hold(this.group.name, within);
@@ -599,7 +601,11 @@ export class GroupOrders {
         this.#inFlightStarts.track(resource.name, work);
         await work;
         return inspectProcesses;
-      });
+      };
+      const mayExtend = (): boolean => this.extras.mayExtendStart?.(resource.name) ?? false;
+      const inspectProcesses = listening
+        ? await withExtensibleTimeout(signal, resource.activateTimeoutMs, mayExtend, start)
+        : await bounded(signal, resource.activateTimeoutMs, start);
       recordDuration();
       await inspectProcesses();
       return undefined;

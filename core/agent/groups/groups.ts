@@ -49,6 +49,8 @@ export interface GroupsParts extends ReleaseParts {
   holds(group: string): boolean;
   /** Returns whether another server could take the group over now. */
   hasStandby(group: string): boolean;
+  /** Returns whether the resource's unfinished start may outlast its timeout. */
+  mayExtendStart(group: string, resource: string): boolean;
   /** Returns whether the engine is waiting for a startup cleanup of the group. */
   sweeps(group: string): boolean;
   /** Returns whether the group is frozen (in maintenance mode) and may still be running here. */
@@ -138,6 +140,7 @@ export class Groups {
         usualStopMs: () => this.parts.config.timing.stopMs,
         hasRecoveryScripts: () => this.parts.config.monitors.some(({ scripts }) => scripts),
         readyPort: (resource) => readyPort(resource, this.parts.config.monitors, server),
+        mayExtendStart: (resource) => this.parts.mayExtendStart(group.name, resource),
         staysUp: () => this.parts.staysUp(group.name),
         hasStandby: () => this.parts.hasStandby(group.name),
         scanBarrier: this.#scanBarrier,

@@ -9,8 +9,8 @@
  *
  * @module
  */
-import { onAbort } from "../../base/callbacks.ts";
-import { bounded, until } from "../../base/deadline.ts";
+import { later, onAbort } from "../../base/callbacks.ts";
+import { bounded, timeoutError, until } from "../../base/deadline.ts";
 import type { Failure } from "../../cluster/events.ts";
 
 /**
@@ -20,6 +20,9 @@ import type { Failure } from "../../cluster/events.ts";
 const OVERLAP_TIMEOUT_MS = 15_000;
 /** How long a start may rely on an early probe. The handover may have been called off since. */
 const EARLY_PROBE_TTL_MS = 2_000;
+/** The limit of an extended start, as a multiple of its timeout. No recovery runs before the start has ended. */
+const MAX_START_EXTENSION = 5;
+const EXTENSION_STEP_MS = 1_000;
 
 type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 
@@ -127,6 +130,28 @@ export class Overlaps {
     const done = bounded(signal, OVERLAP_TIMEOUT_MS, work).catch(() => undefined);
     this.#ended = Promise.all([this.#ended, done]).then(() => {});
     return done;
+  }
+}
+
+/** Runs a start like `bounded`, but extends its timeout step by step while `mayExtend` returns true. */
+export async function withExtensibleTimeout<Result>(
+  signal: AbortSignal,
+  timeoutMs: number,
+  mayExtend: () => boolean,
+  start: Work<Result>,
+): Promise<Result> {
+  const deadline = new AbortController();
+  let grantedMs = timeoutMs;
+  const expire = (): void => {
+    if (!mayExtend()) return deadline.abort(timeoutError(grantedMs));
+    grantedMs += EXTENSION_STEP_MS;
+    timer = later("the extension of a start", EXTENSION_STEP_MS, expire);
+  };
+  let timer = later("the timeout of a start", timeoutMs, expire);
+  try {
+    return await bounded(AbortSignal.any([signal, deadline.signal]), MAX_START_EXTENSION * timeoutMs, start);
+  } finally {
+    clearTimeout(timer);
   }
 }
 

@@ -9,7 +9,8 @@
  * - **A kept address.** The restart of a resource closes the addresses that follow it, and reopens them without
  *   repeating their preactivation.
  * - **An unfinished start.** A service that already listens is checked while its start job still runs. The next
- *   resources don't wait for the job, but the group does.
+ *   resources don't wait for the job, but the group does. Clients compete with the job from then on, so its timeout is
+ *   extended while the check finds the service alive.
  *
  * ## Why they are safe
  *
@@ -21,7 +22,8 @@
  * 4. A preactivation begins only after all storage ahead of the address is up. A server that wins with a tie-breaker's
  *    weak vote but can't get the data therefore takes no client from the server that has the data.
  * 5. An address is kept only within one restart under one lease, so no other server has had it meanwhile.
- * 6. The group stays in the phase `activating` until all starts have finished. Self-fencing treats it like any start.
+ * 6. The group stays in the phase `activating` until all starts have finished. Self-fencing treats it like any start,
+ *    and does not depend on the start's timeout.
  * 7. A probe only queries the network, so it needs no lease. No decision about a group depends on `handsOver`.
  *
  * @module

@@ -414,10 +414,22 @@ export class MonitorRun {
    * Defers the recovery of a running service. Returns false once it has been deferred for as long as a start may take.
    */
   #defer(because: "mirror" | "starting" | "overload" | "progress"): boolean {
-    const { name: monitor, graceMs = DEFAULT_DEFERRAL_MS } = this.spec;
+    const { name: monitor } = this.spec;
     if (this.state.deferredMs === null) this.local.log(info({ kind: "recovery-deferred", monitor, because }));
     this.state.deferredMs ??= this.local.nowMs;
-    return this.local.nowMs - this.state.deferredMs < graceMs;
+    return this.#isDeferred;
+  }
+
+  get #isDeferred(): boolean {
+    const { deferredMs } = this.state;
+    return deferredMs !== null && this.local.nowMs - deferredMs < (this.spec.graceMs ?? DEFAULT_DEFERRAL_MS);
+  }
+
+  /** True if the service has answered since its start, and its results since then call for no recovery. */
+  get findsServiceAlive(): boolean {
+    const { running, hasAnswered, stopped, status, kept } = this.state;
+    return running && hasAnswered === true && !stopped &&
+      (status !== "error" || kept === "refused" || this.#isDeferred);
   }
 
   #handleFailureInGrace(verdict: EngineVerdict, grace: Grace): void {

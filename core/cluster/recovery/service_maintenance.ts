@@ -206,7 +206,7 @@ class Service {
       : phase === "activating" || phase === "deactivating"
       ? maybeActiveCount - 1
       : 0;
-    const isUp = this.index < startedCount;
+    const isUp = this.index < startedCount && !this.run.isUnfinished(this.resource);
     for (const name of tracking?.wait?.monitors ?? []) {
       // The monitor may have been suspended or removed.
       if (!isUp || !isRunning(name) || !this.affects(name)) this.#endWaitOf(name, "dropped");

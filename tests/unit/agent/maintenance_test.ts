@@ -26,7 +26,7 @@ async function online(config = DEFAULT, fresh?: "inherited" | "started", onlineF
   const onlineMs = onlineForMs && performance.now() - onlineForMs;
   const db = { health: RUNS, hangs: false };
   const group = { name: "g", phase: "online" as "online" | "activating" | "emergency-stop", epoch: 1, raised: 4 };
-  Object.assign(group, { spec: toSpec(config).groups[0] });
+  Object.assign(group, { spec: toSpec(config).groups[0], isUnfinished: () => false });
   const monitors = config.monitors.map(({ name }) => ({ ...newMonitor(name), running: true }));
   const [lines, stop] = [[] as string[], new AbortController()];
   const background = new Background((error) => assert.fail(error as Error));
@@ -213,4 +213,11 @@ timerTest("maintenance: a start time that is inexact or far too early takes no e
     await using it = await online();
     assert.equal(await it.check({ ...RESTARTED, startedMs: performance.now() - agoMs }), "nothing");
   }
+});
+
+timerTest("maintenance: Baton's own unfinished start job is no maintenance", async () => {
+  await using it = await online(DEFAULT, "started");
+  Object.assign(it.group, { phase: "activating", isUnfinished: (resource) => resource === "db" });
+  it.watch.stepped();
+  assert.deepEqual([await it.check(STARTING), it.lines], ["error", []]);
 });

@@ -1,6 +1,7 @@
 /** Tests the work that runs concurrently with a group's start and stop to shorten a failover. */
 import assert from "node:assert/strict";
 import { delay, until } from "../../../core/base/deadline.ts";
+import { timerTest } from "../fake_clock.ts";
 import { down, selfFencing, up, withOrders } from "./group_orders_bench.ts";
 import { eventually, FakeOs, resource, sleep } from "./helpers.ts";
 
@@ -91,7 +92,7 @@ for (const [name, stop] of [["a stop", down("app")], ["self-fencing", selfFencin
 }
 
 /** Runs `work` once the service listens and the address is up, while the job of the service still runs. */
-function whileUnfinished(work) {
+function whileUnfinished(work, mayExtendStart = undefined) {
   const [actions, job] = [[], Promise.withResolvers()];
   const resources = [
     resource("app", {
@@ -112,7 +113,7 @@ function whileUnfinished(work) {
       await work({ ...bench, said: actions, job, start });
     },
     new FakeOs(),
-    { readyPort: ({ name }) => name === "app" ? 80 : undefined },
+    { readyPort: ({ name }) => name === "app" ? 80 : undefined, mayExtendStart },
   );
 }
 
@@ -135,6 +136,19 @@ Deno.test("unfinished start: a graceful stop waits for the job, and serves the c
     await Promise.all([start, stop]);
     assert.deepEqual([actions, told(answers)], [["the job ends", "down ip"], [["deactivated", "ip", undefined]]]);
   }));
+
+timerTest("unfinished start: its timeout is extended while the engine allows that, up to five times", async () => {
+  for (const [allowedMs, endsMs] of [[0, 240_000], [300_000, 300_000], [Infinity, 1_200_000]]) {
+    const beganMs = performance.now();
+    await whileUnfinished(async ({ start, answers }) => {
+      await sleep(endsMs - 2_000);
+      assert.deepEqual(answers, []);
+      await sleep(4_000);
+      assert.partialDeepStrictEqual(answers, [{ type: "start-finished", failure: { timedOut: true } }]);
+      await start;
+    }, () => performance.now() - beganMs < allowedMs);
+  }
+});
 
 Deno.test("unfinished start: self-fencing does not wait for the job", () =>
   whileUnfinished(async ({ order, start, answers }) => {
