@@ -19,6 +19,10 @@
  * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop. A
  * unit whose `ExecStopPost=` is allowed to run is thawed instead, for a limited time (`unit_cleanup.ts`).
  *
+ * The child of a paused process does not end the pause. It comes from a `fork` that began before the pause, so systemd
+ * does not wait for it. The kernel creates it frozen, in its parent's cgroup. If the parent has not been moved to the
+ * frozen child cgroup by then, the next pass of `moveToFrozenChild` finds it.
+ *
  * @module
  */
 import { every, later, soon } from "../../base/callbacks.ts";
@@ -38,6 +42,7 @@ import {
   fenceable,
   kernelHas,
   lateDelegation,
+  parentOf,
   type Target,
   targetsOf,
   whyUnfenceable,
@@ -263,22 +268,23 @@ export class UnitFence implements ServiceFence {
 
   async #watchKernel(signal: AbortSignal): Promise<string> {
     if (this.#fenced !== "paused") return "the service is not paused";
-    const watched = this.#all.map((unit) => ({ ...unit, before: new Set(freezer.processesOf(unit.cgroup)) }));
+    const watched = this.#all.map((unit) => ({ ...unit, paused: new Set(freezer.processesOf(unit.cgroup)) }));
     for (const { cgroup } of watched) await freezer.moveToFrozenChild(cgroup, signal);
     for (;; await delay(KERNEL_POLL_MS, signal)) {
       signal.throwIfAborted();
       const [login] = this.#findExtras();
       if (login) return `${login.Id} opened a login session while it was paused`;
-      for (const { Id, MainPID, isDependent, cgroup, before } of watched) {
+      for (const { Id, MainPID, isDependent, cgroup, paused } of watched) {
         const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
-        if (now.length === 0 && (before.size === 0 || isDependent)) continue;
-        if (!isDependent && (now.length === 0 || (before.has(main) && !now.includes(main)))) {
+        if (now.length === 0 && (paused.size === 0 || isDependent)) continue;
+        if (!isDependent && (now.length === 0 || (paused.has(main) && !now.includes(main)))) {
           return `the main process of ${Id} has exited, so the service can no longer be resumed`;
         }
         if (!freezer.isFrozen(cgroup) || !freezer.hasFrozenChild(cgroup)) {
           return `another program unfroze the cgroup of ${Id}, so the service could run without quorum`;
         }
-        if (now.some((pid) => !before.has(pid)) || blocksSystemd(now)) {
+        for (const pid of now) if (!paused.has(pid) && paused.has(parentOf(pid))) paused.add(pid);
+        if (now.some((pid) => !paused.has(pid)) || blocksSystemd(now)) {
           return `a new process was started in ${Id} while the unit was paused`;
         }
       }

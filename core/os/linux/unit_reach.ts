@@ -62,7 +62,7 @@ export function externalCgroupOf({ Id }: Target): string {
  * Baton. This works only while the session leader is running.
  */
 function openerOf({ leader, isUserChange }: Login, cgroup: string, units: readonly Target[]): Target | undefined {
-  const parent = isUserChange ? Number(/^PPid:\t(\d+)/m.exec(statusOf(leader))?.[1]) : undefined;
+  const parent = isUserChange ? parentOf(leader) : undefined;
   const unit = units.find((one) =>
     Number(one.MainPID) === leader || (parent !== undefined && processesOf(one.cgroup).includes(parent))
   );
@@ -89,6 +89,11 @@ export function blocksSystemd(pids: readonly number[]): boolean {
 /** Returns the text of proc_pid_status(5); empty if the process has exited. */
 export function statusOf(pid: number): string {
   return unlessGone(() => Deno.readTextFileSync(`/proc/${pid}/status`)) ?? "";
+}
+
+/** Returns the parent of a process; 0 if the process has exited. */
+export function parentOf(pid: number): number {
+  return Number(/^PPid:\t(\d+)/m.exec(statusOf(pid))?.[1] ?? 0);
 }
 
 function unifiedMount(): string | undefined {
