@@ -67,6 +67,8 @@ export interface GuideSetting {
   /** Groups and monitors. */
   yaml: string;
   env?: Record<string, string>;
+  /** Shortens the AWS timeout. Otherwise it is long, so that a busy machine cannot turn another error into a timeout. */
+  expectsTimeout?: true;
   /** Before the agent starts. */
   prepare?: (bench: Pick<GuideBench, "sandbox" | "machine">) => void;
 }
@@ -94,17 +96,17 @@ export function az(zone: string, more = ""): GuideSetting {
   return {
     topology: vipTopology(),
     yaml: `groups: { failover1: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
-monitors: { awsazw1: { type: aws-az, zone: ${zone}, interval: 300ms, timeout: 2s, retries: 0${more} } }`,
+monitors: { awsazw1: { type: aws-az, zone: ${zone}, interval: 300ms, timeout: 20s, retries: 0${more} } }`,
   };
 }
 
 function group(name: string, options: string, monitor: string): string {
   // Recovery is off, because it would repair the fault before the test sees it.
-  const settings = `interval: 300ms, timeout: 2s, retries: 0, recovery: { reactivations: 0, failovers: 0 }${monitor}`;
+  const settings = `interval: 300ms, timeout: 20s, retries: 0, recovery: { reactivations: 0, failovers: 0 }${monitor}`;
   return `groups:
   failover1:
     resources:
-      ${name}: { ${options}, activation: { timeout: 2s, retries: 0 }, monitor: { ${settings} } }`;
+      ${name}: { ${options}, activation: { timeout: 20s, retries: 0 }, monitor: { ${settings} } }`;
 }
 
 /** Runs `work` on a bench, and cleans up. */
@@ -121,7 +123,8 @@ export async function onGuide(setting: GuideSetting, work: (bench: GuideBench) =
     const path = join(dir, "cluster.yaml");
     await Deno.writeTextFile(
       path,
-      `cluster: c\nstate: state\nemergencyStop: stop-service\ntiming: { detection: 1500ms }\naws: { timeout: 400ms }\n` +
+      `cluster: c\nstate: state\nemergencyStop: stop-service\ntiming: { detection: 1500ms }\n` +
+        `aws: { timeout: ${setting.expectsTimeout ? "400ms" : "10s"} }\n` +
         `servers: { ${SELF}: { interconnect: "127.0.0.1:${port}" } }\n${setting.yaml}\n`,
     );
     const machine = new Machine(dir, () => {});

@@ -21,7 +21,10 @@ interface Case {
 
 const denied = (code: string): GuideSetting["prepare"] => ({ sandbox }) =>
   void sandbox.faults.add({ kind: "error", code });
-const silent: GuideSetting["prepare"] = ({ sandbox }) => void sandbox.faults.add({ kind: "hang" });
+const silent: Partial<GuideSetting> = {
+  expectsTimeout: true,
+  prepare: ({ sandbox }) => void sandbox.faults.add({ kind: "hang" }),
+};
 const noRole: GuideSetting["prepare"] = ({ sandbox }) => sandbox.region.instances.forEach((one) => one.role = "");
 /** A search path without any program. */
 const NO_PROGRAMS = "/nonexistent-folder-without-programs";
@@ -88,7 +91,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     message: /\(5 : The networkInterface ID 'eni-0000dead' does not exist/,
   }],
   "vip-6": [{
-    setting: { ...vip(), prepare: silent },
+    setting: { ...vip(), ...silent },
     name: "awsvip1",
     message: /\(6 : /,
   }],
@@ -148,7 +151,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     message: /\(5 : The networkInterface ID 'eni-0000dead' does not exist/,
   }],
   "eip-6": [{
-    setting: { ...eip(), prepare: silent },
+    setting: { ...eip(), ...silent },
     name: "awseip1",
     message: /\(6 : /,
   }],
@@ -183,7 +186,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     message: /\(105 : Invalid availability zone: \[ap-northeast-1x\]/,
   }],
   "az-6": [{
-    setting: { ...az("ap-northeast-1a"), prepare: silent },
+    setting: { ...az("ap-northeast-1a"), ...silent },
     name: "awsazw1",
     message: /\(106 : /,
   }],
