@@ -21,7 +21,7 @@ place_of() {
     integration/cli/@(endless|output_width|progress) | integration/cluster/adopt_chain | integration/config/every_key | \
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|powershell_syntax|windows_volumes) | \
       integration/plugins/@(drop_in_powershell|mirror_demotion|nagios) | integration/task_help) echo integration ;;
-    integration/agent/process_tracking | integration/os/@(switch_fencing|switch_last_resort|unit_fence_fork)) echo integration ;;
+    integration/agent/@(process_tracking|stalled_start) | integration/os/@(switch_fencing|switch_last_resort|unit_fence_fork)) echo integration ;;
     # These simulate for many seconds.
     integration/agent/many_servers | integration/cli/simulate | integration/cluster/fork | integration/history/size | \
       integration/whatif/@(advice|present)) echo integration ;;

@@ -20,6 +20,7 @@ import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { later, soon } from "../base/callbacks.ts";
+import { onCatchUp } from "../base/stalls.ts";
 import type { Clock } from "./clock.ts";
 import { Inbox } from "./inbox.ts";
 import { Histogram, type HistogramView, type LateBy, TimerDelays } from "./lateness.ts";
@@ -66,6 +67,11 @@ export class Driver {
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** When the next step is due at the latest. */
   #dueMs = Infinity;
+  /** When the engine wants its next step. Unlike `#dueMs`, it may be in the past when it is set. Infinite during a step. */
+  #wakeMs = Infinity;
+  readonly #endCatchUp: () => void = onCatchUp(() => {
+    if (this.ports.clock.nowMs() >= this.#wakeMs) this.handle({ type: "tick" });
+  });
   /**
    * Measures how late the timed steps run, because another program had the CPU or the agent itself was busy. A delay
    * beyond the tolerated stall (`timing.pause`) costs the agent its leases.
@@ -105,6 +111,7 @@ export class Driver {
 
   #step(event: Event, earlier: Event[]): Why | undefined {
     const { clock } = this.ports, startedMs = performance.now();
+    this.#wakeMs = Infinity;
     // If the event loop stalled, another event may have overtaken the timer.
     const lateMs = clock.nowMs() - this.#dueMs;
     if (lateMs >= 0) this.lateness.add(lateMs);
@@ -136,6 +143,7 @@ export class Driver {
   /** Stops accepting events. Resolves when the write in flight has ended. */
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#endCatchUp();
     clearTimeout(this.#timer);
     this.inbox.take();
     await this.#write;
@@ -186,6 +194,7 @@ export class Driver {
   #wakeAt(wakeMs: number): void {
     clearTimeout(this.#timer);
     if (this.#stopped) return;
+    this.#wakeMs = wakeMs;
     // The time is rounded up: a timer that fires early would only be set again.
     const dueMs = Math.min(wakeMs, this.ports.dueMs?.() ?? Infinity);
     const nowMs = this.ports.clock.nowMs();

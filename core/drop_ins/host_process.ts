@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { later, onAbort } from "../base/callbacks.ts";
 import { isTimeout } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
@@ -64,6 +65,8 @@ export interface HostListener {
 interface Pending {
   type: string;
   context?: PluginContext;
+  /** Runs work in the caller's asynchronous context, so that the programs of a start are held (`programs.ts`). */
+  asCaller: ReturnType<typeof AsyncLocalStorage.snapshot>;
   /** True once the plugin thread has acknowledged the abort. */
   isAbortAcknowledged: boolean;
   /** Called when the host is gone. */
@@ -203,7 +206,14 @@ export class HostProcess {
           }
         }
       };
-      const pending: Pending = { type, isAbortAcknowledged: false, lost, onAnswer, ...(context ? { context } : {}) };
+      const pending: Pending = {
+        type,
+        asCaller: AsyncLocalStorage.snapshot(),
+        isAbortAcknowledged: false,
+        lost,
+        onAnswer,
+        ...(context ? { context } : {}),
+      };
       this.#pending.set(id, pending);
       const off = onAbort("the abort of a drop-in call", signal, abort);
       this.#send(message(id), () => {
@@ -256,7 +266,8 @@ export class HostProcess {
   }
 
   async #serve(request: PluginRequest): Promise<void> {
-    const context = this.#pending.get(request.call)?.context;
+    const pending = this.#pending.get(request.call);
+    const context = pending?.context;
     const abort = new AbortController();
     try {
       if (!context) {
@@ -273,7 +284,7 @@ export class HostProcess {
       this.#requests.set(request.id, abort);
       const signal = AbortSignal.any([context.signal, abort.signal]);
       if (startsPrograms(request)) await this.listener.spawnQueue.next(this, signal);
-      const value = await serve(request, context, signal);
+      const value = await pending.asCaller(() => serve(request, context, signal));
       this.#send({ t: "reply", id: request.id, value });
     } catch (error) {
       this.#send({ t: "reply", id: request.id, failure: failureOf(error) });

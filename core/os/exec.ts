@@ -8,6 +8,7 @@ import { atMost, until } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { interpreterProblem } from "../base/interpreter.ts";
 import { symptomIn } from "../base/outside_text.ts";
+import { catchUp } from "../base/stalls.ts";
 import { childEnvironment, commonEnvironment } from "./environment.ts";
 import type { ExecResult } from "./exec_result.ts";
 import { ProgramPipes } from "./kept_output.ts";
@@ -199,7 +200,11 @@ export function spawnFault(program: string, error: unknown, searchPath?: string)
 
 /** Writes a program's input. A held program gets the line that lets it start once `registered` resolves. */
 async function feed({ child, isHeld }: Started, input?: string, registered?: Promise<unknown>): Promise<void> {
-  if (isHeld) await atMost(HOLD_TIMEOUT_MS, Promise.race([registered, child.status]));
+  if (isHeld) {
+    await atMost(HOLD_TIMEOUT_MS, Promise.race([registered, child.status]));
+    // If this aborts the start, the program is killed before it gets its line.
+    catchUp();
+  }
   const text = isHeld ? `\n${input ?? ""}` : input;
   if (text === undefined) return;
   const writer = child.stdin.getWriter();

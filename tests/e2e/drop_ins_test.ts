@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { watchPrograms } from "../../core/os/programs.ts";
+import { activatingFor, mustHoldProgram, watchPrograms } from "../../core/os/programs.ts";
 import { createContext, fenceContext } from "../../core/plugin/context.ts";
 import { DropInAgent, eventually } from "./drop_in_agent.ts";
 import { SHELL, shellText, SYSTEM_FILE } from "./system.ts";
@@ -162,6 +162,29 @@ Deno.test("a drop-in can do what it was allowed and nothing else", async () => {
   assert.match(more.spawn!, /^NotCapable/);
   assert.match(more.net!, /not allowed .*network/);
   for (const what of ["read", "env"]) assert.doesNotMatch(more[what]!, /^NotCapable/, what);
+});
+
+Deno.test("the programs that the agent runs for a drop-in's start are held, and those for its stop are not", async () => {
+  const resource = `export default { kind: "resource", description: "Serves.", options: {},
+    activate: ({ os, signal }) => os.startService("app", signal),
+    deactivate: ({ os, signal }) => os.stopService("app", signal) };`;
+  await DropInAgent.with({ "app.js": resource }, async (agent) => {
+    const plugin = await agent.load("app", "resource");
+    const held: boolean[] = [];
+    const record = () => Promise.resolve(void held.push(mustHoldProgram()));
+    const context = {
+      ...agent.contexts.of({ name: "app", options: new Map() }, AbortSignal.timeout(30_000)),
+      os: { startService: record, stopService: record },
+    };
+    const unwatch = watchPrograms({ begun() {}, ended() {} });
+    try {
+      await activatingFor(undefined, () => plugin.activate({ ...context, reason: "start", epoch: 1 }));
+      await plugin.deactivate({ ...context, reason: "stop" });
+    } finally {
+      unwatch();
+    }
+    assert.deepEqual(held, [true, false]);
+  });
 });
 
 Deno.test("a resource behaves the same in a host as in the agent itself", async () => {

@@ -13,6 +13,7 @@ import { soon } from "../../base/callbacks.ts";
 import { atMost, bounded, elapsed, isTimeout, until } from "../../base/deadline.ts";
 import { defined } from "../../base/defined.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
+import { confirmStart } from "../../base/stalls.ts";
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
 import { retryDelayMs } from "../../cluster/groups/retry_delay.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
@@ -588,7 +589,7 @@ export class GroupOrders {
         const inspectProcesses = await this.#watchStart(resource, signal);
         await this.#setDown(resource.name, false);
         // An order that came too late must not begin.
-        within.throwIfAborted();
+        confirmStart(within);
         const context = this.contexts.starts.capturing(resource.name, this.#context(resource, within));
         const reason = cause === "stop" || cause === "emergency-stop" ? "start" : cause;
         const own: ActivateContext = {

@@ -8,6 +8,7 @@ import { createSocket } from "node:dgram";
 import { delay } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { sharedRead } from "../../base/shared_read.ts";
+import { confirmStart } from "../../base/stalls.ts";
 import { checked, exec } from "../exec.ts";
 import * as commands from "./commands.ts";
 import { parseDetection, parseIpAddr, parseNeighbour } from "./ip_output.ts";
@@ -52,8 +53,9 @@ export async function whoHas(nic: string, ip: string, timeoutMs: number, signal:
  * Announces that `ip` is on `nic` now, as a VRRP router does that becomes master (RFC 5798, section 6.4).
  */
 export async function announce(nic: string, ip: string, signal: AbortSignal): Promise<boolean> {
-  signal.throwIfAborted();
-  return (await import("./arp.ts")).announce(nic, ip);
+  const arp = await import("./arp.ts");
+  confirmStart(signal);
+  return arp.announce(nic, ip);
 }
 
 /**

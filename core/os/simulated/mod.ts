@@ -21,6 +21,7 @@ import type { ExecResult } from "../exec_result.ts";
 import { join } from "node:path";
 import { delay } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { confirmStart } from "../../base/stalls.ts";
 import { type CommandLine, exec } from "../exec.ts";
 import { Supervisor } from "../linux/supervisor.ts";
 import { entryNames, readIfThere, removeIfThere } from "../machine_files.ts";
@@ -113,7 +114,8 @@ export class SimulatedOs implements Os {
     }
     const directory = join(this.#machine, "nics", nic, "addresses");
     await Deno.mkdir(directory, { recursive: true });
-    await Deno.writeTextFile(join(directory, fileName(ip)), "");
+    confirmStart(signal);
+    Deno.writeTextFileSync(join(directory, fileName(ip)), "");
   }
 
   async removeAddress(ip: string, signal: AbortSignal): Promise<void> {
@@ -143,7 +145,7 @@ export class SimulatedOs implements Os {
   }
 
   async announceAddress(nic: string, ip: string, signal: AbortSignal): Promise<boolean> {
-    signal.throwIfAborted();
+    confirmStart(signal);
     await Deno.writeTextFile(join(this.#machine, "announced"), `${nic} ${ip}\n`, { append: true });
     return true;
   }
@@ -178,7 +180,8 @@ export class SimulatedOs implements Os {
         remedy: "install the service or correct its name",
       });
     }
-    await Deno.writeTextFile(this.#serviceFile(service), "running");
+    confirmStart(signal);
+    Deno.writeTextFileSync(this.#serviceFile(service), "running");
   }
 
   async stopService(service: string, signal: AbortSignal): Promise<void> {

@@ -14,6 +14,7 @@
 import { join } from "node:path";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { delay } from "../../base/deadline.ts";
+import { confirmStart } from "../../base/stalls.ts";
 import type { CommandLine } from "../exec.ts";
 import { entryNames, readIfThere, removeIfThere } from "../machine_files.ts";
 import { removeCommand } from "./commands.ts";
@@ -58,7 +59,8 @@ export class SimulatedVolumes implements Volumes {
     signal.throwIfAborted();
     await Deno.mkdir(join(this.machine, "mounts"), { recursive: true });
     const lines = [device, fsType ?? "ext4", ...(options.includes("ro") ? ["ro"] : [])];
-    await Deno.writeTextFile(this.#file("mounts", path), lines.join("\n"));
+    confirmStart(signal);
+    Deno.writeTextFileSync(this.#file("mounts", path), lines.join("\n"));
   }
 
   async unmount(path: string, signal: AbortSignal): Promise<void> {

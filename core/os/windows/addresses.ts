@@ -6,6 +6,7 @@
 import { atMost, delay, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { canonicalIp, ipBytes } from "../../base/ip_address.ts";
+import { confirmStart } from "../../base/stalls.ts";
 import type { Nic } from "../machine_state.ts";
 import { ERROR, windowsFault } from "./fault.ts";
 import { iphlpapi } from "../../win32/iphlpapi.ts";
@@ -65,6 +66,7 @@ export function newAddressRow(adapter: number, ip: string, detect: boolean): Uin
 /** Adds an address until the next boot, and waits until it can be used. */
 export async function addAddress(nic: string, ip: string, signal: AbortSignal, { detect = false } = {}): Promise<void> {
   const row = newAddressRow(await indexOf(nic, signal), ip, detect);
+  confirmStart(signal);
   const adding = iphlpapi().CreateUnicastIpAddressEntry?.(row) ?? Promise.resolve(ERROR.unsupported);
   pendingAdd = Promise.allSettled([pendingAdd, adding]).then(() => {});
   const error = await until(adding, signal);

@@ -6,6 +6,7 @@
 import { delay, remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { manualStartCommand } from "../../base/windows_commands.ts";
+import { confirmStart } from "../../base/stalls.ts";
 import { advapi32 } from "../../win32/advapi32.ts";
 import { fromWide, type Handle, wide } from "../../win32/library.ts";
 import { readValue } from "../../win32/registry.ts";
@@ -134,6 +135,7 @@ export async function startService(name: string, signal: AbortSignal): Promise<v
   if (name !== SERVICE_NAME) await removeRecovery(name, signal).catch(() => signal.throwIfAborted());
   const status = await withService(name, SERVICE_ACCESS.start, signal, async (service) => {
     const before = await settled(service, signal);
+    confirmStart(signal);
     if (before === STATE.stopped) await advapi32().StartServiceW(service, 0, null);
     if (before === STATE.paused) await control(service, CONTROL.continue);
     await settled(service, signal);

@@ -5,6 +5,7 @@
  * @module
  */
 import { elapsed } from "../../base/deadline.ts";
+import { catchUp } from "../../base/stalls.ts";
 import { Job, jobOfMark } from "./jobs.ts";
 import { hasEnded } from "./processes.ts";
 import { commandLine, findProgram } from "../../win32/command_line.ts";
@@ -12,6 +13,7 @@ import { kernel32 } from "../../win32/kernel32.ts";
 import { type Handle, longPath, systemFile, wide } from "../../win32/library.ts";
 import { Struct } from "../../win32/struct.ts";
 import { PROCESS_INFORMATION, STARTUPINFOEXW } from "../../win32/structures.ts";
+import { mustHoldProgram } from "../programs.ts";
 
 /** How to start a program. */
 export interface SpawnOptions {
@@ -72,6 +74,7 @@ export async function startWith(
   const [process, pid] = [processInfo.big("hProcess"), processInfo.number("dwProcessId")];
   let job: Job | undefined;
   try {
+    if (mustHoldProgram()) catchUp();
     options.signal?.throwIfAborted();
     job = options.detached ? undefined : Job.create(pid);
     // Jobs nest as a tree, so a process has to leave this one before it can enter that of a group.

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import assert from "node:assert/strict";
 import { type Clock, SystemClock } from "../../../core/agent/clock.ts";
 import { Driver, type DriverPorts } from "../../../core/agent/driver.ts";
@@ -8,6 +9,7 @@ import { info } from "../../../core/cluster/reasons.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { eventually, heartbeatOf, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
+import { catchUp } from "../../../core/base/stalls.ts";
 
 /** A fake engine that returns these outputs in order. */
 function scripted(...outputs: Partial<Output>[]) {
@@ -57,6 +59,32 @@ const power: Command = { do: "power", action: "shutdown", reason: { kind: "leave
 const exit: Command = { do: "exit", reason: { kind: "leaves", server: "x" } };
 const tick: Event = { type: "tick" };
 const settle = () => sleep(0);
+
+timerTest(
+  "catching up runs a step only if it is overdue, never within another step, and in the driver's own context",
+  async () => {
+    const { engine, events } = scripted({ wakeMs: 100 }, { wakeMs: 200 });
+    const scope = new AsyncLocalStorage();
+    const scopes: unknown[] = [];
+    let [nowMs, stallMs] = [0, 0];
+    const stepped = () => {
+      scopes.push(scope.getStore());
+      nowMs += stallMs;
+      catchUp();
+    };
+    const driver = new Driver(engine, ports({ clock: { nowMs: () => nowMs, suspendedMs: () => 0 }, stepped }).own);
+    const stepsAfterCatchUp = () => (scope.run("a start", catchUp), events.length);
+    driver.handle(tick);
+    nowMs = 99;
+    assert.equal(stepsAfterCatchUp(), 1);
+    [nowMs, stallMs] = [100, 5_000];
+    assert.equal(stepsAfterCatchUp(), 2);
+    assert.equal(stepsAfterCatchUp(), 3, "a step that has stalled leaves the next one overdue");
+    assert.equal(stepsAfterCatchUp(), 3);
+    assert.deepEqual(scopes, [undefined, undefined, undefined]);
+    await driver.stop();
+  },
+);
 
 timerTest("nothing waits for the disk: the engine is notified when a write completes", async () => {
   const { engine, events } = scripted(

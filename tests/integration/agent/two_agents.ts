@@ -38,7 +38,21 @@ export interface Server {
   stop(): Promise<void>;
 }
 
-async function start(dir: string, server: string, yaml: string, keys: readonly string[]): Promise<Server> {
+interface PairOptions {
+  /** Returns the size of the largest packet that passes between the servers, in bytes. */
+  most?: () => number;
+  /** The group's resources, as a YAML flow mapping. */
+  resources?: string;
+  machine?: (home: string) => Machine;
+}
+
+async function start(
+  dir: string,
+  server: string,
+  yaml: string,
+  keys: readonly string[],
+  machine = (home: string) => new Machine(home, () => {}),
+): Promise<Server> {
   const home = join(dir, server);
   await Deno.mkdir(home, { recursive: true });
   const path = join(home, "cluster.yaml");
@@ -46,7 +60,7 @@ async function start(dir: string, server: string, yaml: string, keys: readonly s
   const write = (...keys: string[]) =>
     Deno.writeTextFile(join(home, "baton.key"), keys.map((key) => `${key}\n`).join(""), { mode: 0o600 });
   await write(...keys);
-  const os = new Machine(home, () => {});
+  const os = machine(home);
   const config = await loadConfig(path, { plugins, server });
   const ring = new KeyRing(await readKeys(config.keyFile), config.keyFile);
   const agent = await startOwnAgent({ config, server, keys: ring, os });
@@ -57,13 +71,11 @@ async function start(dir: string, server: string, yaml: string, keys: readonly s
   return { agent, write, stop };
 }
 
-/**
- * Starts two servers and a tie-breaker that both reach. Their path drops packets larger than `most` bytes, if given.
- */
+/** Starts two servers and a tie-breaker that both reach. */
 export async function pair(
   keys: readonly [string, string],
   work: (one: Server, two: Server) => Promise<void>,
-  most?: () => number,
+  { most, machine, resources = '{ app: { type: script, start: ["true"], stop: ["true"] } }' }: PairOptions = {},
 ): Promise<void> {
   await withAgents(async (dir) => {
     using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -83,14 +95,13 @@ servers:
 quorum: { nat: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port} } }
 groups:
   failover1:
-    resources:
-      app: { type: script, start: ["true"], stop: ["true"] }
+    resources: ${resources}
 `;
     const servers: Server[] = [];
     try {
       // Each sees the other one at the end of the path.
-      servers.push(await start(dir, "server1", yamlOf(a, path?.two ?? b), [keys[0]]));
-      servers.push(await start(dir, "server2", yamlOf(path?.one ?? a, b), [keys[1]]));
+      servers.push(await start(dir, "server1", yamlOf(a, path?.two ?? b), [keys[0]], machine));
+      servers.push(await start(dir, "server2", yamlOf(path?.one ?? a, b), [keys[1]], machine));
       await work(servers[0]!, servers[1]!);
     } finally {
       await Promise.all(servers.map((server) => server.stop()));

@@ -100,5 +100,5 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
       assert.equal(groupOf(two).status, "offline");
     }
     assert.equal(groupOf(one).epoch, epoch);
-  }, () => most);
+  }, { most: () => most });
 });

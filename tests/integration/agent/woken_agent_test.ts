@@ -5,6 +5,7 @@ import type { ResourceConfig } from "../../../core/config/config.ts";
 import { DOWN } from "../../../core/os/switch_lines.ts";
 import { recording, selfFencing, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, inFolder } from "../../unit/agent/helpers.ts";
+import { onCatchUp } from "../../../core/base/stalls.ts";
 
 /** Returns whether, after these steps, self-fencing succeeds although the stop commands hang. */
 async function succeeds(
@@ -51,4 +52,15 @@ Deno.test("woken agent: the group does not count as stopped if the switch is not
     succeeds(["start", "fire", "down"], { guard: () => Promise.resolve([]), address: false }),
   ]);
   assert.deepEqual(all, [false, false, false, false]);
+});
+
+Deno.test("woken agent: a resource's start does not begin if an overdue step orders self-fencing", async () => {
+  const calls: string[] = [];
+  await withOrders(recording(calls, ["app"]), async ({ order }) => {
+    let fencing;
+    const off = onCatchUp(() => fencing ??= order(selfFencing(10_000)));
+    await order(up("app")).finally(off);
+    await fencing;
+  });
+  assert.deepEqual(calls, ["down app emergency-stop"]);
 });

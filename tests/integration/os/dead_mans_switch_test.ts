@@ -11,6 +11,7 @@ import { Fault } from "../../../core/base/fault.ts";
 import { stops } from "./plan.ts";
 import { until } from "./until.ts";
 import { lacks } from "../../needs.ts";
+import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
 
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
 const exists = (path: string) => Deno.stat(path).then(() => true, () => false);
@@ -120,6 +121,16 @@ Deno.test("a start program stays held when the switch is due to fire", async () 
     await assert.rejects(start, { name: "TimeoutError" });
     assert.ok(!await exists(flag));
     await guard.disarm();
+  });
+});
+
+Deno.test("a start program never runs if an overdue step aborts its start", async () => {
+  await withDirectory(async (directory) => {
+    const flag = join(directory, "flag");
+    const guard = await startDeadMansSwitch(shellSwitchProgram(stops([["true"]], 1_000)));
+    await assertNoticesStall((signal) => activatingFor(undefined, () => exec(["touch", flag], { signal })))
+      .finally(() => guard.disarm());
+    assert.ok(!await exists(flag));
   });
 });
 

@@ -1,5 +1,6 @@
 /** Run by `linux_namespace_test.ts` as the only process of a network namespace. Prints its observations. */
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
+import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
 
 const signal = AbortSignal.timeout(20_000);
 const os = new LinuxOs();
@@ -12,6 +13,7 @@ const prefixOf = async (ip: string) =>
 
 await run("ip", "link", "add", "baton0", "type", "bridge");
 await run("ip", "link", "set", "baton0", "up");
+await assertNoticesStall((own) => os.announceAddress("baton0", "10.99.7.20", own));
 const seen: string[] = [];
 for (const ip of ["10.99.7.20", "fd00:99::20"]) {
   for (let round = 0; round < 2; round++) await os.addAddress("baton0", ip, signal);

@@ -9,6 +9,7 @@ import { readTexts, readUnexpanded, writeValue } from "../../../core/win32/regis
 import { eventually, IS_WINE, os, signal, test, wineTest } from "./on_windows.ts";
 import { connectTcp } from "../../../core/base/connect.ts";
 import { connectionsIn, readTable } from "../../../core/os/windows/connections.ts";
+import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
 
 wineTest("the adapters are those that the lab has made", async () => {
   const nics = await os.nics(signal);
@@ -21,6 +22,7 @@ wineTest("the adapters are those that the lab has made", async () => {
   // Wine can't change addresses. So a removal that succeeds has left the server's own address alone.
   await assert.rejects(os.addAddress("eth0", "10.9.0.7", signal), /Windows error 50\b/);
   await os.removeAddress("10.9.0.1", signal);
+  await assertNoticesStall((own) => os.addAddress("eth0", "10.9.0.7", own));
 });
 
 wineTest("a ping succeeds or times out without blocking the event loop", async () => {
@@ -52,6 +54,12 @@ test("starting and stopping a service are idempotent", async () => {
   await assert.rejects(os.startService("nothing", signal), { symptom: "not-on-server" });
   await os.exec(["sc", "create", "off", "binpath=", "nowhere.exe", "start=", "disabled"], { signal });
   await assert.rejects(os.startService("off", signal), /did not start: it is disabled/);
+});
+
+test("a service stays stopped if an overdue step aborts its start", async () => {
+  await os.stopService("service", signal);
+  await assertNoticesStall((own) => os.startService("service", own));
+  assert.equal(await os.serviceState("service", signal), "stopped");
 });
 
 /** Wine does not keep what `sc failure` sets. `action`: 0 nothing, 1 a restart, 3 a program; the second one, after a minute. */

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { writeCommand } from "../../../core/os/simulated/commands.ts";
 import { ticks } from "../../../core/os/switch_lines.ts";
 import { uptimeMs } from "../../../core/os/machine_facts.ts";
+import { activatingFor, watchPrograms } from "../../../core/os/programs.ts";
 import { startHost } from "../../../core/drop_ins/host_pipe.ts";
 import { Job, killProgram } from "../../../core/os/windows/jobs.ts";
 import { withProcess } from "../../../core/os/windows/processes.ts";
@@ -11,6 +12,7 @@ import { programFinding } from "../../../core/plugin/program_finding.ts";
 import { planned, stops } from "../../integration/os/plan.ts";
 import { checkTemplate } from "../../integration/plugins/drop_in_script.ts";
 import { eventually, os, signal, test } from "./on_windows.ts";
+import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
 
 const stdoutOf = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
 
@@ -19,6 +21,15 @@ test("a program gets its arguments and its input unchanged", async () => {
   assert.deepEqual((await stdoutOf("tool", "print", "65001", ...words)).split("\n").slice(0, -1), words);
   assert.equal((await os.exec(["tool", "copy"], { stdin: "one\ntwo", signal })).stdout, "one\ntwo");
   assert.ok((await os.exec(["tool", "copy"], { stdin: "x".repeat(3 << 20), signal })).truncated);
+});
+
+test("a start program never runs if an overdue step aborts its start", async (directory) => {
+  const flag = `${directory}\\flag`;
+  const unwatch = watchPrograms({ begun() {}, ended() {} });
+  await assertNoticesStall((own) =>
+    activatingFor(undefined, () => os.exec(["cmd.exe", "/d", "/c", "mkdir", flag], { signal: own }))
+  ).finally(unwatch);
+  assert.ok(!existsSync(flag));
 });
 
 test("output in the code page of the console is understood", async () => {
