@@ -5,9 +5,11 @@
  */
 import { Buffer } from "node:buffer";
 import { until } from "../../base/deadline.ts";
+import { catchUp } from "../../base/stalls.ts";
 import { commonEnvironment } from "../environment.ts";
 import { killProgram } from "./jobs.ts";
 import { linesOf } from "../lines.ts";
+import { mustHoldProgram } from "../programs.ts";
 import { type Child, spawn } from "./spawn.ts";
 import { INTERPRETERS } from "../../win32/command_line.ts";
 import { systemFile } from "../../win32/library.ts";
@@ -163,6 +165,7 @@ export class PowerShell {
    * reason.
    */
   async run<Found>(text: string, given: Record<string, string>, signal: AbortSignal): Promise<Found[]> {
+    if (mustHoldProgram()) catchUp();
     signal.throwIfAborted();
     const idle = this.#idle;
     this.#idle = undefined;

@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { PowerShell } from "../../../core/os/windows/volume_scripts.ts";
 import { WindowsVolumes } from "../../../core/os/windows/volumes.ts";
 import { lacks, succeeds } from "../../needs.ts";
+import { assertNoticesStall } from "../../conformance/overdue_abort.ts";
+import { activatingFor, watchPrograms } from "../../../core/os/programs.ts";
 
 const STORAGE = String.raw`$global:did = @(); $global:off = $true
 function global:Get-Disk {
@@ -76,6 +78,10 @@ Deno.test(name, { ignore: lacks(name, "PowerShell", await succeeds("pwsh", "-Ver
     ]);
     assert.deepEqual(ran, ["C:\\größe /D", "D:\\"]);
     assert.equal(started.length, 1);
+    const unwatch = watchPrograms({ begun() {}, ended() {} });
+    await assertNoticesStall((own) => activatingFor(undefined, () => volumes.online("DISK=WinDRBD1", own))).finally(
+      unwatch,
+    );
   } finally {
     const hanging = shell.run("Start-Sleep 600", {}, signal);
     late.abort(new Error("too late"));
