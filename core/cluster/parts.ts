@@ -134,7 +134,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const standingRequests = new StandingRequests(state.standing, local);
 
   // Stops a group that another server runs too.
-  const splitBrain = new SplitBrain(local, voter, intents, groups);
+  const splitBrain = new SplitBrain(local, peers, voter, intents, groups);
   // Decides when to power off another server.
   const fencing = new Fencing(state.fencing, local, peers, voterSet, unusablePackets, voter, groups);
   // Computes how long this server may run each group, from the votes that confirm its heartbeats.

@@ -513,7 +513,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   const untilMs = parts.leases.untilMs(run.lease);
   const states = new Map<string, GroupStatus | "unknown">(local.spec.servers.map((server) => {
     if (server === local.me) return [server, run.status] as const;
-    const known = peers.isReachable(server) && !peers.left(server);
+    const known = peers.isReachable(server) && !peers.left(server) && !parts.splitBrain.predatesTakeover(run, server);
     const report = known ? peers.groupReport(server, run.name) : undefined;
     return [server, report?.paused ? "offline-pending" : report?.status ?? "unknown"] as const;
   }));

@@ -4,6 +4,7 @@
  */
 import { COOL_DOWN_MS } from "../../core/cluster/groups/group.ts";
 import { FIRST_VERSION, REVISIONS_VERSION } from "../../core/cluster/votes/durable.ts";
+import { findReason } from "../../core/cluster/reasons/find_reason.ts";
 import { groupTiming } from "../../core/cluster/timing.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { DiscardChoice } from "../../core/problems/problem.ts";
@@ -124,6 +125,7 @@ export function settle(world: World): void {
     world.run(STEP_MS);
     // A server that was leaving at the last fault comes back too, with the operator requests that only it has received.
     for (const machine of world.machines) machine.start();
+    assertNoFalseSplitBrain(world);
     if (passedMs >= THAW_MS) thaw(world);
     if (passedMs === OPERATOR_MS) restart(world);
     if (passedMs === UPGRADE_MS) upgrade(world);
@@ -144,6 +146,16 @@ export function settle(world: World): void {
   world.run(world.spec.timing.detectionMs * 1.5);
   const after = firstProblem(world);
   if (after !== undefined) throw new Violation(`${after} though all was well and nothing happened: ${excuses(world)}`);
+}
+
+/** The operator's restart would otherwise hide a group that was stopped for a split brain that never happened. */
+function assertNoFalseSplitBrain({ machines, spec, tolerated }: World): void {
+  if (tolerated?.length) return;
+  for (const { name } of spec.groups) {
+    if (machines.some(({ engine }) => findReason(engine?.queries.intent(name), "dual-active"))) {
+      throw new Violation(`${name} was stopped for a split brain, but never ran on two servers`);
+    }
+  }
 }
 
 /**

@@ -272,6 +272,14 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "return this.sinceLastHeartbeatMs(name);",
   },
   {
+    name: "a heartbeat from before a failover counts as a split brain",
+    within: 1,
+    history: "heartbeat_from_before_a_failover.txt",
+    file: "votes/split_brain.ts",
+    from: "if (this.predatesTakeover(run, from)) return false;",
+    to: "",
+  },
+  {
     name: "a group is claimed beside a copy from before the installation",
     within: 1,
     history: "installation_beside_running_copies.txt",

@@ -6,13 +6,15 @@
  */
 import type { LocalContext } from "../local_context.ts";
 import type { PromisedDetectionTime } from "./promised_detection_time.ts";
-import type { Ack, AdmittedHeartbeat } from "./message.ts";
+import type { Ack, AdmittedHeartbeat, Moment } from "./message.ts";
 
 /** This server's knowledge of one other server. */
 export interface Peer {
   name: string;
   /** The latest accepted heartbeat; null until the first since this agent started. */
   heartbeat: AdmittedHeartbeat | null;
+  /** Its last heartbeat before a silence of a detection time; null once a later one is known to be recent. */
+  beforeSilence: Moment | null;
   /** The time from which its silence counts. */
   heardMs: number;
   /** When it was added to the configuration that runs here. */
@@ -64,6 +66,7 @@ export function newPeer(name: string, bornMs: number, extraWaitMs: number): Peer
   return {
     name,
     heartbeat: null,
+    beforeSilence: null,
     heardMs: bornMs + extraWaitMs,
     bornMs,
     takenMs: -Infinity,

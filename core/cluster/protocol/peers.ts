@@ -87,6 +87,7 @@ export class Peers {
       peer.former = [...peer.former, peer.heartbeat.incarnation].slice(-MAX_FORMER_INCARNATIONS);
     }
     this.#trackPausesAndWaivers(peer, heartbeat);
+    this.#trackSilence(peer, heartbeat);
     peer.heartbeat = heartbeat;
     if (this.confirmedMs(peer.name) > previouslyConfirmedMs) {
       peer.advancedMs = this.local.nowMs;
@@ -100,6 +101,21 @@ export class Peers {
     this.#applyPromisedWait();
     peer.silent = false;
     return heartbeat;
+  }
+
+  /** Remembers where a silence began, because the heartbeats that end it may only have been delayed. */
+  #trackSilence(peer: Peer, { incarnation, acks }: Heartbeat): void {
+    const { me, nowMs, spec: { timing } } = this.local;
+    if (peer.heartbeat?.incarnation !== incarnation) peer.beforeSilence = null;
+    else if (nowMs - peer.takenMs >= timing.detectionMs) {
+      peer.beforeSilence = { incarnation, sentMs: peer.heartbeat.sentMs };
+    } else if ((acks[me]?.sentMs ?? -Infinity) >= peer.sinceMs) peer.beforeSilence = null;
+  }
+
+  /** Returns whether the latest heartbeat of `name` arrived after a silence, but was created in its first `ms`. */
+  isFromStartOfSilence(name: string, ms: number): boolean {
+    const { heartbeat, beforeSilence } = this.peers.get(name) ?? {};
+    return !!heartbeat && !!beforeSilence && heartbeat.sentMs - beforeSilence.sentMs < ms;
   }
 
   /**

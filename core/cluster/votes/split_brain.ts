@@ -7,12 +7,21 @@
  * if the configuration names a `survivor`, the group starts again there once both are down. In events, a split brain is
  * called `dual-active`, and the active servers `carriers`.
  *
+ * ## Delayed heartbeats
+ *
+ * A heartbeat can wait in the network, or in an agent that stalls just before it sends, and arrive after the failover.
+ * Let h be the former active server's last heartbeat before its silence. The takeover came at least a detection time
+ * after h arrived. By the safety inequality (`timing.ts`), a heartbeat that was created within `leaseMs + pauseMs +
+ * stopMs` of h, on the sender's clock, is older than that takeover, so it shows no overlap. A server that really is
+ * still active sends later heartbeats too, and those count.
+ *
  * @module
  */
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import type { LocalContext } from "../local_context.ts";
 import { type AdmittedHeartbeat, effectiveVoteRecord, type HeartbeatGroup } from "../protocol/message.ts";
+import type { Peers } from "../protocol/peers.ts";
 import { error } from "../reasons.ts";
 import { isPromisedTo } from "./vote_record.ts";
 import { mayBeActive } from "../groups/status.ts";
@@ -22,6 +31,7 @@ import type { Voter } from "./voter.ts";
 export class SplitBrain {
   constructor(
     private readonly local: LocalContext,
+    private readonly peers: Peers,
     private readonly voter: Voter,
     private readonly intents: Intents,
     private readonly groups: readonly GroupRun[],
@@ -47,7 +57,16 @@ export class SplitBrain {
     // Check the sender's status too: a server that has just started still has its old vote record, although nothing is
     // active there.
     if (!mayBeActive(status) || voteRecord.holder !== from || !voteRecord.won || voteRecord.released) return false;
+    if (this.predatesTakeover(run, from)) return false;
     return this.local.spec.tieBreaker || voteRecord.epoch > run.epoch;
+  }
+
+  /** Returns whether the latest heartbeat of `server` was delayed, and describes the group before a later election. */
+  predatesTakeover(run: GroupRun, server: string): boolean {
+    const { leaseMs, pauseMs, stopMs } = run.timing;
+    if (!this.peers.isFromStartOfSilence(server, leaseMs + pauseMs + stopMs)) return false;
+    const report = this.peers.groupReport(server, run.name);
+    return report !== undefined && effectiveVoteRecord(report).epoch < this.voter.voteRecord(run.name).epoch;
   }
 
   /**
