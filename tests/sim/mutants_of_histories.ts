@@ -280,6 +280,14 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "",
   },
   {
+    name: "the old block of a server that was fenced counts as a split brain",
+    within: 1,
+    history: "blocked_server_returns_after_fencing.txt",
+    file: "votes/split_brain.ts",
+    from: " && !this.#isCleaningUp(from, report)",
+    to: "",
+  },
+  {
     name: "a group is claimed beside a copy from before the installation",
     within: 1,
     history: "installation_beside_running_copies.txt",

@@ -24,7 +24,7 @@ import { type AdmittedHeartbeat, effectiveVoteRecord, type HeartbeatGroup } from
 import type { Peers } from "../protocol/peers.ts";
 import { error } from "../reasons.ts";
 import { isPromisedTo } from "./vote_record.ts";
-import { mayBeActive } from "../groups/status.ts";
+import { isUpOrStarting, mayBeActive } from "../groups/status.ts";
 import type { Voter } from "./voter.ts";
 
 /** Detects other servers that run a group that this server runs. */
@@ -58,7 +58,16 @@ export class SplitBrain {
     // active there.
     if (!mayBeActive(status) || voteRecord.holder !== from || !voteRecord.won || voteRecord.released) return false;
     if (this.predatesTakeover(run, from)) return false;
-    return this.local.spec.tieBreaker || voteRecord.epoch > run.epoch;
+    return voteRecord.epoch > run.epoch || (this.local.spec.tieBreaker && !this.#isCleaningUp(from, report));
+  }
+
+  /**
+   * Returns whether the sender is only trying to stop the group, and has accepted no heartbeat from here since its
+   * start. It then still has its vote record from before the takeover. If it has started the group itself, it finds the
+   * conflict in the first heartbeat that it accepts.
+   */
+  #isCleaningUp(from: string, { status }: HeartbeatGroup): boolean {
+    return !isUpOrStarting(status) && !this.peers.heartbeat(from)?.acks[this.local.me]?.taken;
   }
 
   /** Returns whether the latest heartbeat of `server` was delayed, and describes the group before a later election. */
