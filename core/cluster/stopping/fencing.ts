@@ -208,6 +208,7 @@ export class Fencing {
         if (server === this.local.me || this.isConfirmedOff(server) || !this.#isSilent(server)) continue;
         // A peer whose packets are merely unusable sees that this server is up too, and does not fence it.
         if (!this.peers.everHeard(server) || this.unusablePackets.view(server)) continue;
+        if (this.#isConnecting(server)) continue;
         this.#fence(server, 0, { kind: "might-fence", server: this.local.me, group: run.name });
       }
     }
@@ -306,6 +307,16 @@ export class Fencing {
   #isRecentlyConfirmedOff(server: string): boolean {
     const stoppedMs = this.state.targets.get(server)?.stoppedMs ?? -Infinity;
     return this.local.nowMs - stoppedMs < this.local.spec.timing.detectionMs;
+  }
+
+  /**
+   * Returns whether a new agent of the server has only just sent its first heartbeats, which count after a round trip.
+   * Waiting for that risks no split brain, because that agent must fence this server before it takes over.
+   */
+  #isConnecting(server: string): boolean {
+    const { leaseMs } = this.local.spec.timing;
+    const heartbeats = this.peers.unverifiedHeartbeats(server, leaseMs);
+    return heartbeats !== undefined && this.local.nowMs - heartbeats.sinceMs < leaseMs / 2;
   }
 
   #isSilent(server: string): boolean {
