@@ -55,14 +55,28 @@ export class ProgramPipes {
    * has to continue to read.
    */
   async handOver(): Promise<boolean> {
-    const open = openFiles().filter((fd) => this.#names.includes(pipeAt(`${FILES}/${fd}`) ?? "") && isReadEnd(fd));
-    if (open.length === 0) return false;
+    using copies = new DisposableStack();
     try {
-      return await startReader(open.map((fd) => `/proc/${Deno.pid}/fd/${fd}`));
+      const open = [...new Set(this.#names)].flatMap((name) => copyReadEnd(name, copies) ?? []);
+      return open.length > 0 && await startReader(open.map((fd) => `/proc/${Deno.pid}/fd/${fd}`));
     } catch {
       return false;
     }
   }
+}
+
+/**
+ * Opens a second descriptor for a program's output pipe, and returns its number. The first one closes as soon as the
+ * pipe ends, so by the time the reader opens that number, it may belong to an unrelated pipe.
+ */
+function copyReadEnd(name: string, copies: DisposableStack): string | undefined {
+  const descriptors = () => openFiles().filter((fd) => pipeAt(`${FILES}/${fd}`) === name);
+  const before = descriptors();
+  // A pipe to which this process can write is not a program's output.
+  if (before.length === 0 || !before.every(isReadEnd)) return undefined;
+  // Unlike a named pipe, this opens at once even if no writer is left.
+  copies.use(Deno.openSync(`${FILES}/${before[0]}`));
+  return descriptors().find((fd) => !before.includes(fd));
 }
 
 async function startReader(files: readonly string[]): Promise<boolean> {
