@@ -25,10 +25,11 @@ export const FIRST: Release = {
 };
 export const SECOND: Release = { ...FIRST, name: "0.2.0", commit: "9929d76f" };
 export const THIRD: Release = { ...FIRST, name: "0.3.0", commit: "df2c0bb6" };
-export const LATEST: Release = THIRD;
+export const FOURTH: Release = { ...FIRST, name: "0.4.0", commit: "4d62993d" };
+export const LATEST: Release = FOURTH;
 
 /** All releases, the oldest first. */
-export const RELEASES: readonly Release[] = [PREVIEW, FIRST, SECOND, THIRD];
+export const RELEASES: readonly Release[] = [PREVIEW, FIRST, SECOND, THIRD, FOURTH];
 
 /** Returns whether a release is `first` or a later one. */
 export function isSince(release: Release, first: Release): boolean {

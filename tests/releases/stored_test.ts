@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
+import { ChangeWatch } from "../../core/features/apply/change_watch.ts";
+import { readLog } from "../../core/features/apply/config_log.ts";
 import { ConfigStore } from "../../core/features/apply/config_store.ts";
 import { recordsIn } from "../../core/features/history/record_schema.ts";
 import { MAX_RECORDS_PER_RESPONSE } from "../../core/features/history/rpcs.ts";
@@ -27,7 +29,7 @@ import { fileState } from "../../core/plugin/state.ts";
 import { recall, using } from "../integration/agent/state_files.ts";
 import { run } from "../lab/commands.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
-import { isSince, PREVIEW, RELEASES, THIRD } from "./releases.ts";
+import { FOURTH, isSince, PREVIEW, RELEASES, THIRD } from "./releases.ts";
 
 /** Registers a test that gets the unpacked directory of the server, and its state directory. */
 function stored(archive: string, what: string, work: (home: string, dir: string) => Promise<void>): void {
@@ -269,5 +271,31 @@ for (const release of RELEASES) {
     assert.equal(found?.pid, process.pid);
     const readAtMs = fencedMs - found.fencedInMs;
     assert.ok(earliestMs - 1 <= readAtMs && readAtMs <= uptimeMs() + 1, String(readAtMs));
+  });
+
+  if (!isSince(release, FOURTH)) continue;
+
+  stored(name, "the configurations that a rollback can return to", async (home, dir) => {
+    const entries = await readLog(dir);
+    assert.deepEqual(entries, jsonOf(dir, "configurations.json").entries);
+    const [text, dropIns] = [textOf(home, "cluster.yaml"), { "noting.js": textOf(home, "plugins/noting.js") }];
+    assert.partialDeepStrictEqual(entries, [
+      { generation: 0, text: text.replace("interval: 2s", "interval: 1s"), dropIns },
+      { generation: 1, text, dropIns },
+    ]);
+  });
+
+  stored(`${name}-transient`, "the configuration that a running agent has not stored yet", async (home, dir) => {
+    const provisional = await new ConfigStore(join(home, "cluster.yaml"), dir).provisional();
+    assert.partialDeepStrictEqual(provisional, jsonOf(dir, "provisional.json"));
+    assert.match(provisional.text, /interval: 4s/);
+  });
+
+  stored(`${name}-transient`, "the groups that the next agent watches after a change", async (_, dir) => {
+    const written = jsonOf(dir, "watch.json").watch;
+    const watch = new ChangeWatch(dir, "server1");
+    await watch.inherit();
+    assert.deepEqual(watch.of(1), written);
+    assert.deepEqual(watch.of(1).groups[0].affected, ["running-app"]);
   });
 }

@@ -19,7 +19,7 @@ import { fileURLToPath } from "node:url";
 import { Etcd } from "../../independent/etcd.ts";
 import { run } from "../../lab/commands.ts";
 import { eventually, freePorts, inFolder } from "../../unit/agent/helpers.ts";
-import { executableOf, isSince, PREVIEW, type Release, RELEASES, THIRD, unpack } from "../releases.ts";
+import { executableOf, FOURTH, isSince, PREVIEW, type Release, RELEASES, THIRD, unpack } from "../releases.ts";
 
 const HERE = fileURLToPath(new URL(".", import.meta.url));
 const WAIT_MS = 60_000;
@@ -161,6 +161,7 @@ async function operate(release: Release, one: Server, two: Server): Promise<void
   await one.stores("frozen.frozen.digest", /./);
   await one.stores("history.db-wal", /"kind":"frozen"/);
   if (isSince(release, THIRD)) await one.stores("remembered.json", /start-time/);
+  if (isSince(release, FOURTH)) await one.stores("configurations.json", /"generation":1/);
 }
 
 async function pack(name: string, directory: string): Promise<void> {

@@ -9,6 +9,7 @@ import { noteWaitingSwitch } from "../../../core/agent/groups/inherited_switch.t
 import { noteInstallation } from "../../../core/agent/groups/preexisting.ts";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { digestOf } from "../../../core/base/synced_files.ts";
+import { ChangeWatch } from "../../../core/features/apply/change_watch.ts";
 import { ConfigStore } from "../../../core/features/apply/config_store.ts";
 import { Trial } from "../../../core/features/apply/trial.ts";
 
@@ -30,6 +31,13 @@ await Trial.create(stateDir, digest);
 const trial = await Trial.open(stateDir, digest);
 await trial.begin();
 await trial.failed("the port is in use");
+
+const watch = new ChangeWatch(stateDir, "server1");
+const groups = [{ group: "running", server: "server1", size: 1, affected: ["running-app"], added: [] }];
+watch.begin({ ...applied, watch: { groups, storage: [{ group: "running", index: 0 }] } }, generation - 1);
+await watch.handOver();
+
+await store.setProvisional({ ...committed, text: committed.text.replace("interval: 2s", "interval: 4s") });
 
 const text = committed.text.replace("interval: 2s", "interval: 3s");
 await store.prepare(
