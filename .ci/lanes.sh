@@ -21,7 +21,7 @@ begin() {
   lane "Deno" deno --version
 }
 
-# Installs those of these packages that are missing: Debian's, and PowerShell and MySQL, which Debian does not have.
+# Installs those of these packages that are missing: Debian's, and PowerShell, MySQL and Valkey from conda-forge.
 needs() {
   local package missing=()
   for package in $(printf '%s\n' "$@" | sort -u); do
@@ -35,6 +35,11 @@ needs() {
       # The server refuses to run as root.
       chmod o+x "$scratch"
       export BATON_TEST_MYSQL=$scratch/mysql/bin
+    elif [ "$package" = valkey ]; then
+      [ -n "${BATON_TEST_VALKEY:-}" ] && continue
+      lane "install Valkey" micromamba create -y -p "$scratch/valkey" -c conda-forge valkey-server=9.1.0
+      chmod o+x "$scratch"
+      export BATON_TEST_VALKEY=$scratch/valkey/bin
     elif [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" != installed ]; then
       missing+=("$package")
     fi

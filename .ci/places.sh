@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Two tables: where each test file runs, and which labs a changed path can affect. In patterns, * also matches /.
+# Where each test file runs. In patterns, * also matches /.
 
 shopt -s extglob
 
@@ -50,49 +50,4 @@ files_of() {
   find tests -name '*_test.ts' | LC_ALL=C sort | while read -r file; do
     if [ "$(place_of "$file")" = "$1" ]; then echo "$file"; fi
   done
-}
-
-# Prints the labs that a change of this path can affect. The first match counts, and an unknown path affects all.
-labs_for() {
-  case $1 in
-    tests/*_test.ts) place_of "$1" | grep -v ^gate- || true ;;
-    README.md) echo agents independent systemd ;;
-    examples/recipes/*) echo agents independent protocols systemd kernel services services-kernel typos ;;
-    package.json | .github/* | .ci/@(release|windows)) echo build ;;
-    docs/* | examples/*) echo agents console integration independent ;;
-    *.md | LICENSE | .editorconfig | .git@(attributes|ignore) | .ci/run | tests/scenarios/*.txt) ;;
-    bench/* | tests/@(overload|quick|releases)/*) ;;
-
-    core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo services services-kernel shapes campaign ;;
-    core/@(simulation|features/whatif/model)/* | tests/@(sim|explore|scenarios)/*) echo simulator explorer integration ;;
-    core/console/* | core/http/console/* | tests/console/*) echo console ;;
-    core/@(os/windows|win32)/* | tests/windows/*) echo integration windows ;;
-    core/@(aws|features/notify)/*) echo mutants integration environment agents independent demo ;;
-    core/@(http|status)/*) echo mutants integration agents independent console flood shapes ;;
-    core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf protocols windows services shapes campaign ;;
-    core/features/history/outage/*) echo mutants integration environment agents build independent console demo services ;;
-    core/@(cli|operations|problems)/* | core/features/preflight/*)
-      echo mutants integration environment agents build independent console demo shapes campaign
-      ;;
-    core/@(app|compat|config|explain|messages)/* | \
-      core/features/@(cloudformation|plugin_kit|report|setup|whatif)/*)
-      echo mutants integration environment agents build independent console demo
-      ;;
-    plugins/*@(drbd|mirror)*) echo integration independent kernel mirror services-kernel ;;
-    plugins/*@(bgp|bird|route_server)*) echo integration bgp ;;
-    plugins/ocf/*) echo integration ocf shapes ;;
-    plugins/@(mysql|postgresql)/*) echo integration protocols services ;;
-    plugins/*) echo mutants integration agents independent protocols bgp systemd kernel namespaces services shapes campaign ;;
-    packaging/*) echo environment build systemd windows ;;
-
-    tests/@(bgp|build|disk|environment|flood|independent|ocf|protocols|systemd|typos)/*) cut -d / -f 2 <<<"$1" ;;
-    tests/services/scorecard/*) ;;
-    tests/services/shapes/*) echo shapes campaign ;;
-    tests/services/*) echo services services-kernel shapes campaign typos ;;
-    tests/kernel/*) echo kernel mirror services-kernel ;;
-    tests/guests/*) echo systemd kernel mirror services services-kernel shapes campaign typos ;;
-    tests/mutation/*) echo mutants ;;
-    tests/@(conformance|integration|unit)/*) echo integration environment agents independent windows ;;
-    *) echo all ;;
-  esac
 }

@@ -1,5 +1,5 @@
 /**
- * Checks the tables in `.ci`: every test file runs somewhere, and a changed path selects its labs (the slow suites).
+ * Checks the tables in `.ci`: every test file runs somewhere, and a change selects lab cases of a bounded cost.
  */
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
@@ -43,26 +43,126 @@ Deno.test("ci: no test of the gate measures real time", async () => {
   assert.deepEqual(timed.filter((_, index) => places[index]!.startsWith("gate-")), [], "use timerTest, or a lab");
 });
 
-Deno.test("ci: the table of paths names labs that exist", async () => {
-  const paths = globSync("{bench,core,docs,examples,packaging,plugins,sandbox,tests}/**/*.*", { cwd: ROOT });
-  const script = '. .ci/places.sh; for path; do labs_for "$path"; done | xargs -n 1 | sort -u';
-  const sorts = [...new Map(paths.map((path) => [path.replace(/[^/]*?(_test)?(\.\w+)$/, "$1$2"), path])).values()];
-  const named = (await bash(script, ["README.md", ...sorts])).lines;
-  const known = ["all", ...await listed(".ci/labs --list")];
-  assert.ok(named.length > 10);
-  assert.deepEqual(named.filter((name) => !known.includes(name)), []);
+const TABLES = "set -u; . .ci/places.sh; . .ci/cases.sh; . .ci/touched.sh";
+const [AREA_LIMIT_S, TOTAL_LIMIT_S] = [15 * 60, 45 * 60];
+
+/** Runs a script that uses the tables, and returns the words of each line that it prints. */
+async function rowsOf(script: string, args: string[] = []) {
+  const { code, lines, err } = await bash(`${TABLES}; ${script}`, args);
+  assert.deepEqual([code, err], [0, ""]);
+  return lines.map((line) => line.trim().split(/ +/));
+}
+
+async function fixedCases() {
+  const rows = await rowsOf(
+    'for c in "${cases[@]}"; do echo "$c ${cost_of[$c]} ${lab_of[$c]} ${command_of[$c]}"; done',
+  );
+  return rows.map(([name, cost, lab, command, ...args]) => ({ name, costS: Number(cost), lab, command, args }));
+}
+
+async function areas() {
+  const rows = await rowsOf('for area in "${!cases_of[@]}"; do echo "$area ${cases_of[$area]}"; done');
+  return new Map(rows.map(([area, ...names]) => [area, names]));
+}
+
+/** Returns what is listed for these changed paths. `before` is a script that runs first. */
+async function selectionFor(paths: string[], before = "") {
+  const rows = await rowsOf(`${before}\nselect_areas "$@" && select_files "$@" && print_selection`, paths);
+  const costs = rows.filter(([word]) => word !== "NOT" && word !== "total");
+  return {
+    names: costs.slice(1).map(([name]) => name),
+    totalS: costs.reduce((sum, [, cost]) => sum + Number(cost), 0),
+    leftOut: rows.filter(([word]) => word === "NOT").map(([, , path]) => path),
+  };
+}
+
+Deno.test("ci: the fixed cases cost at most 15 minutes for each area, and 45 minutes in all", async () => {
+  const costs = new Map((await fixedCases()).map(({ name, costS }) => [name, costS]));
+  const [[buildS]] = await rowsOf("echo $BUILD_S");
+  const costOf = (names: string[]) => names.reduce((sum, name) => sum + costs.get(name), Number(buildS));
+  for (const [area, names] of await areas()) assert.ok(costOf(names) <= AREA_LIMIT_S, `${area}: ${costOf(names)} s`);
+  const totalS = costOf([...costs.keys()]);
+  assert.ok(totalS <= TOTAL_LIMIT_S, `${totalS} s`);
 });
 
-Deno.test("ci: --touched sees commits, new files and removed ones, and an unknown path affects all", () =>
+Deno.test("ci: each fixed case has an area, and names a lab, a task or test files that exist", async () => {
+  const [cases, labs] = [await fixedCases(), await listed(".ci/labs --list")];
+  const { tasks } = JSON.parse(read("deno.json"));
+  assert.deepEqual(cases.map(({ name }) => name).sort(), [...new Set([...(await areas()).values()].flat())].sort());
+  for (const { name, costS, lab, command, args } of cases) {
+    assert.ok(costS > 0 && labs.includes(lab) && args.length > 0, name);
+    if (command === "test_files") {
+      assert.deepEqual(args.filter((file) => !FILES.includes(file)), []);
+      assert.deepEqual(await placesOf(args), args.map(() => lab), name);
+    } else if (command !== "namespaces") assert.ok(["simulation", "task"].includes(command) && args[0] in tasks, name);
+  }
+});
+
+Deno.test("ci: every tracked path has an area, and all product code has cases", async () => {
+  const known = await areas();
+  const rows = await rowsOf(
+    'git ls-files | while read -r path; do printf "%s " "$path"; area_of "$path" || echo; done',
+  );
+  assert.deepEqual(rows.filter(([, area]) => !known.has(area)), [], "add these to area_of in .ci/cases.sh");
+  const product = rows.filter(([path]) => /^(core|packaging|plugins|sandbox|main)\b.*(?<!\.md)$/.test(path));
+  assert.ok(product.length > 1_000);
+  assert.deepEqual(product.filter(([, area]) => known.get(area).length === 0), []);
+});
+
+Deno.test("ci: a path selects the cases that depend on it, and prose only the tests of the docs", async () => {
+  const namesFor = async (...paths: string[]) => (await selectionFor(paths)).names;
+  assert.ok((await namesFor("core/config/spec.ts")).includes("nginx-typos"));
+  assert.ok((await namesFor("plugins/service/resource.ts")).includes("windows-service"));
+  assert.deepEqual(await namesFor("docs/mirror.md", "core/cluster/README.md", "CHANGELOG.md"), ["docs"]);
+  assert.deepEqual(await namesFor("plugins/ocf/resource.ts", "tests/ocf/failover_test.ts"), ["ocf-failover"]);
+  assert.deepEqual(await namesFor("tests/windows/inside/files_test.ts"), ["tests/windows/source_test.ts"]);
+  assert.deepEqual(await namesFor("tests/integration/ci_test.ts", "tests/e2e/removed_test.ts"), []);
+});
+
+Deno.test("ci: changed test files stay within the limits, and those that don't fit are named", async () => {
+  const cases = await fixedCases();
+  const allAreas = 'for one in "${cases[@]}"; do selected_by[$one]=all; done';
+  for (
+    const [labs, before, limitS] of [["systemd", "", AREA_LIMIT_S], [
+      "{kernel,systemd,typos,sim}",
+      allAreas,
+      TOTAL_LIMIT_S,
+    ]]
+  ) {
+    const files = globSync(`tests/${labs}/*_test.ts`, { cwd: ROOT });
+    const { names, totalS, leftOut } = await selectionFor(files, before);
+    assert.ok(totalS <= limitS && leftOut.length > 0, `${labs}: ${totalS} s`);
+    const run = names.flatMap((name) => cases.find((one) => one.name === name)?.args ?? name);
+    assert.deepEqual([...run.filter((word) => files.includes(word)), ...leftOut].sort(), files.sort());
+  }
+});
+
+const COMMIT = "git add -A && git -c user.name=test -c user.email=test@example.org commit -qm change";
+const COPY = `cp -r "${ROOT}.ci" . && mkdir -p plugins/ocf tests/bgp && echo a >plugins/ocf/a.ts`;
+const BRANCH = `git init -qb main && ${COMMIT} && git checkout -qb work`;
+
+Deno.test("ci: --touched sees commits, new files and removed ones, and refuses a path without an area", () =>
   inFolder(async (directory) => {
-    const commit = "git add -A && git -c user.name=test -c user.email=test@example.org commit -qm change";
-    const touchedAfter = (change: string) => listed(`${change} && .ci/labs --list --touched`, directory);
-    const begin = `cp -r "${ROOT}.ci" . && mkdir -p plugins/ocf tests/bgp && echo a >plugins/ocf/a.ts`;
-    assert.deepEqual(await touchedAfter(`${begin} && git init -qb main && ${commit} && git checkout -qb work`), []);
-    assert.deepEqual(await touchedAfter(`echo a >CHANGELOG.md && ${commit}`), []);
-    assert.deepEqual(await touchedAfter(`echo a >tests/bgp/a_test.ts && ${commit}`), ["bgp"]);
-    assert.deepEqual(await touchedAfter("rm plugins/ocf/a.ts"), ["integration", "ocf", "bgp", "shapes"]);
-    assert.deepEqual(await touchedAfter("echo a >unknown"), await listed(".ci/labs --list"));
+    const touchedAfter = async (change: string) =>
+      (await listed(`${change} && .ci/labs --list --touched`, directory)).slice(1, -1);
+    assert.deepEqual(await touchedAfter(`${COPY} && ${BRANCH}`), []);
+    assert.deepEqual(await touchedAfter(`echo a >CHANGELOG.md && ${COMMIT}`), []);
+    assert.deepEqual(await touchedAfter(`echo a >tests/bgp/a_test.ts && ${COMMIT}`), ["tests/bgp/a_test.ts"]);
+    assert.deepEqual(await touchedAfter("rm plugins/ocf/a.ts"), ["ocf-failover", "tests/bgp/a_test.ts"]);
+    const { code, lines, err } = await bash("echo a >plugins/new.ts && .ci/labs --list --touched", [], directory);
+    assert.deepEqual([code, lines], [2, []]);
+    assert.match(err, /"plugins\/new.ts" .*\.ci\/cases\.sh/);
+  }));
+
+Deno.test("ci: --touched goes on after a failed case, prints real and declared times, and fails", () =>
+  inFolder(async (directory) => {
+    const fakes = `begin() { scratch=$PWD/.git memory=$PWD/.git; }; needs() { :; }
+      deno() { echo "1 passed, 0 failed"; [[ $* != *tests/ocf/* ]]; }`;
+    const script = `${COPY} && echo "$1" >>.ci/lanes.sh && ${BRANCH} && touch plugins/ocf/b.ts tests/bgp/a_test.ts`;
+    const { code, lines, err } = await bash(`${script} && .ci/labs --touched`, [fakes], directory);
+    assert.deepEqual([code, err, lines.at(-1)], [1, "", "3 passed, 1 failed"]);
+    const timed = lines.flatMap((line) => /^ +\d+ s +\d+ s +(\S+)$/.exec(line)?.[1] ?? []);
+    assert.deepEqual(timed, ["build", "ocf-failover", "tests/bgp/a_test.ts", "total"]);
   }));
 
 Deno.test("ci: a lab or a commit that does not exist is named, and nothing runs", async () => {

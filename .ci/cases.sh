@@ -1,0 +1,151 @@
+# shellcheck shell=bash disable=SC2034
+# What `.ci/labs --touched` runs. A changed path belongs to one area, and an area has fixed cases: short parts of the
+# labs, with fixed seeds. Cases run one at a time, so their costs add up and none disturbs another's timing.
+# A cost is the time in seconds on two idle processors, once tools and images are installed.
+
+shopt -s extglob
+
+# Both limits include the build. tests/integration/ci_test.ts holds the tables to them.
+AREA_LIMIT_S=900
+TOTAL_LIMIT_S=2700
+BUILD_S=60
+
+declare -a cases=()
+declare -A cost_of=() lab_of=() command_of=()
+
+# fixed NAME COST LAB COMMAND…: declares a case, which gets the tools and images of LAB. No word may contain a space.
+fixed() { cases+=("$1") cost_of[$1]=$2 lab_of[$1]=$3 command_of[$1]=${*:4}; }
+
+fixed sim-combined 30 simulator simulation sim --combined --seeds 150 --jobs 2
+fixed sim-recovery 15 simulator simulation sim --recovery --seeds 300 --jobs 2
+fixed sim-overlap 15 simulator simulation sim --overlap --seeds 100 --jobs 2
+fixed orderings 30 explorer simulation explore --budget 1 --jobs 2
+
+fixed switch 60 integration test_files tests/integration/agent/{inherited_switch,self_fencing}_test.ts \
+  tests/integration/os/{dead_mans_switch,program_fence,supervisor,switch_fencing}_test.ts
+fixed aws-calls 30 integration test_files tests/integration/aws/{final_lease_check,store_client,writing}_test.ts \
+  tests/integration/plugins/{aws_secondary_ip,aws_stop}_test.ts
+fixed programs 20 integration test_files tests/integration/plugins/{http,nagios,script}_test.ts
+fixed demotion 15 integration test_files tests/integration/plugins/mirror_demotion_test.ts
+fixed every-key 20 integration test_files tests/integration/config/every_key_test.ts
+fixed what-if 20 integration test_files tests/integration/{cli/simulate,whatif/advice}_test.ts
+
+fixed stops 70 agents test_files tests/e2e/{crash,failed_stop,fence,pause}_test.ts
+fixed volume 20 agents test_files tests/e2e/volume_failover_test.ts
+fixed apply 50 agents test_files tests/e2e/{apply_back,apply_two}_test.ts
+fixed reports 40 agents test_files tests/e2e/{history,notify,preflight,status}_test.ts
+fixed tools 40 agents test_files tests/e2e/{drill,init}_test.ts
+fixed drop-ins 25 agents test_files tests/e2e/{drop_in_cluster,examples}_test.ts
+fixed docs 60 agents test_files tests/e2e/{docs_commands,from_keepalived,plugin_cli}_test.ts
+
+fixed executable 30 build test_files tests/build/{executable,packages}_test.ts
+fixed witnesses 40 independent test_files tests/independent/{conformance,witness}_test.ts
+fixed template 20 independent test_files tests/independent/cloudformation_test.ts
+fixed databases 40 protocols test_files tests/protocols/{mariadb,postgresql}_test.ts
+fixed redis 180 protocols test_files tests/protocols/@(redis*|tcp)_test.ts
+fixed ocf-failover 20 ocf test_files tests/ocf/failover_test.ts
+fixed bgp-failover 30 bgp test_files tests/bgp/failover_test.ts
+fixed browser 30 console test_files tests/console/cluster_test.ts
+
+fixed network-faults 50 namespaces namespaces --faults 4 --seed 1
+fixed readme 100 systemd test_files tests/systemd/start_test.ts
+fixed unit-fence 50 systemd test_files tests/systemd/service_fence_test.ts
+fixed unit-shapes 100 shapes task lab:shapes --seed 1 --events partition,agent-kill \
+  --only simple,socket,binds-to,required-daemon,su-login-script,exec
+fixed episodes 70 campaign task lab:campaign --from 1 --episodes 6
+fixed real-services 90 services task lab:services --only postgresql,container --events move,crash,cut
+fixed nginx-typos 150 typos test_files tests/typos/nginx_test.ts
+fixed mirror-faults 180 mirror task lab:mirror --only move,carrier-is-cut-off,mirror-is-cut
+fixed storage-fence 45 kernel test_files tests/kernel/storage_fence_test.ts
+fixed windows-service 70 windows test_files tests/windows/service_test.ts
+fixed windows-os 70 windows test_files tests/windows/source_test.ts
+
+declare -A cases_of=(
+  [engine]="sim-combined sim-recovery sim-overlap orderings stops apply network-faults unit-shapes episodes mirror-faults"
+  [simulator]="sim-combined sim-recovery sim-overlap orderings what-if"
+  [agent]="switch stops apply reports network-faults unit-shapes episodes mirror-faults windows-service"
+  [os]="switch programs stops network-faults unit-fence unit-shapes real-services storage-fence windows-os"
+  [windows]="windows-service windows-os"
+  [config]="every-key apply episodes nginx-typos"
+  [commands]="reports tools docs episodes"
+  [console]="browser"
+  [api]="reports browser"
+  [setup]="tools template readme"
+  [packaging]="executable readme windows-service"
+  [plugin-host]="programs drop-ins volume databases ocf-failover unit-shapes windows-service"
+  [aws]="aws-calls stops volume witnesses"
+  [network]="network-faults bgp-failover"
+  [service]="programs stops unit-fence unit-shapes episodes real-services windows-service"
+  [storage]="demotion volume mirror-faults storage-fence windows-os"
+  [checks]="programs databases redis"
+  [redis]="redis"
+  [ocf]="ocf-failover"
+  [recipes]="redis real-services nginx-typos mirror-faults"
+  [examples]="drop-ins docs"
+  [docs]="docs"
+  [readme]="readme"
+  [guests]="unit-fence unit-shapes episodes real-services nginx-typos storage-fence"
+  [harness]="switch stops network-faults"
+  [none]=""
+)
+
+# Prints the area of a path, or fails if it has none. The first match counts, and * also matches /. Product code has
+# no default, so that whoever adds a package, a feature or a plugin chooses its cases.
+area_of() {
+  case $1 in
+    README.md) echo readme ;;
+    docs/*) echo docs ;;
+    *.md | LICENSE | .editorconfig | .git@(attributes|ignore) | dist/.gitkeep | bench/*) echo none ;;
+    examples/recipes/*) echo recipes ;;
+    examples/*) echo examples ;;
+    packaging/* | package.json | .github/* | .ci/@(release|windows) | core/features/@(install|selftest)/*) echo packaging ;;
+
+    core/cluster/*) echo engine ;;
+    core/@(simulation|features/whatif)/*) echo simulator ;;
+    core/@(agent|app|base)/* | core/features/@(feature|mod|registry).ts | main.ts | deno.@(json|lock)) echo agent ;;
+    core/@(os/windows|win32)/*) echo windows ;;
+    core/os/*) echo os ;;
+    core/@(compat|config|features/apply)/*) echo config ;;
+    core/@(cli|explain|messages|operations|problems)/* | core/features/@(demo|drill|history|notify|preflight|report)/*)
+      echo commands
+      ;;
+    core/?(http/)console/*) echo console ;;
+    core/@(http|status)/*) echo api ;;
+    core/features/@(cloudformation|setup)/*) echo setup ;;
+
+    core/aws/* | sandbox/* | plugins/@(aws-*|dynamodb.ts|etcd/*|s3.ts) | plugins/lib/@(aws_|cloud_|*eni|source_dest|witness_)*)
+      echo aws
+      ;;
+    plugins/@(bgp|floating-ip|ping)/* | plugins/lib/@(link|local_address).ts) echo network ;;
+    plugins/@(exec|script|service)/* | plugins/lib/service_*) echo service ;;
+    plugins/@(filesystem|mirror-disk)/* | plugins/lib/mounted.ts | core/features/mirror/*) echo storage ;;
+    plugins/@(http|mysql|postgresql|tcp)/* | plugins/nagios.ts | plugins/lib/@(ca_file|database_*|password).ts) echo checks ;;
+    plugins/redis/*) echo redis ;;
+    plugins/ocf/*) echo ocf ;;
+    core/@(drop_ins|plugin|features/plugin_kit)/* | plugins/lib/* | plugins/mod.ts) echo plugin-host ;;
+
+    # A changed test file of a lab becomes a case of its own.
+    tests/*_test.ts?(.snap) | tests/scenarios/*.txt | tests/@(overload|quick|releases|services/scorecard)/*) echo none ;;
+    tests/@(explore|scenarios|sim)/*) echo simulator ;;
+    tests/@(guests|services|systemd|typos)/*) echo guests ;;
+    tests/kernel/*) echo storage ;;
+    tests/@(bgp|lab)/*) echo network ;;
+    tests/build/*) echo packaging ;;
+    tests/independent/*) echo aws ;;
+    tests/protocols/*) echo checks ;;
+    tests/@(console|ocf|windows)/*) cut -d / -f 2 <<<"$1" ;;
+    tests/* | .ci/*) echo harness ;;
+    *) return 1 ;;
+  esac
+}
+
+# Prints the cost of a changed test file that no selected case runs.
+cost_of_file() {
+  case $1 in
+    tests/e2e/release_scenarios_test.ts) echo 600 ;;
+    tests/typos/* | tests/kernel/mirror_disk_test.ts) echo 360 ;;
+    tests/@(disk|kernel|systemd|windows)/*) echo 120 ;;
+    tests/@(environment|integration)/*) echo 20 ;;
+    *) echo 60 ;;
+  esac
+}
