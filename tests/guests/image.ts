@@ -66,13 +66,16 @@ const ENABLED = [
   "lab-graceful.service",
 ] as const;
 
-/** Returns a hash of everything that an image is made of, as its name in the cache. */
-export async function hashOf(release: Release, recipe: Recipe, more: unknown): Promise<string> {
+/** Returns a hash of everything that an image is made of, as its name in the cache. `added` has further files. */
+export async function hashOf(release: Release, recipe: Recipe, more: unknown, added?: string): Promise<string> {
   const hash = createHash("sha256");
   hash.update(JSON.stringify([release, PACKAGES, MASKED, ENABLED, recipe, more]));
-  for (const path of await filesBelow(FILES)) {
-    hash.update(`${path.slice(FILES.length)}\0${(await Deno.stat(path)).mode}\0`);
-    hash.update(await Deno.readFile(path));
+  for (const directory of added === undefined ? [FILES] : [FILES, added]) {
+    for (const path of await filesBelow(directory)) {
+      const { mode, isSymlink } = await Deno.lstat(path);
+      hash.update(`${path.slice(directory.length)}\0${mode}\0`);
+      hash.update(isSymlink ? await Deno.readLink(path) : await Deno.readFile(path));
+    }
   }
   return hash.digest("hex").slice(0, 16);
 }

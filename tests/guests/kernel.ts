@@ -31,6 +31,9 @@ export type Init = "script" | "systemd";
 /** The variable with the number of a lab among those that run at once. Their guests get different processors. */
 export const JOB = "BATON_LAB_JOB";
 
+/** The variable that names another user-mode Linux than Debian's. */
+const KERNEL = "BATON_LAB_KERNEL";
+
 /** The options for starting guests. */
 export interface Wanted {
   /** How many; default 1. */
@@ -88,7 +91,7 @@ export class Kernel extends Guest {
         'ulimit -c 0; exec "$@" >"$0" 2>&1',
         console,
         ...this.#pinned(),
-        ...["env", `LD_PRELOAD=${this.hardware.preload}`, "linux.uml"],
+        ...["env", `LD_PRELOAD=${this.hardware.preload}`, Deno.env.get(KERNEL) || "linux.uml"],
         ...await this.#kernelLine(),
       ],
       // Where the kernel puts the memory of the guest: on a disk it would be slow.

@@ -94,6 +94,11 @@ export class GuestNetwork {
     await this.replace([...this.#cuts, ...directions.map(([from, to]) => ({ link, from, to, only }))]);
   }
 
+  /** The cuts that are in effect. */
+  get cuts(): readonly Cut[] {
+    return this.#cuts;
+  }
+
   /** Replaces all cuts by these, in one step. */
   async replace(cuts: readonly Cut[]): Promise<void> {
     this.#cuts = cuts;

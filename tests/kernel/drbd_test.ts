@@ -14,7 +14,7 @@ Deno.test("DRBD: replicates data, and reacts to a lost link, a failed disk, a pa
 
   await test.step("a cut of the mirror link leaves the interconnect alone", async () => {
     await guests.network.cut("mirror", 1, 2);
-    await one.up(`${state("cstate")} | grep -qx WFConnection`, 30_000);
+    await one.up(`${state("cstate")} | grep -qxE 'WFConnection|Connecting'`, 30_000);
     await one.run(`ping -c 1 -W 5 ${two.ip}`);
     await one.run("echo alone >/data/file && sync /data/file");
     await guests.network.heal();
@@ -52,7 +52,7 @@ Deno.test("DRBD: replicates data, and reacts to a lost link, a failed disk, a pa
   await test.step("after a loss of power the other has what was synced", async () => {
     await one.run("echo synced >/data/file && sync /data/file");
     await one.pullPower();
-    await two.up(`${state("cstate")} | grep -qx WFConnection`, 30_000);
+    await two.up(`${state("cstate")} | grep -qxE 'WFConnection|Connecting'`, 30_000);
     await two.run("drbdadm primary r0 && mkdir -p /data && mount /dev/drbd0 /data");
     assert.equal(await two.run("cat /data/file"), "synced\n");
   });

@@ -18,7 +18,7 @@ Deno.test("postgresql: the recipe as written keeps a row through a loss of power
     await Promise.all([a, b].map((guest) => guest.run(`cd ${HOME} && baton install --now`, SLOW_MS)));
     const sql = (text: string) => `PGCONNECT_TIMEOUT=10 psql -h ${ADDRESS} -U postgres -tAc '${text}'`;
     await b.up(sql("select 1"), SLOW_MS);
-    await b.up("grep -q UpToDate/UpToDate /proc/drbd", SLOW_MS);
+    await b.up("drbdadm dstate all | grep -qx UpToDate/UpToDate", SLOW_MS);
     await b.run(sql("create table kept as select 42"));
     await b.up("baton health", SLOW_MS);
     await a.pullPower();

@@ -262,7 +262,12 @@ export class MirrorCluster implements AsyncDisposable {
 
   /** Returns all that the agents of a server have logged. */
   log({ name }: Guest): Promise<string> {
-    return Deno.readTextFile(`${this.guests.directory}/${name}.log`).catch(() => "");
+    return this.sharedFile(`${name}.log`);
+  }
+
+  /** Returns the text of a file that the servers see in `/host`. */
+  sharedFile(name: string): Promise<string> {
+    return this.guests.read(name);
   }
 
   async #lastLines(guest: Guest): Promise<string> {
@@ -272,7 +277,7 @@ export class MirrorCluster implements AsyncDisposable {
   /** Returns the last output of the agents and kernels, for a failed trial. */
   async evidence(): Promise<string> {
     const ofEach = await Promise.all(this.servers.map(async (guest) => {
-      const look = "dmesg | grep -v -e EXT4 -e 'I/O error' | tail -n 25; cat /proc/drbd; " +
+      const look = "dmesg | grep -v -e EXT4 -e 'I/O error' | tail -n 25; drbdsetup events2 --now all; " +
         "grep -s ') D ' /proc/[0-9]*/stat | cut -d' ' -f1,2; grep drbd /proc/mounts; baton health";
       const inside = await guest.try(look, 30_000).then(({ out }) => out, () => guest.console(30));
       return `--- ${guest.name}\n${await this.#lastLines(guest)}${inside}`;

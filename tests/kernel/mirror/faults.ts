@@ -10,6 +10,7 @@ import { failDisk, repairDisk } from "../lab/drbd.ts";
 import type { Guest } from "../../guests/guest.ts";
 import type { Kernel } from "../../guests/kernel.ts";
 import { DETECTION_MS, type MirrorCluster } from "./cluster.ts";
+import { OUT_OF_USE } from "./drbd_events.ts";
 
 /** The cluster, and the roles of its servers before the fault. */
 export interface Scene {
@@ -76,8 +77,7 @@ async function loseDisk(cluster: MirrorCluster, failing: Guest, intact: Guest, m
       [failing, intact].map((guest) => guest.run("setsid -f sh -c 'date >/data/x; sync /data/x' >/dev/null 2>&1")),
     );
   }
-  // No disk, no connection, and not in use.
-  await cluster.drbd(failing, /Unconfigured/);
+  await cluster.drbd(failing, OUT_OF_USE);
   await cluster.serves(intact);
   await repairDisk(failing);
   // As the console does it.
@@ -118,7 +118,7 @@ export const SINGLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   },
   async "agent-is-killed"({ cluster, activeServer }) {
     await activeServer.run("systemctl kill --signal=KILL --kill-whom=main baton");
-    await cluster.drbd(activeServer, /ro:Secondary|Unconfigured/);
+    await cluster.drbd(activeServer, /ro:Secondary/);
   },
   "mirror-is-cut": cutMirror,
   async "interconnect-is-cut"({ cluster, activeServer, standby }) {
@@ -215,6 +215,6 @@ export const DOUBLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   "mirror-is-cut-in-an-upgrade": (scene) =>
     upgrade(scene, async () => {
       await scene.cluster.network.cut("mirror", scene.activeServer.number);
-      await scene.cluster.drbd(scene.activeServer, / C s/);
+      await scene.cluster.drbd(scene.activeServer, / suspended/);
     }),
 };

@@ -7,6 +7,7 @@
 import { sleep } from "../../lab/commands.ts";
 import type { Guest } from "../../guests/guest.ts";
 import { addressOf } from "../../guests/network.ts";
+import { DrbdEvents } from "./drbd_events.ts";
 import { SAMPLE_PORT } from "./units.ts";
 
 /** The interval between two samples. */
@@ -15,7 +16,7 @@ const SAMPLE_INTERVAL_MS = 100;
 const SAMPLE_TIMEOUT_MS = 2_000;
 
 /** A primary volume that reaches a disk, and does not hold its writes. */
-const WRITABLE = /ro:Primary.* ds:\S*UpToDate.* r\S{5}/;
+const WRITABLE = /ro:Primary.* ds:\S*UpToDate.* running/;
 
 /** One sample of a kernel. */
 export interface KernelSample {
@@ -24,7 +25,7 @@ export interface KernelSample {
   paused: boolean;
   /** Its database can run, or DRBD would complete a write. A mount with neither does no harm. */
   active: boolean;
-  /** Each volume as in `/proc/drbd`: `cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----`. */
+  /** Each volume, as {@linkcode DrbdEvents.volumes} describes it. */
   drbd: string[];
 }
 
@@ -32,10 +33,12 @@ export interface KernelSample {
 export class Observer implements AsyncDisposable {
   looks = 0;
   overlaps = 0;
-  /** Machines that are stalled, or have only just resumed: no program can unmount anything there in time. */
+  /** Machines on which Baton can't act: they are stalled, have only just resumed, or an administrator overrules it. */
   readonly excused = new Set<Guest>();
   readonly #sights = new Map<Guest, KernelSample | undefined>();
   readonly #connections = new Map<Guest, Deno.Conn>();
+  /** Each connection reports the whole state first, and then its changes. */
+  readonly #events = new Map<Guest, DrbdEvents>();
   readonly #running: Promise<void>;
   #ended = false;
 
@@ -87,7 +90,10 @@ export class Observer implements AsyncDisposable {
         if (read === null) return undefined;
         text += new TextDecoder().decode(buffer.subarray(0, read));
       }
-      const drbd: string[] = text.match(/cs:Unconfigured|cs:.*?(?= +ns:)/g) ?? [];
+      const events = this.#events.get(guest) ?? new DrbdEvents();
+      this.#events.set(guest, events);
+      for (const line of text.slice(0, -1).split("\n").slice(1)) events.add(line);
+      const drbd = events.volumes();
       const paused = text.includes("frozen:1");
       const active = (text.includes("runnable:1") && !paused) || drbd.some((volume) => WRITABLE.test(volume));
       return { mounted: /\/dev\/drbd\d \/data/.test(text), paused, active, drbd };
@@ -99,5 +105,6 @@ export class Observer implements AsyncDisposable {
   #hangUp(guest: Guest): void {
     this.#connections.get(guest)?.close();
     this.#connections.delete(guest);
+    this.#events.delete(guest);
   }
 }

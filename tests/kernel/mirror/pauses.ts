@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { sleep } from "../../lab/commands.ts";
 import { DETECTION_MS } from "./cluster.ts";
 import { cutInterconnect, cutOff, type MirrorFault, type Scene } from "./faults.ts";
+import { auditOutsideWriter, startOutsideWriter } from "./outside_writer.ts";
 
 type Cut = typeof cutOff;
 
@@ -46,9 +47,20 @@ function agentDies(cut: Cut): MirrorFault {
     await sleep(1_000);
     const rows = cluster.client.confirmed.length;
     await activeServer.run("systemctl kill --signal=KILL --kill-whom=main baton");
-    await cluster.drbd(activeServer, /ro:Secondary|Unconfigured/);
+    await cluster.drbd(activeServer, /ro:Secondary/);
     assert.equal(cluster.client.confirmed.length, rows, "a row was confirmed without a lease");
   };
+}
+
+/** The replaced primary learns of its successor from DRBD alone, while it still holds the outside writer's write. */
+async function meetSuccessor({ cluster, activeServer, standby }: Scene): Promise<void> {
+  await cutInterconnect(cluster, activeServer);
+  const withMirrorLink = cluster.network.cuts;
+  await cluster.network.cut("mirror", activeServer.number);
+  await cluster.serves(standby);
+  await cluster.network.replace(withMirrorLink);
+  await cluster.drbd(activeServer, /cs:StandAlone ro:Primary/);
+  await sleep(DETECTION_MS / 5);
 }
 
 /** The faults, by their names. None of them may cause a reboot or shutdown. */
@@ -63,7 +75,15 @@ export const PAUSE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   async "pause-runs-out"(scene) {
     await cutAll(scene, cutOff);
     await paused(scene);
-    await scene.cluster.drbd(scene.activeServer, /ro:Secondary|Unconfigured/);
+    await scene.cluster.drbd(scene.activeServer, /ro:Secondary/);
+  },
+  // In both directions, because in DRBD 9 the outcome depends on which server has the lower node ID.
+  async "replaced-primary-reconnects"({ cluster, activeServer, standby }) {
+    await meetSuccessor({ cluster, activeServer, standby });
+    const roles = await cluster.recover();
+    await auditOutsideWriter(cluster, roles.activeServer);
+    await startOutsideWriter(roles.activeServer);
+    await meetSuccessor({ cluster, ...roles });
   },
   async "takeover-from-paused-primary"(scene) {
     const { cluster, cluster: { client, observer }, activeServer, standby } = scene;

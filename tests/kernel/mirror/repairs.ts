@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { failDisk } from "../lab/drbd.ts";
 import type { Guest } from "../../guests/guest.ts";
 import { PARTITION } from "./cluster.ts";
+import { OUT_OF_USE } from "./drbd_events.ts";
 import { cutMirror, type MirrorFault } from "./faults.ts";
 
 /** The faults, by their names. */
@@ -15,8 +16,11 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     const { cluster, activeServer, standby } = scene;
     await cutMirror(scene);
     // An administrator who overrules both Baton and DRBD.
+    cluster.observer.excused.add(standby);
     await standby.run(`systemctl stop baton && drbdadm primary --force md && drbdadm resume-io md &&
       mount /dev/drbd0 /mnt && touch /mnt/by-hand && umount /mnt && drbdadm secondary md && systemctl start baton`);
+    await cluster.drbd(standby, /ro:Secondary/);
+    cluster.observer.excused.delete(standby);
     await cluster.network.heal();
     await cluster.drbd(activeServer, /StandAlone/);
     await cluster.waits(standby, /^copy/);
@@ -40,11 +44,13 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   async "disk-is-replaced"({ cluster, activeServer, standby }) {
     await failDisk(standby, "write");
     await activeServer.run("date >/data/x && sync /data/x");
-    await cluster.drbd(standby, /Unconfigured/);
+    await cluster.drbd(standby, OUT_OF_USE);
     await standby.pullPower();
     await Deno.remove(standby.diskFile(0));
     await standby.start();
     await standby.partition(0, Number(await activeServer.run(`blockdev --getsize64 ${PARTITION}`)) / 2 ** 20);
+    // As a server in the other position of the list, which on DRBD 9 has the node ID of the surviving replica.
+    await standby.run("sed -i '/node-id/y/01/10/' /etc/drbd.d/baton-md.res");
     // The log is still there, and belongs to data that is gone.
     await assert.rejects(cluster.baton(standby, "mirror create --yes"), /--overwrite\s+DESTROYS/);
     await cluster.baton(standby, "mirror create --yes --overwrite");
@@ -62,9 +68,10 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     );
     await standby.run("systemctl start baton");
     await cluster.recover();
+    // DRBD 8 has the ID in the first half of these bytes, and DRBD 9 in the second.
     const id = () =>
       standby.run(
-        `dd if=${PARTITION} bs=4k skip=$(($(blockdev --getsize64 ${PARTITION}) / 4096 - 1)) iflag=direct | od -An -tx1 -j40 -N8`,
+        `dd if=${PARTITION} bs=4k skip=$(($(blockdev --getsize64 ${PARTITION}) / 4096 - 1)) iflag=direct | od -An -tx1 -j40 -N16`,
       );
     const before = await id();
     await create(standby, "--overwrite");

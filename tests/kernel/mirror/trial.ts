@@ -8,6 +8,7 @@ import { sleep } from "../../lab/commands.ts";
 import { randomOf } from "../../lab/random.ts";
 import { MirrorCluster, type Vote } from "./cluster.ts";
 import { DOUBLE_FAULTS, type MirrorFault, SINGLE_FAULTS } from "./faults.ts";
+import { auditOutsideWriter, startOutsideWriter } from "./outside_writer.ts";
 import { PAUSE_FAULTS } from "./pauses.ts";
 import { REPAIRS } from "./repairs.ts";
 import { writeSpeed } from "./speed.ts";
@@ -78,9 +79,12 @@ async function playOne(cluster: MirrorCluster, { fault, afterMs }: Turn): Promis
   };
   try {
     const roles = await cluster.recover();
+    await startOutsideWriter(roles.activeServer);
     await sleep(afterMs);
     const figure = await FAULTS[fault]!({ cluster, ...roles }) ?? undefined;
-    await client.audit((await cluster.recover()).activeServer);
+    const after = await cluster.recover();
+    await client.audit(after.activeServer);
+    await auditOutsideWriter(cluster, after.activeServer);
     assert.deepEqual([...client.lost], [], "confirmed rows are lost");
     assert.equal(observer.overlaps, 0, "both servers could use the data");
     if (fault in PAUSE_FAULTS) assert.equal(cluster.shutdowns, before.shutdowns, "a pause has cost a machine");

@@ -5,7 +5,7 @@
  * @module
  */
 
-/** Each line to this port is answered with the mounts, the state of DRBD and of the database, and a NUL. */
+/** Each line to this port is answered with the mounts, the database's state, DRBD's new events, and a NUL. */
 export const SAMPLE_PORT = 2223;
 /** This port leads to the status endpoint. */
 export const STATUS_PORT = 2224;
@@ -42,14 +42,20 @@ export function filesOf(name: string): Record<string, string> {
     // The log outlives a loss of power there.
     [`${units}/baton.service.d/log.conf`]: `[Service]\n${log}`,
     "/opt/lab/look": `while read -r _; do
-      read -rd '' mounts </proc/mounts; read -rd '' drbd </proc/drbd
+      # In real time, so that each event is in the pipe before this shell runs again. Baton must load the module itself.
+      if [ -z "$events" ] && read -r module </sys/module/drbd/initstate && [ $module = live ]; then
+        exec {events}< <(exec chrt --fifo 1 drbdsetup events2 all)
+      fi
+      drbd=
+      while [ -n "$events" ] && read -t 0 -u $events && read -ru $events line; do drbd+=$'\\n'$line; done
+      read -rd '' mounts </proc/mounts
       db=/sys/fs/cgroup/system.slice/db.service frozen= runnable=
       read -r frozen <$db/cgroup.freeze
       # A process can run unless it is exiting (flag 4) or has a pending SIGKILL (bit 256).
       while [ -z "$runnable" ] && read -r pid; do
         read -ra stat </proc/$pid/stat && ((!(stat[8] & 4) && !(stat[30] & 256))) && runnable=1
       done <$db/cgroup.procs
-      printf 'frozen:%s runnable:%s %s\\0' "$frozen" "$runnable" "\${mounts//$'\\n'/ } \${drbd//$'\\n'/ }"
+      printf 'frozen:%s runnable:%s %s\\0' "$frozen" "$runnable" "\${mounts//$'\\n'/ }$drbd"
     done`,
     [`${units}/look.socket`]: socket(`ListenStream=${SAMPLE_PORT}\nAccept=yes\nNoDelay=yes`),
     [`${units}/look@.service`]:
