@@ -47,6 +47,8 @@ export interface MirrorHome {
   readonly timing: MirrorTiming;
   /** The servers that hold a replica, in the group's order, which is the same on every server. */
   readonly servers: readonly MirrorServer[];
+  /** Runs `work` under the mirror's lock, which all processes of this server share. `signal` ends the wait for it. */
+  exclusively(signal: AbortSignal, work: () => Promise<void>): Promise<void>;
 }
 
 /** The cluster timing from which a mirror derives its own timeouts, in milliseconds. */

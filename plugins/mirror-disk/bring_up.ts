@@ -9,12 +9,21 @@ import { createHash } from "node:crypto";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { CopyLook } from "../../core/plugin/mirrored.ts";
-import { commandFault, drbdadmUntil, procText, readState, splitBrainsIn } from "./commands.ts";
+import {
+  commandFault,
+  drbdadmUntil,
+  dropConnection,
+  procText,
+  readState,
+  runUntil,
+  splitBrainsIn,
+} from "./commands.ts";
 import { hasMarker, mirrorSettingsOf, removeMarker } from "./mirror_directory.ts";
 import { CREATED_FILE, DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import { type MirrorDiskOptions, volumesIn } from "./options.ts";
+import { writesResume } from "./progress.ts";
 import { isOurs, nodeIdIn, resourceFile } from "./resource_file.ts";
-import { isInSync, type MirrorState } from "./state.ts";
+import { isInSync, minorsOf, type MirrorState } from "./state.ts";
 import { eachVolume, type MirrorContext } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
@@ -22,15 +31,26 @@ type Context = PluginContext<MirrorDiskOptions>;
 
 /** Brings the mirror up and connects it. Idempotent, and never promotes this server. */
 export async function bringUp(context: Context): Promise<void> {
-  await attachAndConnect(context);
+  // DRBD 9.3.3 crashes the kernel if a disk is attached twice, as by the agent and `baton mirror` at once.
+  await mirrorSettingsOf(context).exclusively(context.signal, () => attachAndConnect(context));
   await systemOf(context).prepareShutdown?.(context);
 }
 
 async function attachAndConnect(context: Context): Promise<void> {
   const text = await writeFiles(context);
-  // A failed disk is not used again until an operator runs `baton mirror recover`.
-  if (await hasMarker(context, DISK_FAILED_FILE)) return await failSuspendedWrites(context);
+  const hasFailed = await hasMarker(context, DISK_FAILED_FILE);
   const state = await readState(context);
+  // DRBD's handler does this at once, but not every loss of a disk runs it.
+  if (state?.role === "Primary" && state.suspended.some((why) => hasFailed || why === "no-data")) {
+    if (hasFailed || !await hasMarker(context, LEAVING_FILE)) {
+      await context.exec(systemOf(context).abandonCommand(context));
+    }
+    return;
+  }
+  // A failed disk is not used again until an operator runs `baton mirror recover`.
+  if (hasFailed) return;
+  // An attach may outlive the process that ordered it, and so its lock.
+  if ((state?.volumes ?? [state]).some((volume) => volume?.disk === "Attaching")) return;
   if (state?.role !== "Primary") await clearLeavingMarker(context);
   const isSplitBrain = await hasMarker(context, SPLIT_BRAIN_FILE);
   const isApplied = appliedFilesIn(context).get(context.name) === text;
@@ -44,18 +64,8 @@ async function attachAndConnect(context: Context): Promise<void> {
     await drbdadmUntil(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
     return;
   }
-  await adjust(context, state?.role === "Primary");
+  await adjust(context, state);
   appliedFilesIn(context).set(context.name, text);
-}
-
-/**
- * After one volume has failed, fails the writes that DRBD still suspends for the healthy volumes. Only for Windows: on
- * Linux, the handler has done it.
- */
-async function failSuspendedWrites(context: Context): Promise<void> {
-  const state = context.os.name === "windows" ? await readState(context) : undefined;
-  if (!state?.volumes || state.role !== "Primary" || state.suspended.length === 0) return;
-  await context.exec(systemOf(context).demoteCommand(context, "emergency-stop"));
 }
 
 /** Memory key. Maps a resource to the text of the DRBD resource file that this process last applied to the kernel. */
@@ -88,16 +98,15 @@ export async function withoutReconnecting<Result>(context: Context, work: () => 
   }
 }
 
-/** DRBD's errors when the agent and `baton mirror` attach the same disk at once: it is busy, or already attached. */
-const COLLISION = /Failure: \((?:104|124)\)|Device or resource busy/;
-const ADJUST_TRIES = 3;
+/** The steps of `drbdadm adjust` that interrupt the replication, as after a change of the port or the partition. */
+const INTERRUPTING_STEP = /^\S*drbdsetup\S* (?:disconnect|del-path|del-peer|detach|down) /m;
 
 /** Applies the DRBD resource file to the kernel. Throws if the kernel's state still differs afterwards. */
-async function adjust(context: Context, inUse: boolean): Promise<void> {
+async function adjust(context: Context, before: MirrorState | undefined): Promise<void> {
   const { name, exec, log } = context;
-  const args = ["adjust"];
-  const pendingChanges = async () => (await exec(["drbdadm", "--dry-run", ...args, name])).stdout.trim();
-  if (inUse && /\bdetach\b/.test(await pendingChanges())) {
+  const pendingChanges = async () => (await exec(["drbdadm", "--dry-run", "adjust", name])).stdout.trim();
+  const changes = before === undefined ? "" : await pendingChanges();
+  if (before?.role === "Primary" && /\bdetach\b/.test(changes)) {
     throw new Fault(
       FAULT_CODES.mirror,
       `the mirror "${name}" can't be moved to another disk partition while it is in use on this server`,
@@ -107,13 +116,25 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
       },
     );
   }
-  let result = await exec(["drbdadm", ...args, name]);
-  for (let tries = 1; tries < ADJUST_TRIES && !inUse && COLLISION.test(result.stderr); tries++) {
-    result = await exec(["drbdadm", ...args, name]);
+  if (INTERRUPTING_STEP.test(changes)) {
+    // `drbdadm` would look for the connection under its new addresses.
+    const old = /^\S*drbdsetup\S* (?:disconnect|del-peer) (\S+) (\S+)/m.exec(changes)?.slice(1);
+    if (old === undefined) await dropConnection(context);
+    else {
+      await runUntil(
+        context,
+        [["drbdsetup", "disconnect", ...old, "--force"]],
+        ({ peer }) => peer.connection === "StandAlone",
+      );
+    }
+    // DRBD 9 forgets that writes are suspended when it deletes the connection.
+    if (/ del-peer /.test(changes)) await writesResume(context);
   }
+  const command: [string, ...string[]] = ["drbdadm", "adjust", name];
+  const result = await exec(command);
   const state = await readState(context);
   if (state === undefined || !isComplete(context, state) || await pendingChanges() !== "") {
-    throw commandFault(args, name, result, state);
+    throw commandFault(command, result, state);
   }
   log.info(`the mirror "${name}" is running (disk ${state.disk}, connection ${state.peer.connection})`);
 }
@@ -168,14 +189,13 @@ export async function readReplicaState(context: Context): Promise<CopyLook> {
     return { volume, state: failed ? "diskless" : "unknown", together: [], frozen: false };
   }
   // In asynchronous mode, the peer may lack the latest writes for as long as either server is primary.
-  const certain = (options.mode === "sync" && await isSynchronous(context, state)) ||
-    (state.role !== "Primary" && state.peer.role !== "Primary");
+  const isUnused = state.role !== "Primary" && state.peer.role !== "Primary";
+  const isTogether = !failed && isInSync(state) &&
+    (isUnused || (options.mode === "sync" && await isSynchronous(context, state)));
   return {
     volume,
     state: failed ? "diskless" : replicaState(state.disk),
-    together: !failed && certain && isInSync(state)
-      ? servers.map(({ name }) => name).filter((name) => name !== server)
-      : [],
+    together: isTogether ? servers.map(({ name }) => name).filter((name) => name !== server) : [],
     frozen: state.suspended.includes("fencing"),
   };
 }
@@ -190,7 +210,8 @@ async function isSynchronous(context: Context, { minor }: MirrorState): Promise<
   const own = lines.find((line) => line.startsWith(`${minor}: `));
   if (own !== undefined) return / ds:\S+ C /.test(own);
   // In DRBD 9, /proc/drbd shows only the version. `drbdsetup show` omits the default, which is protocol C.
-  return !/^\s*protocol\s+[AB];/m.test((await exec(["drbdsetup", "show", name])).stdout);
+  const { status, stdout } = await exec(["drbdsetup", "show", name]);
+  return status === 0 && /^\s*net \{/m.test(stdout) && !/^\s*protocol\s+[AB];/m.test(stdout);
 }
 
 /**
@@ -227,8 +248,10 @@ export async function outdate(context: Context): Promise<void> {
   const state = await readState(context);
   if (state === undefined || state.role === "Primary" || state.peer.connection === "Connected") return;
   if (state.disk !== "UpToDate" && state.disk !== "Consistent") return;
+  // `drbdadm outdate` always fails on DRBD 9, because it gives `drbdsetup` the name instead of the minor number.
+  const commands = minorsOf(state).map((minor): [string, ...string[]] => ["drbdsetup", "outdate", String(minor)]);
   // The peer may connect in the meantime, and start a resynchronization.
-  await drbdadmUntil(context, ["outdate"], ({ disk, peer }) => disk === "Outdated" || peer.connection === "Connected");
+  await runUntil(context, commands, ({ disk, peer }) => disk === "Outdated" || peer.connection === "Connected");
 }
 
 /**
@@ -240,17 +263,16 @@ export async function outdate(context: Context): Promise<void> {
  */
 export async function resumeWrites(context: Context): Promise<void> {
   const isResumed = ({ suspended }: MirrorState) => suspended.length === 0;
-  const isAlone = ({ peer }: MirrorState) => peer.connection === "StandAlone";
   const before = await readState(context);
   // A connection resumes the writes by itself. The agent calls this again for as long as they stay suspended.
   if (before === undefined || isResumed(before) || before.peer.connection === "Connected") return;
   await withoutReconnecting(context, async () => {
-    const from = await drbdadmUntil(context, ["disconnect", "--force"], isAlone, { from: before, tries: 1 });
+    const from = await dropConnection(context, { from: before, tries: 1 });
     try {
       await drbdadmUntil(context, ["resume-io"], isResumed, { from, tries: 1 });
     } finally {
       // If this fails, the next `bringUp` connects.
-      if (!isAlone(before)) await context.exec(["drbdadm", "connect", context.name]);
+      if (before.peer.connection !== "StandAlone") await context.exec(["drbdadm", "connect", context.name]);
     }
   });
 }

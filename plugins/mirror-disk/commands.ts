@@ -24,11 +24,12 @@ const RETRY_DELAY_MS = 250;
 /** How long the device numbers that `drbdsetup` has reported for a mirror are assumed to stay valid. */
 const DEVICE_NUMBERS_TTL_MS = 60_000;
 
-/** A state, the time when it was read, and the time when `drbdsetup` was last run. */
+/** A state, the time when it was read, and the time and output of the latest run of `drbdsetup`. */
 interface Reading {
   state: MirrorState | undefined;
   atMs: number;
   queriedMs: number;
+  events: string;
 }
 
 /** Returns the state of the mirror, or undefined if it does not run here, or DRBD is not installed. */
@@ -36,10 +37,17 @@ export async function readState(context: CommandContext): Promise<MirrorState | 
   const latest = latestIn(context.memory);
   const before = latest.get(context.name);
   const fromProc = before && await readStableState(context, before);
-  const state = fromProc ?? await queryState(context);
+  const events = fromProc ? before.events : await queryEvents(context);
+  const state = fromProc ?? parseState(events);
   const atMs = performance.now();
-  latest.set(context.name, { state, atMs, queriedMs: fromProc ? before.queriedMs : atMs });
+  latest.set(context.name, { state, atMs, queriedMs: fromProc ? before.queriedMs : atMs, events });
   return state;
+}
+
+/** Returns the text with DRBD's counters: `/proc/drbd` in DRBD 8, and the latest output of `events2` in DRBD 9. */
+export async function recentStatistics(context: CommandContext): Promise<string> {
+  const text = await procText(context);
+  return text.startsWith("version: 8") ? text : latestIn(context.memory).get(context.name)?.events ?? "";
 }
 
 async function readStableState(
@@ -63,9 +71,9 @@ export async function procText({ files }: CommandContext): Promise<string> {
   return Deno.build.os === "windows" ? "" : await files.read("/proc/drbd") ?? "";
 }
 
-async function queryState(context: CommandContext): Promise<MirrorState | undefined> {
+async function queryEvents(context: CommandContext): Promise<string> {
   const events = await execIfInstalled(context, ["drbdsetup", "events2", "--now", "--statistics", context.name]);
-  return parseState(events?.stdout ?? "");
+  return events?.stdout ?? "";
 }
 
 /** Runs a program and returns its result, or undefined if it is not installed. */
@@ -76,6 +84,19 @@ export async function execIfInstalled({ exec }: CommandContext, command: [string
     if (thrown instanceof Fault && thrown.symptom === "program-missing") return undefined;
     throw thrown;
   }
+}
+
+/** Memory key for the output of `drbdadm --version`. */
+const VERSIONS = {};
+
+/** Returns whether the kernel (since 9.1.7) and the tools (since 9.21) know `on-suspended-primary-outdated`. */
+export async function canDemoteItself(context: CommandContext): Promise<boolean> {
+  const text = context.memory.get(VERSIONS) as string | undefined ??
+    (await execIfInstalled(context, ["drbdadm", "--version"]))?.stdout ?? "";
+  const [kernel = 0, tools = 0] = [/^DRBD_KERNEL_VERSION_CODE=(\w+)/m, /^DRBDADM_VERSION_CODE=(\w+)/m]
+    .map((line) => Number(line.exec(text)?.[1]));
+  if (kernel > 0) context.memory.set(VERSIONS, text);
+  return kernel >= 0x09_01_07 && tools >= 0x09_15_00;
 }
 
 /** Returns the set of resources that are in split brain, as far as the agent has seen. */
@@ -97,46 +118,79 @@ function latestIn(memory: PluginMemory): Map<string, Reading> {
   return known;
 }
 
+type Command = [string, ...string[]];
+
+/** `from` is the current state, if the caller has just read it. */
+interface Attempts {
+  tries?: number;
+  from?: MirrorState;
+}
+
 /**
  * Runs `drbdadm` with `args` and the name of the mirror until the state satisfies `wanted`, and returns that state.
- * Throws after `tries` attempts, with DRBD's output. `from` is the current state, if the caller has just read it.
+ * Throws after `tries` attempts, with DRBD's output.
  */
-export async function drbdadmUntil(
+export function drbdadmUntil(
   context: CommandContext,
   args: readonly string[],
   wanted: (state: MirrorState) => boolean,
-  { tries = 3, from }: { tries?: number; from?: MirrorState } = {},
+  attempts?: Attempts,
 ): Promise<MirrorState> {
+  return runUntil(context, [["drbdadm", ...args, context.name]], wanted, attempts);
+}
+
+/** Like {@linkcode drbdadmUntil}, for any commands. Each attempt ends at the first one that fails. */
+export async function runUntil(
+  context: CommandContext,
+  commands: readonly Command[],
+  wanted: (state: MirrorState) => boolean,
+  { tries = 3, from }: Attempts = {},
+): Promise<MirrorState> {
+  let command: readonly string[] = [];
   let result: ExecResult | undefined;
   let state = from ?? await readState(context);
   for (let attempt = 0; state === undefined || !wanted(state); attempt++) {
-    if (attempt === tries) throw commandFault(args, context.name, result, state);
+    if (attempt === tries) throw commandFault(command, result, state);
     // DRBD's own waits can't be aborted by the signal, so each attempt is short.
     if (attempt > 0) await delay(RETRY_DELAY_MS, context.signal);
-    result = await context.exec(["drbdadm", ...args, context.name]);
+    for (const next of commands) {
+      [command, result] = [next, await context.exec(next)];
+      if (result.status !== 0) break;
+    }
     state = await readState(context);
   }
   return state;
 }
 
+/**
+ * Closes the connection so that it looks like a broken link: a primary suspends its writes until the voters have
+ * recorded the loss. Baton never disconnects in any other way, because DRBD would then agree with its peer on which
+ * replica is outdated, and acknowledge unreplicated writes without asking the voters.
+ */
+export function dropConnection(context: CommandContext, attempts?: Attempts): Promise<MirrorState> {
+  return drbdadmUntil(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone", attempts);
+}
+
+/** The line with which `drbdadm` repeats the exit status of a program that it has run. */
+const EXIT_STATUS_LINE = /^Command '.*' terminated with exit code/;
+
 /** Returns the fault of a command after which DRBD was not in the wanted state. */
 export function commandFault(
-  args: readonly string[],
-  name: string,
+  command: readonly string[],
   result: ExecResult | undefined,
   state: MirrorState | undefined,
 ): Fault {
-  const lines = `${result?.stderr ?? ""}\n${result?.stdout ?? ""}`.split("\n").map((line) => line.trim());
-  const output = lines.filter((line) => line !== "" && !line.startsWith("Command '")).slice(0, 2).join(" ").slice(
-    0,
-    300,
-  );
+  const output = `${result?.stderr ?? ""}\n${result?.stdout ?? ""}`.split("\n").map((line) => line.trim())
+    .filter((line) => line !== "" && !EXIT_STATUS_LINE.test(line))
+    // The arguments of a program that has timed out may include the shared secret.
+    .map((line) => line.replace(/^(Command '\S+ \S+) .*'/, "$1'"))
+    .slice(0, 2).join(" ").slice(0, 300);
   const now = state === undefined
     ? "the mirror is not running"
     : `DRBD state: ${state.role}, ${state.disk}, ${state.peer.connection}`;
   return new Fault(
     FAULT_CODES.mirror,
-    `"drbdadm ${args.join(" ")} ${name}" did not have the expected effect: ` +
+    `"${command.join(" ")}" did not have the expected effect: ` +
       `${output || `exit status ${result?.status}, no message`} (${now})`,
     { symptom: "command-failed" },
   );

@@ -6,7 +6,7 @@
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { bringUp, writeFiles } from "./bring_up.ts";
-import { drbdadmUntil, readState } from "./commands.ts";
+import { drbdadmUntil, dropConnection, readState } from "./commands.ts";
 import { mirrorSettingsOf, removeMarker } from "./mirror_directory.ts";
 import { CREATED_FILE, DISK_FAILED_FILE, newReplicaId, SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
@@ -26,6 +26,11 @@ const NO_SPACE_REMEDY =
  * The caller must have run the checks in `overwrite_guard.ts`.
  */
 export async function createReplica(context: Context, keepData = false): Promise<void> {
+  await mirrorSettingsOf(context).exclusively(context.signal, () => writeMetadata(context, keepData));
+  await bringUp(context);
+}
+
+async function writeMetadata(context: Context, keepData: boolean): Promise<void> {
   const { name, exec, files } = context;
   const { folder: directory } = mirrorSettingsOf(context);
   const volumes = eachVolume(context);
@@ -36,11 +41,14 @@ export async function createReplica(context: Context, keepData = false): Promise
       `drbdadm reported "${stderr.trim().replace(/\s+/g, " ").slice(0, 400)}"`;
     throw new Fault(FAULT_CODES.mirror, message, { symptom: "command-failed", remedy });
   };
+  const running = await readState(context);
+  // Before the resource file changes, through which `drbdadm` finds the connection.
+  if (running !== undefined) await dropConnection(context, { from: running });
   await writeFiles(context);
-  // This marker keeps the agent from bringing the replica up in the meantime. Until its generation is set below, kept
-  // data would be mistaken for a blank replica.
+  // This marker keeps the agent from bringing the replica up if this is interrupted. Until its generation is set below,
+  // kept data would be mistaken for a blank replica.
   await files.write(`${directory}/${DISK_FAILED_FILE}`, "");
-  if (await readState(context) !== undefined) await drbdadm(["down"]);
+  if (running !== undefined) await drbdadm(["down"]);
   const targetOf = (index: number) => volumes.length === 1 ? name : `${name}/${index}`;
   for (const [index, volume] of volumes.entries()) {
     if (!keepData) await systemOf(context).erase(volume);
@@ -57,7 +65,6 @@ export async function createReplica(context: Context, keepData = false): Promise
   }
   await files.write(`${directory}/${CREATED_FILE}`, id);
   for (const mark of [DISK_FAILED_FILE, SPLIT_BRAIN_FILE]) await removeMarker(context, mark);
-  await bringUp(context);
 }
 
 /**

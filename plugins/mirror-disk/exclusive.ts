@@ -14,11 +14,20 @@
  * 3. Without the connection, A suspends all writes (`fencing resource-and-stonith`). Only three things could end that:
  *    - A majority records under e that B's replica is outdated. But every majority has a voter that has moved on to B's
  *      epoch.
- *    - The replicas reconnect. But DRBD refuses that while A is primary and B is, or has been since.
- *    - A detaches its disk, and the writes fail (`linux/demote.ts`).
+ *    - The replicas meet. DRBD refuses to connect them while A is primary and B is, or has been since. But DRBD 9 also
+ *      learns from that attempt that A is outdated, and may then end the suspension, which completes the writes that
+ *      are already on A's disk. It does so only with `on-no-data-accessible io-error` or with
+ *      `on-suspended-primary-outdated force-secondary` (`apply_local_state_change` in `drbd_receiver.c`), and
+ *      `resource_file.ts` rules out both.
+ *    - A gives up (`linux/demote.ts`). It kills the users of the file system, detaches its disk, and only then resumes.
+ *      Every suspended write fails. DRBD 8.4 and 9.0 do complete those that had reached A's disk, but their processes
+ *      are dead. There, a writer inside the kernel, such as an NFS server, must be a resource of the group.
  *
- * So A completes no write after B's promotion. DRBD starts a new data generation only when suspended writes resume to a
- * disk, so A's replica stays an ancestor of B's, and is resynchronized without a split brain.
+ * So no process on A sees a write succeed that B lacks.
+ *
+ * DRBD starts a new data generation when suspended writes resume to a disk, which they never do on A. DRBD 9 also
+ * starts one at the first request after a standby has rejoined, so `linux/handler.ts` makes that request at once. A's
+ * replica thus stays an ancestor of B's, and is resynchronized without a split brain.
  *
  * The proof does not cover three cases, which need a confirmed stop. An asynchronous mirror suspends no writes. WinDRBD
  * is untested. The kernel may export a raw device, for example by iSCSI, and pausing processes does not stop that.

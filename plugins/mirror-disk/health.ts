@@ -46,6 +46,15 @@ export function assessMirror(state: MirrorState | undefined, isSplitBrain = fals
   };
 }
 
+/** Corrects the health of a replica that the voters have recorded as outdated, which DRBD itself may not know yet. */
+export function asOutdated(health: MirrorHealth): MirrorHealth {
+  if (health.own !== "green" && health.status !== "unknown") return health;
+  const message = health.message === SPLIT_BRAIN_STATUS[1] ? health.message : OUTDATED;
+  return { ...health, own: "red", status: "abnormal", message };
+}
+
+const OUTDATED = "this server's replica is outdated";
+
 const SPLIT_BRAIN_STATUS: [MirrorStatus, string] = [
   "abnormal",
   "a split brain has left each replica with writes that the other lacks. The replicas stay disconnected until you " +
@@ -68,7 +77,7 @@ function statusOf(state: MirrorState): [MirrorStatus, string] {
   if (disk === "Inconsistent") {
     return ["abnormal", "this server's replica is incomplete, and is not being resynchronized"];
   }
-  if (disk === "Outdated") return ["abnormal", "this server's replica is outdated"];
+  if (disk === "Outdated") return ["abnormal", OUTDATED];
   if (disk !== "UpToDate") {
     return ["unknown", "this server does not know whether its replica is current"];
   }

@@ -11,12 +11,12 @@ import { duration } from "../../core/base/durations.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
-import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { procText, recentState, splitBrainsIn } from "./commands.ts";
+import { recentState, recentStatistics, splitBrainsIn } from "./commands.ts";
 import { assessMirror, type MirrorHealth } from "./health.ts";
 import { stalledMs } from "./progress.ts";
 import { minorsOf } from "./state.ts";
+import { stuckMs } from "./stuck_writes.ts";
 
 /** Options of the `mirror-disk` monitor. */
 export interface MirrorOptions {
@@ -59,6 +59,8 @@ const mirror: MonitorPlugin<MirrorOptions> = {
     const { status, message, own, other } = health;
     const replicas = `DRBD disk states: local ${COLOUR_WORDS[own]}, peer ${COLOUR_WORDS[other]}`;
     const stalled = stalledMs(memory, name, state, performance.now()) >= STALLED_AFTER_MS;
+    const text = await recentStatistics({ ...context, name });
+    const peerNodeId = / peer-node-id:(\d+)/.exec(text)?.[1];
     const measurements = {
       remainingKiB: health.remainingKiB,
       samePercent: health.samePercent,
@@ -66,9 +68,10 @@ const mirror: MonitorPlugin<MirrorOptions> = {
       stalled: stalled ? 1 : 0,
       here: COLOUR_NUMBERS[own],
       there: COLOUR_NUMBERS[other],
+      // For `baton mirror create` on the other server.
+      ...peerNodeId === undefined ? {} : { peerNodeId: Number(peerNodeId) },
     };
     if (state?.role === "Primary" && state.minor !== undefined) {
-      const text = await procText({ ...context, name });
       const waitedMs = Math.max(...minorsOf(state).map((minor) => stuckMs(memory, minor, text, performance.now())));
       if (waitedMs >= STUCK_AFTER_MS) {
         const message = `the mirror has the status "abnormal" (${replicas}): a write has been stuck in DRBD ` +
@@ -98,45 +101,3 @@ const SYMPTOMS: Readonly<Record<Exclude<MirrorHealth["status"], "normal">, Sympt
   unknown: "copy-old",
   "not constructed": "mirror-down",
 };
-
-// Detects a write that DRBD 8.4 has lost track of.
-//
-// A flush without data is not in DRBD's list of requests (`drbd_req.c`, "transfer log"). If it is on its way to the
-// disk just when DRBD suspends writes, nothing ever resumes it. The process waits forever, the device can't be
-// released, and only a reboot helps. No acknowledged write is lost.
-
-/** A pending request: the disk's I/O counters at the latest check, and the times of the first and the latest check. */
-interface PendingRequest {
-  ioCounters: string;
-  sinceMs: number;
-  seenMs: number;
-}
-
-/** Memory key. Maps a device to its {@linkcode PendingRequest}. */
-const PENDING_REQUESTS = {};
-/** After a longer gap between two checks, the pending request may be a different one. */
-const MAX_CHECK_GAP_MS = 30_000;
-
-/** Matches a device whose writes are not suspended. The DRBD 8.4 User's Guide describes the counters ("/proc/drbd"). */
-const DEVICE = /^ *(\d+): cs:.* r\S+\n.* (dw:\d+ dr:\d+) .* lo:(\d+) pe:(\d+) ua:\d+ ap:(\d+) /gm;
-
-/**
- * Returns for how many milliseconds consecutive checks have found a pending request that makes no progress. `text` is
- * the content of `/proc/drbd`.
- */
-export function stuckMs(memory: PluginMemory, minor: number, text: string, nowMs: number): number {
-  const pending = memory.get(PENDING_REQUESTS) as Map<number, PendingRequest> | undefined ??
-    new Map<number, PendingRequest>();
-  memory.set(PENDING_REQUESTS, pending);
-  const found = [...text.matchAll(DEVICE)].find(([, number]) => Number(number) === minor);
-  const [, , ioCounters = "", atDisk, atPeer, requests = "0"] = found ?? [];
-  if (requests === "0") {
-    pending.delete(minor);
-    return 0;
-  }
-  const before = pending.get(minor);
-  const idle = (atDisk === "0" && atPeer === "0") || before?.ioCounters === ioCounters;
-  const sinceMs = before !== undefined && idle && nowMs - before.seenMs <= MAX_CHECK_GAP_MS ? before.sinceMs : nowMs;
-  pending.set(minor, { ioCounters, sinceMs, seenMs: nowMs });
-  return nowMs - sinceMs;
-}

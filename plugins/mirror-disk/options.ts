@@ -130,8 +130,8 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
     min: 0,
     max: 1,
     description:
-      "DRBD 9 only: the permanent node id of this server's replica; default for a new replica: the server's position " +
-      "in the group's `servers` list, counting from 0",
+      "DRBD 9 only: the permanent node id of this server's replica; default for a new replica: the one that the other " +
+      "replica leaves free, or else the server's position in the group's `servers` list, counting from 0",
   },
 };
 

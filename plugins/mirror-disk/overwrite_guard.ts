@@ -9,7 +9,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type Disks, eachVolume, type MirrorContext, type Partition, type VolumeContext } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
-/** The operator's permissions for `baton mirror create`. */
+/** The operator's permissions for `baton mirror create`, and what the cluster knows about the other replica. */
 export interface Consent {
   /** The file system on the data partition becomes the data of the mirror. */
   keepData?: boolean;
@@ -17,6 +17,8 @@ export interface Consent {
   overwrite?: boolean;
   /** Returns whether the voters have recorded that the other server has every acknowledged write. */
   peerHasAllWrites?(): Promise<boolean>;
+  /** Returns the DRBD 9 node ID that the other server expects of this one, if its agent reports that. */
+  expectedNodeId?(): Promise<number | undefined>;
 }
 
 /** The file systems whose size `drbdmeta` can determine, so that it does not overwrite their end with metadata. */

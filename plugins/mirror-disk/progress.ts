@@ -1,5 +1,5 @@
 /**
- * Waits for a DRBD mirror to connect, and tracks the progress of a resynchronization or a verification.
+ * Waits for a DRBD mirror to connect or resume, and tracks the progress of a resynchronization or a verification.
  *
  * @module
  */
@@ -40,6 +40,11 @@ export async function isConnectionRejected(context: CommandContext): Promise<boo
     if (peer === undefined || (peer.connection === "Connected" && peer.replication !== "Off")) return false;
   }
   return false;
+}
+
+/** Waits until writes are not suspended, or the call's deadline has passed. */
+export async function writesResume(context: CommandContext): Promise<void> {
+  while ((await readState(context))?.suspended.length) await delay(POLL_INTERVAL_MS, context.signal);
 }
 
 /** Calls `onState` with each polled state, until the mirror is neither resynchronizing nor verifying. */

@@ -12,7 +12,7 @@ import type { ActivateContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { delay } from "../../core/base/deadline.ts";
 import { clearLeavingMarker, hasAllVolumes, withoutReconnecting } from "./bring_up.ts";
-import { drbdadmUntil, readState } from "./commands.ts";
+import { drbdadmUntil, dropConnection, readState } from "./commands.ts";
 import { hasMarker } from "./mirror_directory.ts";
 import { SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
@@ -77,9 +77,7 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
  */
 async function stopConnecting(context: ActivateContext<MirrorDiskOptions>, state: MirrorState): Promise<MirrorState> {
   if (state.peer.connection === "Connected") return state;
-  return await drbdadmUntil(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone", {
-    from: state,
-  });
+  return await dropConnection(context, { from: state });
 }
 
 function isUsablePrimary({ role, disk }: MirrorState): boolean {

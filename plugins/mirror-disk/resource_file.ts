@@ -41,11 +41,17 @@ export function resourceFile(parts: ResourceFileParts): string {
   const times = drbdTimes(home.timing);
   // In asynchronous mode no write waits for the peer, so DRBD does not allow suspending writes when the peer is lost.
   const fencing = mode === "sync" ? "fencing resource-and-stonith;" : "fencing resource-only;";
+  const options = [
+    ...version === 9 ? ["auto-promote no;", "quorum off;", "on-no-quorum suspend-io;"] : [],
+    // `exclusive.ts` needs these two.
+    `on-no-data-accessible ${version === 9 && mode === "sync" ? "suspend-io" : "io-error"};`,
+    ...parts.canDemoteItself ? ["on-suspended-primary-outdated disconnect;"] : [],
+  ];
   return [
     WRITTEN_BY_BATON,
     `resource ${name} {`,
     // Omitted settings are inherited from a "common" section in other files, so everything that Baton relies on is set.
-    `  options { ${version === 9 ? "auto-promote no; quorum off; " : ""}on-no-data-accessible io-error; }`,
+    `  options { ${options.join(" ")} }`,
     "  net {",
     "    allow-two-primaries no;",
     `    protocol ${mode === "sync" ? "C" : "A"};`,

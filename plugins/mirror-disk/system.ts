@@ -28,6 +28,8 @@ export interface Installation {
   hostname: string;
   /** The major version in the kernel. Version 9 has settings that version 8 rejects. */
   version: 8 | 9;
+  /** True if DRBD has the setting `on-suspended-primary-outdated`. */
+  canDemoteItself?: boolean;
   /**
    * The handler command, which DRBD runs with the name of an event, as written between the quotes in the resource file.
    */
@@ -95,6 +97,8 @@ export interface DrbdSystem {
    * Returns the commands that kill the users of the data, and fail the suspended writes that keep them from exiting.
    */
   killUsers(context: MirrorContext): [string, ...string[]][];
+  /** Returns the command that fails the writes which DRBD suspends after a primary has lost a disk. */
+  abandonCommand(context: MirrorContext): [string, ...string[]];
   /** Returns a hint for operators on how to find these users. */
   findUsersHint(context: MirrorContext): string;
   /** Returns the prerequisites that this server lacks, each with its remedy. */

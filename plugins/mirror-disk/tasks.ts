@@ -7,7 +7,7 @@
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { bringUp, writeFiles } from "./bring_up.ts";
-import { drbdadmUntil, procText, readState } from "./commands.ts";
+import { drbdadmUntil, dropConnection, procText, readState } from "./commands.ts";
 import { createReplica, initializeMirror, isNew } from "./create.ts";
 import { mirrorSettingsOf, removeMarker } from "./mirror_directory.ts";
 import { type Consent, guardOverwrite } from "./overwrite_guard.ts";
@@ -42,12 +42,12 @@ export const MIRROR_TASKS: Readonly<
         await guardOverwrite(context, consent);
         // Detect a missing program before any data is erased.
         if (!consent.keepData) await systemOf(context).checkFormat(context);
-        await createReplica(context, consent.keepData);
+        await createReplica(await withFreeNodeId(context, consent), consent.keepData);
       }
       if (consent.keepData) {
         return "this replica contains the existing data; now run baton mirror create --yes on the other server";
       }
-      const state = await connectedState(context);
+      const state = await joinedState(context, consent);
       if (state && (isResyncing(state) || state.peer.disk === "UpToDate")) {
         return "this replica is being synchronized from the other server";
       }
@@ -151,9 +151,7 @@ export async function discard(context: Context, victim: string): Promise<string>
       },
     );
   }
-  if (state.peer.connection !== "StandAlone") {
-    await drbdadmUntil(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone");
-  }
+  await dropConnection(context, { from: state });
   await drbdadmUntil(context, ["connect", "--discard-my-data"], ({ peer }) => peer.connection !== "StandAlone");
   // The agent does not reconnect the mirror for as long as this marker exists.
   await removeMarker(context, SPLIT_BRAIN_FILE);
@@ -183,7 +181,29 @@ async function resyncDifferingBlocks(context: Context, { role, peer }: MirrorSta
     const command = role === "Primary" ? "invalidate-remote" : "invalidate";
     if ((await context.exec(["drbdadm", command, "--reset-bitmap=no", context.name])).status === 0) return;
   }
-  await drbdadmUntil(context, ["disconnect"], (state) => state.peer.connection === "StandAlone");
+  await dropConnection(context);
+}
+
+/** Returns the context for a new replica, with the node ID that the other replica has left free. */
+async function withFreeNodeId(context: Context, consent: Consent): Promise<Context> {
+  const nodeId = context.options.nodeId ?? await consent.expectedNodeId?.();
+  return nodeId === undefined ? context : { ...context, options: { ...context.options, nodeId } };
+}
+
+/** Waits for the connection. Throws if an empty replica can't reach one that the cluster knows to be running. */
+async function joinedState(context: Context, consent: Consent): Promise<MirrorState | undefined> {
+  const isAlone = (state: MirrorState | undefined) =>
+    state?.disk === "Inconsistent" && state.peer.connection !== "Connected";
+  const first = await connectedState(context);
+  if (!isAlone(first) || !await consent.peerHasAllWrites?.()) return first;
+  // The other agent may not have reconnected yet.
+  const second = await connectedState(context);
+  if (!isAlone(second)) return second;
+  throw new Fault(FAULT_CODES.mirror, "this replica is created, but it does not connect to the other server's", {
+    symptom: "one-copy",
+    remedy: `check that TCP port ${context.options.port} is open between the servers. On DRBD 9, the replicas also ` +
+      "need different node IDs: correct this server's option `nodeId`, and repeat the command with --overwrite",
+  });
 }
 
 /** Returns whether `create` has to create this server's replica. Throws if it may not, because the data is in use. */

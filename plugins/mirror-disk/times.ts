@@ -84,7 +84,7 @@ const GRACEFUL_WAIT_MS = 60_000;
 /** The range of that wait on a server without a lease. */
 const UNLEASED_WAIT_MS = { min: 100, max: 500 } as const;
 /** The longest wait for DRBD to close a disk. DRBD runs two programs before it does. */
-const DISK_CLOSE_TIMEOUT_MS = 10_000;
+export const DISK_CLOSE_TIMEOUT_MS = 10_000;
 
 /**
  * Returns how long a stop waits for writes before it uses force (`patienceMs`), and then for DRBD to close the disk

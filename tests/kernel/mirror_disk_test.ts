@@ -40,6 +40,9 @@ while ${sleepCommand(0.1)}; do
 done
 `;
 
+const startFakeAgent = (guest: Guest) =>
+  guest.run(`echo '${AGENT.replaceAll("'", `'\\''`)}' >/root/agent; setsid bash /root/agent >/dev/null 2>&1 &`);
+
 /** The state that the plugins keep on each server, as in one agent. */
 const MEMORIES: readonly PluginMemory[] = [new Map(), new Map()];
 
@@ -47,6 +50,8 @@ function homeWith(options: Readonly<Record<string, unknown>>): MirrorHome {
   return {
     folder: DIRECTORY,
     secret: "0123456789",
+    // These tests make one call at a time.
+    exclusively: (_, work) => work(),
     timing: { detectionMs: 10_000, pauseMs: 1_000 },
     servers: [1, 2].map((number) => ({
       name: `n${number}`,
@@ -92,8 +97,6 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
     guest.run(`(echo ${text} >>/data/log && sync /data/log && : >/root/${text}) >/dev/null 2>&1 &`);
   const isConfirmed = (text: string) => `test -e /root/${text}`;
   const written = async (guest: Guest) => (await guest.run("cat /data/log")).trim().split("\n");
-  const agent = (guest: Guest) =>
-    guest.run(`echo '${AGENT.replaceAll("'", `'\\''`)}' >/root/agent; setsid bash /root/agent >/dev/null 2>&1 &`);
 
   await test.step("it is created on both servers, and moves", async () => {
     for (const guest of [one, two]) {
@@ -140,7 +143,7 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
   await activate(one);
 
   await test.step("a changed mode reaches the kernel while the data is in use", async () => {
-    const protocol = async () => / ds:\S+ ([ABC]) /.exec(await one.run("cat /proc/drbd"))?.[1];
+    const protocol = async () => /protocol\s+([ABC]);/.exec(await one.run("drbdsetup show --show-defaults md"))?.[1];
     await bringUp(contextOf(one, undefined, { ...OPTIONS, mode: "async" }));
     assert.equal(await protocol(), "A");
     assert.deepEqual((await look(contextOf(one))).together, []);
@@ -157,7 +160,7 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
     await resumeWrites(contextOf(one));
     await one.up(isConfirmed("waited"), WAIT_MS);
     // The peer notices the loss after its own timeout, and does not mark a replica that it still considers connected.
-    await two.up("drbdadm cstate md | grep -qx WFConnection", WAIT_MS);
+    await two.up("drbdadm cstate md | grep -qxE 'WFConnection|Connecting'", WAIT_MS);
     await outdate(contextOf(two));
     for (const guest of [one, two]) {
       // Without the plugin's kept state, `drbdsetup` is run; with it, `/proc/drbd` is read. The journal of ext4 may
@@ -172,7 +175,7 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
   });
 
   await test.step("an active server whose writes are not resumed gives up, and acknowledges nothing more", async () => {
-    for (const guest of [one, two]) await agent(guest);
+    for (const guest of [one, two]) await startFakeAgent(guest);
     await one.run("touch /root/no");
     await network.cut("mirror", 1, 2);
     await frozen(one);
@@ -204,7 +207,7 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
   await test.step("blocks that a verification finds different are copied from the active server", async () => {
     await one.run(`dd if=/dev/urandom of=${DISK} bs=4k seek=6000 count=2 conv=notrunc,fsync`);
     await MIRROR_TASKS.verify.run(contextOf(two));
-    await two.up("drbdadm cstate md | grep -qx Connected", WAIT_MS);
+    await two.up("drbdsetup events2 --now md | grep -q replication:Established", WAIT_MS);
     assert.equal((await readState(contextOf(two)))?.peer.differingKiB, 8);
     await MIRROR_TASKS.recover.run(contextOf(two));
     await together(two);
@@ -287,4 +290,109 @@ Deno.test("mirror disk: without a file system it moves a raw device, also one th
   assert.equal((await mirrorDisk.check!(raw(one))).status, "error");
   await mirrorDisk.activate(activateContext(raw(two), "move", 2));
   assert.equal(await two.run("head -c 5 /dev/drbd0"), "kept\n");
+});
+
+Deno.test("mirror disk: DRBD does nothing behind the back of the voters", async (test) => {
+  await using guests = await startKernels({ guests: 2, disksMb: [64] });
+  const [one, two] = guests.all;
+  for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();
+  let written = { dataPartition: "/dev/ubdb", fileSystem: "none", initialCopy: false, port: 7788 };
+  const on = (guest: Guest) =>
+    contextOf(guest, undefined, parseOptions(mirrorDisk.options, written, { baseDir: "/" }).values);
+  const rejoin = async () => {
+    for (const guest of [one, two]) await bringUp(on(guest));
+    for (const guest of [one, two]) await together(guest);
+  };
+  for (const guest of [one, two]) {
+    await guest.run(`mkdir -p ${DIRECTORY}`);
+    await createReplica(on(guest));
+  }
+  await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
+  await initializeMirror(on(one));
+  await mirrorDisk.activate(activateContext(on(one), "start", 1));
+  const isVersion9 = /DRBD_KERNEL_VERSION_CODE=0x09/.test(await one.run("drbdadm --version"));
+  const write = (guest: Guest) =>
+    guest.run(`rm -f /run/result; (dd if=/dev/urandom of=/dev/drbd0 bs=4k count=1 oflag=direct
+      echo $? >/run/result) >/dev/null 2>&1 &`);
+  const resultOn = async (guest: Guest) => {
+    await guest.up("test -s /run/result", WAIT_MS);
+    return Number(await guest.run("cat /run/result"));
+  };
+
+  await test.step("the settings of 0.4.0 are replaced without a disconnection", async () => {
+    const show = () => one.run("drbdsetup show md");
+    const before = await show();
+    await one.run("dmesg -C; sed -i s/suspend-io/io-error/ /etc/drbd.d/baton-md.res && drbdadm adjust md");
+    assert.equal(await show() !== before, isVersion9);
+    await bringUp({ ...on(one), memory: new Map() });
+    assert.equal(await show(), before);
+    assert.doesNotMatch(await one.run("dmesg"), /conn\(/);
+  });
+
+  await test.step("writes wait for the votes when either server changes the port", async () => {
+    for (const first of [one, two]) {
+      written = { ...written, port: written.port + 1 };
+      await bringUp(on(first));
+      await frozen(one);
+      await resumeWrites(on(one));
+      await rejoin();
+    }
+  });
+
+  await test.step("writes wait for the votes when the standby's replica is created anew, or removed", async () => {
+    await one.run("drbdadm pause-sync md; dmesg -C");
+    await createReplica(on(two));
+    await one.up("dmesg | grep -q fence-peer");
+    await one.run("drbdadm resume-sync md");
+    await resumeWrites(on(one));
+    await rejoin();
+    await two.run(`sh ${DIRECTORY}/remove`);
+    await frozen(one);
+    await resumeWrites(on(one));
+    await rejoin();
+  });
+
+  await test.step("the first write after a standby's return is held at a cut, and causes no split brain", async () => {
+    await one.up("! pgrep -f 'handler unfenc[e]'");
+    await guests.network.cut("mirror", 1, 2);
+    await write(one);
+    await frozen(one);
+    await startFakeAgent(two);
+    await mirrorDisk.activate(activateContext(on(two), "failover", 2, one.name));
+    await mirrorDisk.deactivate(deactivateContext(on(one), "emergency-stop"));
+    assert.notEqual(await resultOn(one), 0);
+    await guests.network.heal();
+    await rejoin();
+  });
+
+  await test.step("a write in flight is not acknowledged when the replaced primary meets its successor", async () => {
+    await write(two);
+    assert.equal(await resultOn(two), 0);
+    await two.run("touch /root/no");
+    await guests.network.cut("mirror", 1, 2);
+    await write(two);
+    await frozen(two);
+    await startFakeAgent(one);
+    await mirrorDisk.activate(activateContext(on(one), "failover", 3, two.name));
+    await bringUp(on(one));
+    await guests.network.heal();
+    await two.up("drbdadm cstate md | grep -qx StandAlone", WAIT_MS);
+    await two.run("sleep 1; test ! -e /run/result");
+    // DRBD 9 also fails the write of a writer that survives, as on Windows.
+    if (isVersion9) await two.run("mount --bind /bin/true /usr/bin/fuser");
+    await mirrorDisk.deactivate(deactivateContext(on(two), "emergency-stop"));
+    assert.notEqual(await resultOn(two), 0);
+    await rejoin();
+    assert.equal(await two.run("drbdadm --dry-run adjust md"), "");
+  });
+
+  await test.step("after a failure of the active server's only disk, writes fail instead of waiting", async () => {
+    await failDisk(one, "write");
+    await write(one);
+    await resultOn(one);
+    await one.up("drbdsetup events2 --now md | grep -q connection:StandAlone", WAIT_MS);
+    await write(one);
+    assert.notEqual(await resultOn(one), 0);
+    await mirrorDisk.deactivate(deactivateContext(on(one), "move"));
+  });
 });

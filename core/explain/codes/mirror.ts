@@ -45,7 +45,7 @@ export const MIRROR: CodeEntry = {
       what: "A write to the mirror never completes: either a disk is hung, or DRBD 8.4 lost a flush request while " +
         "I/O was suspended.",
       symptoms: ["write-stuck"],
-      check: "in `cat /proc/drbd`, the count of pending application writes (ap:) never returns to 0",
+      check: "in `drbdsetup status --statistics`, the count of pending writes (upper-pending) never returns to 0",
       remedy: "reboot the affected server; no acknowledged write is lost",
     },
     {

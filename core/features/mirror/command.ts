@@ -24,7 +24,7 @@ import { WaitReporter } from "../../cli/waiting.ts";
 import { createOs } from "../../os/mod.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { mirroredIn, mirrorHome } from "./context.ts";
-import { showProgress, showStatus, type Side, sidesOf, sideText } from "./status.ts";
+import { type ClusterKnowledge, isOutdatedOn, showProgress, showStatus, sidesOf, sideText } from "./status.ts";
 
 /** The timeout for a task. */
 const TASK_TIMEOUT_MS = 600_000;
@@ -100,12 +100,12 @@ Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
       const { context } = found;
       const output = victim !== undefined
         ? await discardWrites(victim, found, options)
-        : task && [await execute(task, context, options)];
+        : task && [await execute(task, found, options)];
       if (options.boolean("follow")) {
         const end = await showProgress(context, options.boolean("json") ? () => {} : printToStderr);
         output?.push(`current state: ${end}`);
       }
-      if (output === undefined) await showStatus(context, options, found.sides);
+      if (output === undefined) await showStatus(context, options, found);
       else printDone(options, { about: context.name, state: "done", text: output.join("\n") });
     };
     await withMirror(name, options, work).catch((thrown) => {
@@ -117,10 +117,11 @@ Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
 };
 
 /** The mirror that a command is about. */
-interface SelectedMirror {
+interface SelectedMirror extends ClusterKnowledge {
   context: PluginContext<MirrorDiskOptions>;
   ec2: PluginContext["ec2"];
-  sides(): Promise<Side[]>;
+  /** The name of the mirror's monitor. */
+  monitor: string | undefined;
 }
 
 /** Thrown to end a dry run. The message says what would be done. */
@@ -138,14 +139,17 @@ function announce(will: string, options: Options): void {
   printToStderr(folded(will));
 }
 
-async function execute(task: MirrorTask, context: SelectedMirror["context"], options: Options): Promise<string> {
+async function execute(task: MirrorTask, { context, monitor = "" }: SelectedMirror, options: Options): Promise<string> {
   const other = context.mirror!.servers.find(({ name }) => name !== context.server)!.name;
   const consent = {
     keepData: options.boolean("keep-data"),
     overwrite: options.boolean("overwrite"),
-    // Without an agent, this is unknown.
+    // Without an agent, these are unknown.
     peerHasAllWrites: () =>
       AgentClient.find(options).then((agent) => hasAllData(agent, context.group!, other)).catch(() => false),
+    expectedNodeId: () =>
+      AgentClient.find(options).then((agent) => agent.statuses())
+        .then(({ statuses }) => statuses[other]?.checks[monitor]?.verdict.measurements?.peerNodeId, () => undefined),
   };
   announce(await task.will(context, consent), options);
   const waiting = new WaitReporter(options.boolean("json"));
@@ -256,6 +260,9 @@ async function withMirror(
     await work({
       context: contexts.of(subject, signal) as unknown as SelectedMirror["context"],
       ec2,
+      monitor,
+      isOutdated: () =>
+        AgentClient.find(options).then((agent) => isOutdatedOn(agent, group.name, server)).catch(() => false),
       sides: async () => await sidesOf(await AgentClient.find(options), { ...subject, monitor }),
     });
   } finally {

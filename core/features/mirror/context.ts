@@ -7,6 +7,7 @@ import { createHmac } from "node:crypto";
 import { join } from "node:path";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { MirrorHome } from "../../plugin/mirrored.ts";
+import { withMirrorLock } from "./lock.ts";
 
 /** Returns the mirrored resource of a group; validation allows at most one. */
 export function mirroredIn({ resources }: GroupConfig): ResourceConfig | undefined {
@@ -23,8 +24,10 @@ export function mirrorHome(
   group: GroupConfig,
   { name, options }: ResourceConfig,
 ): MirrorHome {
+  const folder = join(stateDir, "mirrors", name);
   return {
-    folder: join(stateDir, "mirrors", name),
+    folder,
+    exclusively: (signal, work) => withMirrorLock(folder, signal, work),
     get secret() {
       return createHmac("sha256", key()).update(`the mirror ${name} of ${cluster}`).digest("hex").slice(0, 48);
     },

@@ -5,7 +5,7 @@
  */
 import { checkSplitBrain } from "../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../plugins/mirror-disk/commands.ts";
-import { assessMirror } from "../../../plugins/mirror-disk/health.ts";
+import { asOutdated, assessMirror } from "../../../plugins/mirror-disk/health.ts";
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { followProgress } from "../../../plugins/mirror-disk/progress.ts";
 import { isResyncing } from "../../../plugins/mirror-disk/state.ts";
@@ -45,14 +45,23 @@ export async function showProgress(context: Context, report: (line: string) => v
   return assessMirror(state, await checkSplitBrain(context, state)).message;
 }
 
-/** Prints the state. `fetchSides` is called only if the replicas are not connected. */
-export async function showStatus(context: Context, options: Options, fetchSides: () => Promise<Side[]>): Promise<void> {
+/** What the agents know about a mirror whose replicas are not connected. */
+export interface ClusterKnowledge {
+  sides(): Promise<Side[]>;
+  /** Returns whether the voters have recorded that this server's replica lacks writes. */
+  isOutdated(): Promise<boolean>;
+}
+
+/** Prints the state. */
+export async function showStatus(context: Context, options: Options, cluster: ClusterKnowledge): Promise<void> {
   const state = await readState(context);
-  const judgement = assessMirror(state, await checkSplitBrain(context, state));
+  const isApart = state !== undefined && state.peer.connection !== "Connected";
+  const local = assessMirror(state, await checkSplitBrain(context, state));
+  const judgement = isApart && await cluster.isOutdated() ? asOutdated(local) : local;
   const { status, own, other, message, remainingKiB, samePercent } = judgement;
   const { name, server, mirror } = context;
   const peer = mirror!.servers.find((each) => each.name !== server)!.name;
-  const sides = state === undefined || state.peer.connection === "Connected" ? [] : await fetchSides();
+  const sides = isApart ? await cluster.sides() : [];
   printResult(options, { mirror: name, server, peer, ...judgement, sides, drbd: state ?? null }, () =>
     [
       `Mirror ${name}: ${status}`,
@@ -62,6 +71,17 @@ export async function showStatus(context: Context, options: Options, fetchSides:
       ...(remainingKiB > 0 ? [`  ${remainingKiB} KiB differ, ${samePercent} % in sync`] : []),
       ...sides.map((side) => folded(`  ${sideText(side)}`)),
     ].join("\n"));
+}
+
+/** Returns whether the agent knows that the replica on `server` lacks acknowledged writes. */
+export async function isOutdatedOn(
+  agent: Pick<AgentClient, "status">,
+  group: string,
+  server: string,
+): Promise<boolean> {
+  const { view: { groups } } = await agent.status();
+  const why = groups.find(({ name }) => name === group)?.servers.find(({ name }) => name === server)?.why;
+  return why?.kind === "copy-behind" || why?.kind === "copy-lacks";
 }
 
 // The code below describes the two sides of a disconnected mirror: what an operator needs to know before discarding

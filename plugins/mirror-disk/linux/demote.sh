@@ -23,6 +23,7 @@ where() {
 }
 # Reads DRBD's state into variables. primary: this server is primary. held: writes are suspended.
 # attached: the volumes that can still write to their disks. open: DRBD has not closed all disks yet.
+# seen: this is DRBD 8.
 look() {
   primary='' held='' attached='' open='' seen=
   # DRBD 8 has the whole state in a file. That saves starting a program, which matters on an overloaded machine.
@@ -116,6 +117,9 @@ give_up() {
   fi
   # If writes are suspended, the connection is already lost.
   if [ -z "$held" ]; then drbdadm disconnect --force "$name"; fi
+  # DRBD 9 would report success for a write that has reached only the local disk. The first option fails it instead,
+  # and a change of the second makes DRBD apply that at once. The agent restores both when it attaches the disk.
+  if [ -z "$seen" ]; then drbdsetup resource-options "$name" --on-no-data-accessible=io-error --on-no-quorum=io-error; fi
   for minor in $minors; do drbdsetup resume-io "$minor"; done
 }
 if [ "$mode" = kill ]; then

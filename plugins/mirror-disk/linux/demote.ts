@@ -50,9 +50,14 @@ export function killUsers(mirror: Mirror): [string, ...string[]] {
 }
 
 /**
- * Returns the script that runs after one of several disks has failed. DRBD suspends writes to all volumes on account of
- * the healthy ones, but the voters will never let this replica resume, so the service could never stop.
+ * Returns the command that runs after a disk has failed. DRBD 9 then suspends all writes, and so does DRBD 8 if other
+ * volumes are still healthy. The voters will never let this replica resume, so the service could never stop.
  */
+export function abandonCommand(mirror: Mirror): [string, ...string[]] {
+  return ["/bin/sh", "-c", SCRIPT, "baton-mirror", ...argumentsOf(mirror, "stop", "abandon")];
+}
+
+/** Returns the same as a script, for DRBD's handler. */
 export function abandonScript(mirror: Mirror): string {
   const [name, devices, , ...rest] = argumentsOf(mirror, "stop", "abandon");
   return `# Written by Baton.\nset -- '${name}' '${devices}' "\${0%/*}/${LEAVING_FILE}" ${rest.join(" ")}\n${SCRIPT}`;

@@ -14,7 +14,7 @@ import { DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "../metadata.ts
 
 /** The name of the script in the mirror's directory. */
 export const HANDLER_FILE = "handler";
-/** The name of the script from `abandonScript` in that directory, if the mirror has several volumes. */
+/** The name of the script from `abandonScript` in that directory, if the mirror needs it. */
 export const ABANDON_FILE = "abandon";
 
 /**
@@ -51,6 +51,16 @@ case $1 in
   *)
     # The copies are the same again: the agent looks at once when something changes here.
     : >"$folder/news"
+    # DRBD 9 may have deferred a new data generation until the next request. If that came just after a loss of the
+    # link, a takeover would end in a split brain. In the background, because the read needs DRBD, which waits here.
+    if [ "$1" = unfence-peer ] && read -r _ version _ 2>/dev/null </proc/drbd && [ "\${version%%.*}" != 8 ]; then
+      (for word in $(drbdsetup events2 --now "$DRBD_RESOURCE"); do
+        case $word in
+          role:*) [ "\${role:=$word}" = role:Primary ] || exit ;;
+          minor:*) dd if="/dev/drbd\${word#*:}" bs=4096 count=1 iflag=direct ;;
+        esac
+      done </dev/null >/dev/null 2>&1 &)
+    fi
     exit 0
     ;;
 esac

@@ -8,13 +8,13 @@ import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import { type Finding, warningFinding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_FILE } from "../../../core/plugin/mirrored.ts";
-import { execIfInstalled } from "../commands.ts";
+import { canDemoteItself, execIfInstalled } from "../commands.ts";
 import { ensureFile, mirrorSettingsOf } from "../mirror_directory.ts";
 import { PARTITION_FILE, REPLICA_MARKERS } from "../metadata.ts";
 import { isInside, isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { WRITTEN_BY_BATON } from "../resource_file.ts";
 import { type DrbdSystem, eachVolume, type Installation, type MirrorContext } from "../system.ts";
-import { abandonScript, demoteCommand, killUsers } from "./demote.ts";
+import { abandonCommand, abandonScript, demoteCommand, killUsers } from "./demote.ts";
 import {
   erase,
   format,
@@ -64,6 +64,7 @@ export const LINUX: DrbdSystem = {
   mount,
   demoteCommand: (context, reason) => demoteCommand([context.name, context.options, mirrorSettingsOf(context)], reason),
   killUsers: (context) => [killUsers([context.name, context.options, mirrorSettingsOf(context)])],
+  abandonCommand: (context) => abandonCommand([context.name, context.options, mirrorSettingsOf(context)]),
   findUsersHint: ({ options }) =>
     `run fuser -vm ${volumesIn(options).map(({ device }) => device).join(" ")}; also check that multipathd ignores ` +
     "DRBD's devices",
@@ -96,10 +97,6 @@ async function install(context: MirrorContext): Promise<Installation> {
   const { files, exec, name } = context;
   if (await files.stat("/proc/drbd") === null) await exec(["modprobe", "drbd"]);
   await ensureFile(context, HANDLER_FILE, HANDLER);
-  const volumes = volumesIn(context.options);
-  if (volumes.length > 1) {
-    await ensureFile(context, ABANDON_FILE, abandonScript([name, context.options, mirrorSettingsOf(context)]));
-  }
   await writeRemoval(context);
   const version = /^version: (\d+)/.exec(await files.read("/proc/drbd") ?? "")?.[1];
   if (version === undefined) {
@@ -108,10 +105,16 @@ async function install(context: MirrorContext): Promise<Installation> {
       remedy: "install DRBD (the kernel module drbd and the package drbd-utils); see docs/mirror.md",
     });
   }
+  const isVersion9 = Number(version) >= 9;
+  // Before the resource file is written, whose settings make DRBD 9 suspend writes when a disk fails.
+  if (isVersion9 || volumesIn(context.options).length > 1) {
+    await ensureFile(context, ABANDON_FILE, abandonScript([name, context.options, mirrorSettingsOf(context)]));
+  }
   return {
     path: `${RESOURCE_DIRECTORY}/baton-${name}.res`,
     hostname: (await files.read("/proc/sys/kernel/hostname") ?? (await exec(["uname", "-n"])).stdout).trim(),
-    version: Number(version) >= 9 ? 9 : 8,
+    version: isVersion9 ? 9 : 8,
+    canDemoteItself: isVersion9 && await canDemoteItself(context),
     handler: handlerIn(mirrorSettingsOf(context).folder),
     authenticates: true,
   };
@@ -182,8 +185,8 @@ export { REMOVAL_FILE };
 export const RESOURCE_DIRECTORY = "/etc/drbd.d";
 
 /**
- * The removal script. It calls `drbdsetup`, because `drbdadm` refuses every command while two files name the same
- * device, as they do after a mirror is renamed.
+ * The removal script. It reads no other resource file, because `drbdadm` refuses every command while two files name the
+ * same device, as they do after a mirror is renamed.
  */
 export const REMOVAL = `#!/bin/sh
 # Written by Baton. Takes the mirror from this server when cluster.yaml does not name it here any more.
@@ -198,7 +201,11 @@ if IFS= read -r first 2>/dev/null <"$file" && [ "$first" = '${WRITTEN_BY_BATON}'
       echo "this server is still using the mirror's data" >&2
       exit 1
       ;;
-    *"resource name:$name "*) drbdsetup down "$name" || exit ;;
+    *"resource name:$name "*)
+      # By force, so that the other server asks the voters before it writes alone.
+      drbdadm -c "$file" disconnect --force "$name" 2>/dev/null
+      drbdsetup down "$name" || exit
+      ;;
   esac
   rm -f "$file" || exit
   unit=baton-mirror-$name.service

@@ -8,6 +8,8 @@ import { join } from "node:path";
 import { atMost, delay } from "../../../core/base/deadline.ts";
 import { type CommandContext, readState } from "../commands.ts";
 import { LEAVING_FILE, volumeFile } from "../metadata.ts";
+import { minorsOf } from "../state.ts";
+import { DISK_CLOSE_TIMEOUT_MS } from "../times.ts";
 
 /** A mirror and its directory. */
 export interface Mirror extends CommandContext {
@@ -38,10 +40,7 @@ const CLOSING: readonly (string | undefined)[] = ["Failed", "Detaching"];
 export async function unmountAndDemote(mirror: Mirror, plan: DemotionPlan): Promise<void> {
   const { directory, signal } = mirror;
   const startedMs = performance.now();
-  for (const { name } of await Array.fromAsync(Deno.readDir(directory)).catch(() => [])) {
-    // Refuse the handler's pending requests to resume writes. If the disk is full, they time out instead.
-    if (name.startsWith("asked.")) await Deno.writeTextFile(join(directory, `no.${name.slice(6)}`), "").catch(() => {});
-  }
+  await refuseResumeRequests(mirror);
   let demoting: Promise<string> | undefined;
   let [isForced, refusal] = [false, "the command did not finish"];
   let state = await readState(mirror);
@@ -51,7 +50,7 @@ export async function unmountAndDemote(mirror: Mirror, plan: DemotionPlan): Prom
     const isSuspended = state.suspended.length > 0;
     // DRBD may not have noticed yet that the peer is lost. A graceful stop waits for a slow disk.
     if (isSuspended ? plan.emergency || overMs >= 0 : plan.emergency && overMs >= 0 && demoting && !isForced) {
-      await failPendingWrites(mirror, plan);
+      await failPendingWrites(mirror, [plan, ...plan.more ?? []].map(({ minor }) => minor), plan.closingMs);
       isForced = true;
     }
     // Runs concurrently with this loop, because it can't be interrupted while it waits for a write.
@@ -64,6 +63,23 @@ export async function unmountAndDemote(mirror: Mirror, plan: DemotionPlan): Prom
   const [left] = state === undefined ? await mounted(mirror, plan) : [];
   if (left) throw new Error(`WinDRBD does not report its state, and ${left} is still mounted`);
   await Deno.remove(join(directory, LEAVING_FILE)).catch(() => {});
+}
+
+/** Fails the writes that DRBD suspends after a primary has lost a disk, so that the service can stop. */
+export async function abandon(mirror: Mirror): Promise<void> {
+  await mirror.exec(["drbdadm", "disconnect", "--force", mirror.name]);
+  const state = await readState(mirror);
+  if (state?.role !== "Primary" || state.suspended.length === 0) return;
+  await refuseResumeRequests(mirror);
+  await failPendingWrites(mirror, minorsOf(state), DISK_CLOSE_TIMEOUT_MS);
+  await Deno.remove(join(mirror.directory, LEAVING_FILE)).catch(() => {});
+}
+
+/** Refuses the handler's pending requests to resume writes. If the disk is full, they time out instead. */
+async function refuseResumeRequests({ directory }: Mirror): Promise<void> {
+  for (const { name } of await Array.fromAsync(Deno.readDir(directory)).catch(() => [])) {
+    if (name.startsWith("asked.")) await Deno.writeTextFile(join(directory, `no.${name.slice(6)}`), "").catch(() => {});
+  }
 }
 
 /** Makes one attempt to unmount and demote. Returns the error message of Windows or DRBD, or an empty string. */
@@ -91,10 +107,10 @@ async function mounted({ directory, files, exec }: Mirror, plan: DemotionPlan): 
 }
 
 /** Fails the pending writes. They are resumed only once they can reach neither disk. */
-async function failPendingWrites(mirror: Mirror, { minor, more = [], closingMs }: DemotionPlan): Promise<void> {
+async function failPendingWrites(mirror: Mirror, numbers: readonly number[], closingMs: number): Promise<void> {
   const { name, directory, exec, signal } = mirror;
   await Deno.writeTextFile(join(directory, LEAVING_FILE), "").catch(() => {});
-  const minors = [minor, ...more.map(({ minor }) => minor)].map(String);
+  const minors = numbers.map(String);
   for (const minor of minors) await exec(["drbdsetup", "detach", minor, "--force"]);
   // Returns the state of the disk that is furthest from being closed.
   const diskNow = async () => {
@@ -112,5 +128,7 @@ async function failPendingWrites(mirror: Mirror, { minor, more = [], closingMs }
     throw new Error(`DRBD did not detach the local disk even when forced (disk state ${disk})`);
   }
   await exec(["drbdadm", "disconnect", "--force", name]);
+  // Without this, a write that has reached only the local disk would succeed (`../linux/demote.sh`).
+  await exec(["drbdsetup", "resource-options", name, "--on-no-data-accessible=io-error", "--on-no-quorum=io-error"]);
   for (const minor of minors) await exec(["drbdsetup", "resume-io", minor]);
 }

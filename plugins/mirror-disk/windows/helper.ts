@@ -7,12 +7,21 @@
  */
 import { dirname, join } from "node:path";
 import { delay } from "../../../core/base/deadline.ts";
+import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { readState } from "../commands.ts";
-import { DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, REPLICA_MARKERS, SPLIT_BRAIN_FILE } from "../metadata.ts";
+import {
+  DISK_FAILED_FILE,
+  LEAVING_FILE,
+  PARTITION_FILE,
+  REPLICA_MARKERS,
+  SPLIT_BRAIN_FILE,
+  volumeFile,
+} from "../metadata.ts";
 import { isOurs } from "../resource_file.ts";
+import { minorsOf } from "../state.ts";
 import { HANDLER_BATCH, RESUME_WRITES_STATUS } from "./batch.ts";
-import { type Mirror, unmountAndDemote } from "./demote.ts";
+import { abandon, type Mirror, unmountAndDemote } from "./demote.ts";
 
 /** A mirror, and access to the processes of its server. */
 export interface HelperParts extends Mirror {
@@ -29,12 +38,33 @@ export async function runHelper(parts: HelperParts, event: string, argument = ""
   const { files, directory } = parts;
   if (event === "fence-peer") return await mayResumeWrites(parts, 1_000 * Number(argument)) ? RESUME_WRITES_STATUS : 1;
   if (event === "leave") await unmountAndDemote(parts, JSON.parse(argument));
+  else if (event === "abandon") await abandon(parts);
+  else if (event === "read-volumes") await readVolumes(parts);
   else if (event === "remove") await remove(parts, argument);
   else if (event === "adopt-marks") await adoptMarkers(parts);
   else if (event === "local-io-error") await markDiskFailed(parts);
   // The agent watches the directory, and reads the state at once when anything in it changes.
   else await files.write(join(directory, event === "split-brain" ? SPLIT_BRAIN_FILE : "news"), "");
+  if (event === "unfence-peer") await continueDetached(parts, "read-volumes");
   return 0;
+}
+
+/** Starts a task that needs DRBD, which does nothing until its handler has exited. */
+function continueDetached({ directory, spawnDetached }: HelperParts, task: string): Promise<void> {
+  return spawnDetached(ownCommand([WINDRBD_COMMAND, directory, task]));
+}
+
+/** Makes DRBD start a deferred data generation while the peer is connected (`../linux/handler.ts`). */
+async function readVolumes(parts: HelperParts): Promise<void> {
+  const state = await readState(parts);
+  if (state?.role !== "Primary") return;
+  for (const volume of minorsOf(state).keys()) {
+    const name = await parts.files.read(join(parts.directory, volumeFile(volume)));
+    if (name === null) continue;
+    // Without its last backslash, the name opens the volume itself, whose reads Windows does not cache.
+    using device = await Deno.open(name.replace(/\\$/, ""));
+    await device.read(new Uint8Array(4_096));
+  }
 }
 
 async function mayResumeWrites(
@@ -60,7 +90,8 @@ async function mayResumeWrites(
   }
 }
 
-async function markDiskFailed({ files, directory, name, spawnDetached }: HelperParts): Promise<void> {
+async function markDiskFailed(parts: HelperParts): Promise<void> {
+  const { files, directory, name, spawnDetached } = parts;
   if (await files.stat(join(directory, LEAVING_FILE))) return;
   try {
     using mark = await Deno.create(join(directory, DISK_FAILED_FILE));
@@ -69,6 +100,7 @@ async function markDiskFailed({ files, directory, name, spawnDetached }: HelperP
     // Disconnect, so that the peer suspends its writes. Detached, because DRBD can't disconnect before this handler
     // exits.
     await spawnDetached(["drbdadm", "disconnect", "--force", name]);
+    await continueDetached(parts, "abandon");
   }
 }
 
@@ -80,6 +112,8 @@ async function remove(parts: HelperParts, path: string): Promise<void> {
   const state = await readState(parts);
   if (state?.role === "Primary") throw new Error("this server is still using the mirror's data");
   if (state !== undefined) {
+    // By force, so that the other server asks the voters before it writes alone.
+    await exec(["drbdadm", "disconnect", "--force", name]);
     const { stderr } = await exec(["drbdsetup", "down", name]);
     if (await readState(parts) !== undefined) throw new Error(`DRBD is still running the mirror: ${stderr.trim()}`);
   }

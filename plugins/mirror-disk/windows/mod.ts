@@ -16,7 +16,7 @@ import type { BlockDevice } from "../../../core/os/volumes.ts";
 import { type Finding, warningFinding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { mountAt } from "../../lib/mounted.ts";
-import { execIfInstalled } from "../commands.ts";
+import { canDemoteItself, execIfInstalled } from "../commands.ts";
 import { ensureFile, mirrorSettingsOf } from "../mirror_directory.ts";
 import { PARTITION_FILE, volumeFile } from "../metadata.ts";
 import { minorOf, volumesIn } from "../options.ts";
@@ -85,6 +85,7 @@ export const WINDOWS: DrbdSystem = {
   },
   // An unmount closes the open handles.
   killUsers: () => [],
+  abandonCommand: (context) => helper(context, "abandon"),
   findUsersHint: ({ options }) => `search the open handles for "${options.mountPoint}" in Windows Resource Monitor`,
   missingPrerequisites,
   otherUsers: (context) => Promise.resolve(configurationWarnings(context)),
@@ -121,7 +122,15 @@ async function install(context: MirrorContext): Promise<Installation> {
   if (isNew) await exec(helper(context, "adopt-marks"));
   await ensureFile(context, REMOVAL_BATCH, removalBatch(helper(context, "remove", path)));
   const partitions = await Promise.all(eachVolume(context).map(backingOf));
-  return { path, hostname: os.hostname(), version: 9, handler, authenticates: false, partitions };
+  return {
+    path,
+    hostname: os.hostname(),
+    version: 9,
+    canDemoteItself: await canDemoteItself(context),
+    handler,
+    authenticates: false,
+    partitions,
+  };
 }
 
 /**

@@ -191,7 +191,11 @@ esac`;
     await server.write(name, text);
   }
   const { code, did } = await server.leave("emergency-stop");
-  assert.deepEqual([code, did.includes(RESUME)], [0, true]);
+  assert.deepEqual([code, did.filter((one) => /^drbdsetup (?!events2)/.test(one))], [0, [
+    DETACH,
+    "drbdsetup resource-options md --on-no-data-accessible=io-error --on-no-quorum=io-error",
+    RESUME,
+  ]]);
 });
 
 Deno.test("demotion: a resource file that drbdadm can't read does not prevent it", async () => {

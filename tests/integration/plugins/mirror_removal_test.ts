@@ -35,7 +35,7 @@ class Server implements AsyncDisposable {
     await Deno.mkdir(own, { recursive: true });
     await Deno.writeTextFile(join(own, "created"), "");
     const script = REMOVAL.replaceAll(RESOURCE_DIRECTORY, `${this.directory}/drbd.d`)
-      .replaceAll("drbdsetup ", `'${this.directory}/drbdsetup' `);
+      .replaceAll(/drbd(?:setup|adm) /g, `'${this.directory}/drbdsetup' `);
     await Deno.writeTextFile(join(own, REMOVAL_FILE), script);
     await Deno.writeTextFile(this.file(name), `${first}\nfence-peer "/bin/sh '${home}/handler' fence-peer 10";\n`);
   }
@@ -87,7 +87,7 @@ Deno.test("a mirror that is no longer configured is taken down, and others are n
   await using server = await Server.start(IDLE);
   for (const name of ["old", "md"]) await server.mirror(name);
   await server.remove("md");
-  assert.equal(await server.did(), "down old");
+  assert.equal(await server.did(), `-c ${server.file("old")} disconnect --force old\ndown old`);
   assert.equal(await exists(server.file("old")), false);
   assert.equal(await exists(server.file("md")), true);
   assert.deepEqual(server.reported.map(({ kind }) => kind), ["mirror-removed"]);

@@ -13,6 +13,12 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 const { signal } = new AbortController();
 const [DETACH, RESUME, DEMOTE] = ["drbdsetup detach 0 --force", "drbdsetup resume-io 0", "drbdadm secondary md"];
+const FAIL_WRITES = [
+  DETACH,
+  "drbdadm disconnect --force md",
+  "drbdsetup resource-options md --on-no-data-accessible=io-error --on-no-quorum=io-error",
+  RESUME,
+];
 
 async function mirror() {
   const root = await Deno.makeTempDir({ prefix: "baton-windrbd-" });
@@ -25,7 +31,8 @@ async function mirror() {
     ...{ name: "md", directory, signal, files: filesOf(signal), memory: new Map() },
     exec: (command) => server.context().exec(command),
     isRunning: (pid) => pid === Deno.pid,
-    spawnDetached: (command) => Promise.resolve(void server.commands.push(command.join(" "))),
+    spawnDetached: (command) =>
+      Promise.resolve(void server.commands.push(command.join(" ").replace(/.* __windrbd \S+/, "helper"))),
   };
   return {
     ...{ server, parts, folder: directory, root },
@@ -65,7 +72,28 @@ Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has detach
   }
   assert.deepEqual([one.marks(), one.server.commands], [["disk-failed", "news", "two-histories"], [
     "drbdadm disconnect --force md",
+    "helper abandon",
+    "helper read-volumes",
   ]]);
+});
+
+Deno.test("windrbd: the writes that wait for a failed disk fail, also without an agent", async () => {
+  await using one = await mirror();
+  for (const [suspended, more] of [["no", []], ["no-data", FAIL_WRITES]]) {
+    one.server.setState({ role: "Primary", disk: "Diskless", suspended });
+    await runHelper(one.parts, "abandon");
+    assert.deepEqual([one.server.commands.splice(0), one.marks()], [["drbdadm disconnect --force md", ...more], []]);
+  }
+});
+
+Deno.test("windrbd: after a resynchronization, only the primary opens its volume", async () => {
+  await using one = await mirror();
+  await Deno.writeTextFile(`${one.folder}/volume`, `${one.root}/device\\`);
+  assert.equal(await runHelper(one.parts, "read-volumes"), 0);
+  one.server.setState({ role: "Primary" });
+  await assert.rejects(runHelper(one.parts, "read-volumes"), Deno.errors.NotFound);
+  await Deno.writeTextFile(`${one.root}/device`, "data");
+  assert.equal(await runHelper(one.parts, "read-volumes"), 0);
 });
 
 Deno.test("windrbd: a graceful stop unmounts its own volume, and no other", async () => {
@@ -101,9 +129,7 @@ Deno.test("windrbd: held writes resume only when they can reach neither disk", a
     held();
     await leave();
     assert.deepEqual(one.server.commands.splice(0), [
-      DETACH,
-      "drbdadm disconnect --force md",
-      RESUME,
+      ...FAIL_WRITES,
       "mountvol.exe D: /L",
       DEMOTE,
     ]);
@@ -121,7 +147,7 @@ Deno.test("windrbd: in an emergency, a demotion that hangs loses its disk", asyn
   one.server.handlers[RESUME] = () => resumed.resolve();
   one.parts.exec = async (command) => (command[1] === "secondary" && await resumed.promise, exec(command));
   await one.leave(true, 0);
-  assert.deepEqual(one.server.commands.slice(1), [DETACH, "drbdadm disconnect --force md", RESUME, DEMOTE]);
+  assert.deepEqual(one.server.commands.slice(1), [...FAIL_WRITES, DEMOTE]);
 });
 
 Deno.test("windrbd: only an unused mirror of this agent is removed, and its marks follow the partition", async (t) => {

@@ -1,7 +1,9 @@
 /** Tests the display of a mirror's progress, and of the two sides of a mirror whose replicas have diverged. */
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
-import { showProgress, sidesOf, sideText } from "../../../core/features/mirror/status.ts";
+import { isOutdatedOn, showProgress, sidesOf, sideText } from "../../../core/features/mirror/status.ts";
+import { readState } from "../../../plugins/mirror-disk/commands.ts";
+import { asOutdated, assessMirror } from "../../../plugins/mirror-disk/health.ts";
 import { FakeMirrorServer } from "../plugins/drbd/fake_server.ts";
 
 Deno.test("mirror --follow: it ends with the resynchronization or verification, and does not wait for a paused one", async () => {
@@ -42,4 +44,19 @@ Deno.test("mirror: each side shows how much it has changed, and when it first wr
   ]);
   assert.match(sideText(sides[0]!), /^one .* 84 KiB .*:02 .*epoch.* 2\)\.$/);
   assert.deepEqual(await sidesOf({ statuses: () => Promise.reject(new WorkError("no agent")) } as never, mirror), []);
+});
+
+Deno.test("mirror: a replica that the voters know to be behind is red, whatever DRBD says", async () => {
+  const servers = [{ name: "one", why: null }, { name: "two", why: { kind: "copy-behind" } }];
+  const agent = { status: () => ({ view: { groups: [{ name: "orders", servers }] } }) };
+  assert.deepEqual([await isOutdatedOn(agent, "orders", "one"), await isOutdatedOn(agent, "orders", "two")], [
+    false,
+    true,
+  ]);
+  for (const disk of ["UpToDate", "Consistent"]) {
+    const server = new FakeMirrorServer();
+    server.setState({ disk, connection: "Connecting", peerDisk: "DUnknown" });
+    const { own, status } = asOutdated(assessMirror(await readState(server.context())));
+    assert.deepEqual([own, status], ["red", "abnormal"]);
+  }
 });

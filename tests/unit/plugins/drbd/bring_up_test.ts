@@ -68,7 +68,7 @@ Deno.test("drbd: only a complete replica that is neither in use nor connected is
   for (const [state, marked] of cases) {
     const server = new FakeMirrorServer();
     server.setState({ connection: "Connecting", ...state });
-    server.handlers["drbdadm outdate md"] = () => server.setState({ disk: "Outdated" });
+    server.handlers["drbdsetup outdate 0"] = () => server.setState({ disk: "Outdated" });
     await outdate(server.context());
     assert.equal(server.state?.disk === "Outdated", marked, JSON.stringify(state));
   }
@@ -77,9 +77,9 @@ Deno.test("drbd: only a complete replica that is neither in use nor connected is
 Deno.test("drbd: it is no failure if a resynchronization begins while the replica is being marked as outdated", async () => {
   const server = new FakeMirrorServer();
   server.setState({ connection: "Connecting", disk: "Consistent" });
-  server.handlers["drbdadm outdate md"] = () => server.setState({ connection: "Connected", disk: "Inconsistent" });
+  server.handlers["drbdsetup outdate 0"] = () => server.setState({ connection: "Connected", disk: "Inconsistent" });
   await outdate(server.context());
-  assert.deepEqual(server.commands, ["drbdadm outdate md"]);
+  assert.deepEqual(server.commands, ["drbdsetup outdate 0"]);
 });
 
 Deno.test("drbd: a disk that self-fencing detached is reattached once its data is out of use", async () => {
@@ -126,15 +126,42 @@ Deno.test("drbd: a connection that was dropped on purpose is restored only after
   assert.equal(server.state?.connection, "Connecting");
 });
 
-Deno.test("drbd: a bring-up that collides with another one is repeated", async () => {
+Deno.test("drbd: a disk is attached once, also if the agent and a command bring the mirror up together", async () => {
+  const server = new FakeMirrorServer();
+  server.setState({ disk: "Attaching", connection: "StandAlone" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "UpToDate", connection: "Connecting" });
+  await bringUp(server.context());
+  assert.deepEqual(server.commands, []);
+  server.setState({ disk: "Diskless" });
+  await Promise.all([bringUp(server.context()), bringUp(server.context())]);
+  assert.deepEqual(server.commands, ["drbdadm adjust md"]);
+});
+
+Deno.test("drbd: a change that interrupts the replication first drops the connection by force", async () => {
+  const addresses = "ipv4:10.0.0.1:7788 ipv4:10.0.0.2:7788";
+  const cases = [
+    [`drbdsetup-84 disconnect ${addresses}`, `drbdsetup disconnect ${addresses} --force`],
+    [`drbdsetup disconnect md 1\ndrbdsetup del-path md 1 ${addresses}`, "drbdsetup disconnect md 1 --force"],
+    ["drbdsetup detach 0", "drbdadm disconnect --force md"],
+  ];
+  for (const [changes, forced] of cases) {
+    const server = new FakeMirrorServer();
+    server.handlers["drbdadm --dry-run adjust md"] = () => ({ stdout: server.commands.length === 0 ? changes : "" });
+    server.handlers[forced] = () => server.setState({ connection: "StandAlone" });
+    server.handlers["drbdadm adjust md"] = () => server.setState({ connection: "Connecting" });
+    await bringUp(server.context());
+    assert.deepEqual(server.commands, [forced, "drbdadm adjust md"]);
+  }
+});
+
+Deno.test("drbd: a timeout of drbdadm is reported, without the arguments of its program", async () => {
   const server = new FakeMirrorServer();
   server.setState({ connection: "StandAlone" });
-  server.handlers["drbdadm adjust md"] = () => {
-    server.handlers["drbdadm adjust md"] = () => server.setState({ connection: "Connecting" });
-    return { status: 1, stderr: "0: Failure: (124) Device is attached to a disk (use detach first)" };
-  };
-  await bringUp(server.context());
-  assert.equal(server.state?.connection, "Connecting");
+  server.handlers["drbdadm adjust md"] = () => ({
+    status: 20,
+    stderr: "Command 'drbdsetup new-peer md 1 --shared-secret=0123' did not terminate within 5 seconds\n",
+  });
+  await assert.rejects(bringUp(server.context()), /'drbdsetup new-peer' did not terminate within 5 seconds/);
 });
 
 Deno.test("drbd: reconnecting a mirror in use never attaches a disk that was just detached", async () => {

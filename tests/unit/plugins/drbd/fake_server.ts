@@ -54,6 +54,8 @@ export class FakeMirrorServer {
   /** The output of the programs that inspect the partition. */
   disk = { superblock: "00".repeat(96), signatures: "", tree: "vdb disk \n" };
   version = "8.4.11";
+  /** Recorded output of `events2`, which replaces `state`. */
+  events: string | undefined;
   /** Path -> text. */
   readonly files = new Map<string, string>();
   /** The mutating commands that were run, in order. */
@@ -62,6 +64,7 @@ export class FakeMirrorServer {
   readonly handlers: Record<string, () => FakeResult | void> = {};
   /** The delay of each step. On a fake clock it must be a timer, because that clock waits for nothing else. */
   delay: () => Promise<unknown> = () => setImmediate();
+  #lock = Promise.resolve();
   readonly #memory: PluginMemory = new Map();
 
   constructor(private readonly written: Record<string, unknown> = {}) {}
@@ -101,6 +104,7 @@ export class FakeMirrorServer {
         mirror: {
           folder: DIRECTORY,
           secret: "0123",
+          exclusively: (_, work) => this.#lock = this.#lock.then(work, work),
           timing: TIMING_PRESETS.standard,
           servers: [server("server1", "10.0.0.1"), server("server2", "10.0.0.2")],
         },
@@ -121,7 +125,7 @@ export class FakeMirrorServer {
   }
 
   #run([program, ...args]: readonly string[]): FakeResult {
-    if (program === "drbdsetup" && args[0] === "events2") return { stdout: this.#events() };
+    if (program === "drbdsetup" && args[0] === "events2") return { stdout: this.events ?? this.#events() };
     if (args[2] === "baton-metadata") return { stdout: this.disk.superblock };
     if (program === "wipefs" && args[0] === "--no-act") return { stdout: this.disk.signatures };
     if (program === "lsblk" && args.includes("--raw")) return { stdout: this.disk.tree };
@@ -135,7 +139,7 @@ export class FakeMirrorServer {
     // This command only moves marker files.
     if (args[2] === "baton-marks") return {};
     const command = [program, ...args].join(" ");
-    if (!args.includes("--dry-run")) this.commands.push(command);
+    if (!args.includes("--dry-run") && command !== "drbdadm --version") this.commands.push(command);
     return this.handlers[command]?.() ?? {};
   }
 

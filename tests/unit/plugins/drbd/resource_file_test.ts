@@ -36,10 +36,11 @@ Deno.test("drbd: the resource file suspends writes after a loss of the peer, and
     assert.match(text, /on-io-error call-local-io-error;/);
     // Settings that the file omits would be inherited from the "common" section of other files.
     for (
-      const own of ["allow-two-primaries no", "disk-flushes yes", "md-flushes yes", "on-no-data-accessible io-error"]
+      const own of ["allow-two-primaries no", "disk-flushes yes", "md-flushes yes"]
     ) {
       assert.ok(text.includes(`${own};`), own);
     }
+    assert.ok(text.includes(`on-no-data-accessible ${version === 9 ? "suspend-io" : "io-error"};`));
     for (const when of ["0pri", "1pri", "2pri"]) assert.ok(text.includes(`after-sb-${when} disconnect;`));
     assert.match(text, /on here \{[^}]*address 10\.0\.0\.1:7788;/);
     assert.match(text, /on ip-server2 \{[^}]*address ipv6 \[fd00::2\]:7788;/);
@@ -47,6 +48,7 @@ Deno.test("drbd: the resource file suspends writes after a loss of the peer, and
     assert.equal(text.includes("auto-promote no;"), version === 9);
     assert.equal(text.includes("node-id 1;"), version === 9);
   }
+  assert.match(file(9, { mode: "async" }), /on-no-data-accessible io-error;/);
   const asynchronous = file(8, { mode: "async", clusterPartition: "/dev/vdc" });
   assert.match(asynchronous, /protocol A;[^]*fencing resource-only;[^]*meta-disk "\/dev\/vdc";/);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { stuckMs } from "../../../../plugins/mirror-disk/monitor.ts";
+import { stuckMs } from "../../../../plugins/mirror-disk/stuck_writes.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
 import { FakeMirrorServer } from "./fake_server.ts";
 
@@ -34,7 +34,8 @@ Deno.test("mirror monitor: a write that is stuck for a minute is an error", asyn
   const server = new FakeMirrorServer();
   server.setState({ role: "Primary" });
   const fake = server.context();
-  const read = (path: string) => path === "/proc/drbd" ? Promise.resolve(STUCK) : fake.files.read(path);
+  const read = (path: string) =>
+    path === "/proc/drbd" ? Promise.resolve(`version: 8.4.11\n${STUCK}`) : fake.files.read(path);
   const context = { ...fake, files: { ...fake.files, read }, options: { mirror: "md" } };
   for (const agoMs of [61_000, 41_000, 21_000]) stuckMs(context.memory, 0, STUCK, performance.now() - agoMs);
   const { status, symptom, message } = await monitor.check(context);

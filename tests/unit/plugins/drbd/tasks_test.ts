@@ -41,7 +41,7 @@ Deno.test("drbd: create waits until DRBD knows the other replica, and then joins
 Deno.test("drbd: recover reconnects the replicas after a verification, if one of them is in use", async () => {
   const server = new FakeMirrorServer();
   server.setState({ differingKiB: 8 });
-  server.handlers["drbdadm disconnect md"] = () => server.setState({ connection: "StandAlone" });
+  server.handlers["drbdadm disconnect --force md"] = () => server.setState({ connection: "StandAlone" });
   server.handlers["drbdadm adjust md"] = () => server.setState({ connection: "Connecting" });
   await assert.rejects(MIRROR_TASKS.recover.run(server.context()), {
     symptom: "mirror-down",
@@ -50,7 +50,7 @@ Deno.test("drbd: recover reconnects the replicas after a verification, if one of
   assert.deepEqual(server.commands, []);
   server.setState({ peerRole: "Primary" });
   await MIRROR_TASKS.recover.run(server.context());
-  assert.deepEqual(server.commands, ["drbdadm disconnect md", "drbdadm adjust md"]);
+  assert.deepEqual(server.commands, ["drbdadm disconnect --force md", "drbdadm adjust md"]);
 });
 
 Deno.test("drbd: recover retries a failed disk and diverged replicas", async () => {
@@ -156,4 +156,18 @@ Deno.test("drbd: no remedy of a failed mount makes a file system", async () => {
     mount(server.context()),
     ({ message, remedy }) => /can't be mounted/.test(message) && !/mkfs/.test(remedy),
   );
+});
+
+timerTest("drbd: a replacement takes the free node id, and create fails if it does not connect", async () => {
+  const server = blank();
+  server.version = "9.3.3";
+  server.delay = () => new Promise((resolve) => setTimeout(resolve, 1));
+  server.setState({ connection: "Connecting" });
+  server.handlers["drbdadm disconnect --force md"] = () => server.setState({ connection: "StandAlone" });
+  server.handlers["drbdadm adjust md"] = () => server.setState({ disk: "Inconsistent", connection: "Connecting" });
+  assert.match(await writeFiles(server.context()), /on server1 \{\s+node-id 0;/);
+  const cluster = { expectedNodeId: () => Promise.resolve(1), peerHasAllWrites: () => Promise.resolve(true) };
+  await assert.rejects(MIRROR_TASKS.create.run(server.context(), cluster), { symptom: "one-copy", remedy: /nodeId/ });
+  assert.match(await writeFiles(server.context()), /on server1 \{\s+node-id 1;/);
+  assert.deepEqual(server.commands.slice(1, 3), ["drbdadm disconnect --force md", "drbdadm down md"]);
 });
