@@ -58,6 +58,7 @@ import { Journal } from "./journal.ts";
 import { watchKeys } from "./keys/key_ring.ts";
 import { ListenWatch, portFinder } from "./watchers/listen_watch.ts";
 import { Readiness, type ReadinessParts } from "./readiness/readiness.ts";
+import { GroupPeers } from "./readiness/group_peers.ts";
 import { StandbyFaults } from "./readiness/standby_faults.ts";
 import { OnlineTimes } from "./groups/online_times.ts";
 import {
@@ -293,7 +294,14 @@ export class Agent {
       stateProblem: () => this.core.state.directory.problem,
     });
     this.#readiness.add(standbyFaults);
+    const peers = new GroupPeers({
+      ...shared,
+      view: () => engine.view(),
+      onlineServer: (group) => engine.queries.online(group),
+    });
+    this.#contexts.clusterFacts = (group) => peers.factsOf(group);
     const watchers: Watcher[] = [
+      peers,
       this.#serviceManager,
       new ListenWatch({ ...shared, findPort: portFinder(os) }),
       new StandbyProbe({

@@ -15,7 +15,7 @@ import { plainText } from "../base/plain_text.ts";
 import type { AwsConfig, PerServer, ResourceConfig } from "../config/config.ts";
 import type { Os } from "../os/os.ts";
 import { createContext, fenceContext } from "../plugin/context.ts";
-import type { FenceContext, PluginContext, PluginLog, PreflightContext } from "../plugin/contract.ts";
+import type { ClusterFacts, FenceContext, PluginContext, PluginLog, PreflightContext } from "../plugin/contract.ts";
 import type { PluginMemory, PluginState } from "../plugin/helpers.ts";
 import type { MirrorHome } from "../plugin/mirrored.ts";
 import { memoryState } from "../plugin/state.ts";
@@ -46,6 +46,8 @@ export class Contexts {
   readonly times = new ResourceTimes();
   readonly remembered = new Remembered();
   readonly discovery: Discovery;
+  /** Undefined outside an agent. */
+  clusterFacts: ((group: string) => ClusterFacts) | undefined;
 
   constructor(
     readonly server: string,
@@ -89,6 +91,7 @@ export class Contexts {
       state: this.#stateOf(name),
       memory: this.#memory,
       remembered: this.remembered,
+      cluster: group === undefined ? undefined : this.clusterFacts?.bind(undefined, group),
       ...timeoutMs === undefined ? {} : { deactivation: { timeoutMs, keepsLeftovers } },
       ...defined({ leaseRemainingMs }),
     });

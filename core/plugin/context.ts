@@ -43,6 +43,7 @@ export interface ContextParts<Options> {
   /** Absent: nothing is kept between calls. */
   memory?: PluginMemory;
   remembered?: PluginContext["remembered"];
+  cluster?: PluginContext["cluster"];
 }
 
 /** Creates the context of one call of a plugin. The functions below add `reason` and `epoch`. */
@@ -64,6 +65,7 @@ export function createContext<Options = Record<string, unknown>>(parts: ContextP
       folder: parts.directory,
       mirror: parts.mirror,
       remembered: parts.remembered,
+      cluster: parts.cluster,
     }),
     ...defined({ deactivation: parts.deactivation }),
     state: parts.state ?? (parts.directory === undefined ? memoryState() : fileState(parts.directory, parts.name)),

@@ -41,6 +41,29 @@ export interface RememberedLists {
   set(key: string, list: readonly string[]): void;
 }
 
+/** Another server of a group. */
+export interface GroupPeer {
+  name: string;
+  /** The host of its first interconnect address. */
+  host: string;
+  /** True if the group is online there. */
+  isActive: boolean;
+  /** True if the group was last online there, or if this agent has not seen it online anywhere. */
+  wasActive: boolean;
+  /** True if it can be expected to take the group after a failed start here. */
+  isCandidate: boolean;
+  /** True if its own start of the group has just failed. */
+  hasFailed: boolean;
+}
+
+/** The cluster as this server sees it, for one group. */
+export interface ClusterFacts {
+  /** The host of this server's first interconnect address. */
+  host: string;
+  stateDir: string;
+  peers: readonly GroupPeer[];
+}
+
 /** The context object that Baton passes to the functions of a plugin. */
 export interface PluginContext<Options = Record<string, unknown>> {
   /** The plugin's options on this server: validated, with per-server overrides and defaults applied. */
@@ -81,6 +104,8 @@ export interface PluginContext<Options = Record<string, unknown>> {
   readonly memory: PluginMemory;
   /** Persistent lists that all plugins of the agent share. Only for built-in types. */
   readonly remembered?: RememberedLists;
+  /** Returns the present facts about the group's servers. Only for built-in resources, in a running agent. */
+  readonly cluster?: () => ClusterFacts;
   /** The drop-in's own directory, the only one that it may write to. Absent for built-in types. */
   readonly folder?: string;
   /**
