@@ -25,6 +25,9 @@ if (import.meta.main) {
   if (first === SUPERVISOR_COMMAND) Deno.exit(await (await import("./core/os/linux/supervisor_main.ts")).main(rest));
   if (first === SERVICE_COMMAND) Deno.exit(await (await import("./core/os/linux/service_main.ts")).main(rest));
   if (first === RELEASE_COMMAND) Deno.exit(await (await import("./core/os/send_release.ts")).main(rest));
+  if (first === DEACTIVATE_COMMAND && rest[0] !== undefined) {
+    Deno.exit(await (await import("./core/cli/deactivate_built_in.ts")).main(rest[0]));
+  }
   if (first === DEACTIVATE_COMMAND) Deno.exit(await (await import("./core/cli/deactivate_drop_in.ts")).main());
   const { FEATURES } = await import("./core/features/registry.ts");
   const hidden = first?.startsWith("__") && FEATURES.map(({ hidden }) => hidden?.[first]).find(Boolean);

@@ -17,7 +17,7 @@ export const SUPERVISOR_COMMAND = "__supervisor";
 export const SERVICE_COMMAND = "__service";
 /** The hidden command with which a dead man's switch notifies the other servers that it has stopped its group. */
 export const RELEASE_COMMAND = "__release";
-/** The hidden command with which a dead man's switch stops a drop-in resource. */
+/** The hidden command with which a dead man's switch calls the `deactivate` of a resource. */
 export const DEACTIVATE_COMMAND = "__deactivate";
 /** The hidden command that WinDRBD starts. */
 export const WINDRBD_COMMAND = "__windrbd";

@@ -80,6 +80,7 @@ export const SYMPTOMS = [
   "login-refused",
   "role-wrong",
   "role-unknown",
+  "replica-behind",
   "url-invalid",
   "not-delivered",
 

@@ -42,6 +42,7 @@ export const AREAS_OF_TYPES: Readonly<Record<string, readonly Area[] | null>> = 
   "nagios": null,
   "ping": ["network"],
   "postgresql": ["network"],
+  "redis": ["network"],
   "s3": ["aws", "stores"],
   "script": null,
   "service": ["machine"],

@@ -21,6 +21,9 @@ export const BLOCK_DURATION_MS = 15 * 60_000;
 /** A check is known to work once the group has been online elsewhere for this time without that check failing. */
 const CHECK_TRUSTED_AFTER_MS = 30_000;
 
+/** The symptoms that say nothing about the next start. `standby_faults.ts` reports a replica while it is behind. */
+const PASSING: readonly (string | undefined)[] = ["no-lease", "replica-behind"];
+
 /** The parts of the agent that the tracker uses. */
 export interface FailedStartsParts {
   config(): Pick<ClusterConfig, "digest" | "groups">;
@@ -68,8 +71,7 @@ export class FailedStarts {
         if (isChanged && digest !== line.digest) this.#failed.delete(group);
       }
     }
-    // A start that has lost its lease says nothing about the next one.
-    if (line.kind === "activation-failed" && line.next === undefined && line.failure.symptom !== "no-lease") {
+    if (line.kind === "activation-failed" && line.next === undefined && !PASSING.includes(line.failure.symptom)) {
       this.#record(line.group, line.resource, line.failure, BLOCK_DURATION_MS);
     }
     if (line.kind === "deactivating" && !line.again && line.why.kind === "monitor-error") {

@@ -75,8 +75,15 @@ const NETWORK: readonly Cause[] = [
   {
     what: "The database is a replica where a primary is expected, or the reverse.",
     symptoms: ["role-wrong"],
-    check: "run `SELECT pg_is_in_recovery()` on PostgreSQL, or `SELECT @@read_only` on MySQL",
+    check: "run `SELECT pg_is_in_recovery()` on PostgreSQL, `SELECT @@read_only` on MySQL, or `ROLE` on Redis",
     remedy: "promote or demote the database, or correct the monitor's `role` option",
+  },
+  {
+    what: "Redis was not promoted, because another server has, or may have, newer data.",
+    symptoms: ["replica-behind"],
+    check: "the error message names that server; run `INFO replication` on both",
+    remedy: "let that server run the group. To discard its data instead, create the file RESOURCE.force in the " +
+      "state directory of this server, and start the group here",
   },
   {
     what: "The database monitor can't log in to confirm whether the database is a primary or a replica.",
@@ -117,6 +124,7 @@ export const REQUEST: CodeEntry = {
     "resource aws-secondary-ip",
     "resource aws-dns",
     "resource floating-ip",
+    "resource redis",
     "resource service",
     "monitor aws-vip",
     "monitor aws-eip",
@@ -129,6 +137,7 @@ export const REQUEST: CodeEntry = {
     "monitor tcp",
     "monitor postgresql",
     "monitor mysql",
+    "monitor redis",
     "quorum http",
     "quorum tcp",
     "quorum s3",

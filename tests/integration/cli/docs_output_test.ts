@@ -97,6 +97,7 @@ const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])
   ["docs/architecture.md", "app ", "a diagram"],
   ["docs/safety.md", "(lease + pause + stop)", "a formula"],
   ["docs/checks.md", "check: {", "configuration"],
+  ["docs/redis.md", "user baton ", "configuration of Redis, which tests/protocols/redis_server.ts uses"],
   ["docs/migrating.md", "vrrp_script", "configuration of keepalived"],
   ["docs/plugins.md", '{"status"', "output of the reader's script"],
 ];

@@ -44,6 +44,7 @@ Deno.test("readiness: a failed start blocks for a while, and warns until it is c
   const { step, config, intents } = bench();
   assert.equal(step(0, { ...FAILED, next: 2 }), "");
   assert.equal(step(0, { ...FAILED, failure: { ...failure, symptom: "no-lease" } }), "");
+  assert.equal(step(0, { ...FAILED, failure: { ...failure, symptom: "replica-behind" } }), "");
   for (const kind of ["online", "operator-resets"]) {
     assert.deepEqual([step(0, FAILED), step(BLOCK_DURATION_MS), step(0, { kind })], ["start blocks", "start", ""]);
   }
