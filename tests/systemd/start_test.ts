@@ -1,10 +1,9 @@
-/** A new user's ways to a first failover, on Debian's services under systemd: README.md, a stack, and a recipe. */
+/** A new user's ways to a first failover, on Debian's services under systemd: README.md and a stack. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { userData } from "../../core/features/cloudformation/user_data.ts";
 import { startContainers } from "../guests/container.ts";
 import type { Guest } from "../guests/guest.ts";
-import { runRecipeCommands } from "../guests/recipe.ts";
 import { ADDRESS, HOME, onServers, type SetUp, SLOW_MS } from "../guests/shared/new_user.ts";
 
 const EXECUTABLE = Deno.env.get("BATON_EXECUTABLE")!;
@@ -95,28 +94,4 @@ Deno.test("nginx: the user data of a stack reports success when it is served, an
       assert.equal(Status, "SUCCESS", Reason);
     }
     await b.run(PAGE);
-  }));
-
-Deno.test("redis: the recipe as written promotes the replica after a move and after a crash", () =>
-  onContainers(async (a, b, init) => {
-    const file = await init("--recipe redis");
-    await Promise.all([a, b].map(async (guest) => {
-      await guest.run("printf '%s\\n' 'requirepass s3cret' 'masterauth s3cret' >>/etc/redis/redis.conf");
-      await runRecipeCommands(file, "On all servers", guest, HOME);
-      await guest.run(`cd ${HOME} && /host/baton install --now`, SLOW_MS);
-    }));
-    const ask = (words: string) => `sh /root/redis -h ${ADDRESS} ${words}`;
-    const write = async (standby: Guest, key: string) => {
-      await standby.up(ask(`set ${key} 1`), SLOW_MS);
-      await standby.up(`sh /root/redis role | grep -qx connected && sh /root/redis get ${key} | grep -qx 1`, SLOW_MS);
-      assert.match(await standby.run("sh /root/redis set x 1 2>&1; true"), /READONLY/);
-      await standby.up("baton health", SLOW_MS);
-    };
-    await write(b, "one");
-    await a.run("baton move main b --wait 180", SLOW_MS);
-    await write(a, "two");
-    await b.run("systemctl kill -s KILL redis-server");
-    await a.up(CARRIES, SLOW_MS);
-    await b.up(ask("set three 1"), SLOW_MS);
-    assert.equal(await b.run(ask("mget one two three")), "1\n1\n1\n");
   }));

@@ -87,7 +87,7 @@ Deno.test("recipes: volumes by ID, the address in commands, Windows line endings
     const mirrored = await written("postgresql", "--mirror", "vol-0a,vol-0b");
     assert.match(mirrored, /mkfs.*_vol0a /);
     assert.match(parse(mirrored).groups.main.resources.data.individually.b.dataPartition, /by-id.*_vol0b$/);
-    assert.equal((await written("redis", "--ip", "10.2.0.7")).match(/replicaof 10\.2\.0\.7 /g)?.length, 2);
+    assert.equal((await written("redis", "--ip", "10.2.0.7")).match(/replicaof:? 10\.2\.0\.7\b/gi)?.length, 2);
     assert.match(await written("windows-service"), /service: WAS[^]*service: W3SVC/);
     const values = { cluster: "c", servers: "{}", quorum: "{}", vip: "{}" };
     assert.equal(fillRecipe(RECIPES.nginx.replaceAll("\n", "\r\n"), values), fillRecipe(RECIPES.nginx, values));

@@ -7,6 +7,7 @@ import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
 import { parseOptions } from "../../../core/plugin/option_values.ts";
 import { thrownCheckVerdict } from "../../../core/plugin/verdict.ts";
 import { builtIns } from "../../../plugins/mod.ts";
+import redis from "../../../plugins/redis/monitor.ts";
 import { createBench } from "../../conformance/bench.ts";
 import { freePorts } from "../../unit/agent/helpers.ts";
 import { wordingOf } from "../../wording.ts";
@@ -87,10 +88,14 @@ Deno.test("checks: a refused connection in a helper is an error, and a bug in th
 });
 
 Deno.test("recipes: every check requires a response, and fails within 10 s with the recipe's values", () => {
+  // The Redis recipe relies on its resource's automatic monitor.
+  const { intervalMs, retries } = redis.defaults!;
+  const automatic = { interval: `${intervalMs}ms`, requestTimeout: redis.options.requestTimeout.default, retries };
   for (const [name, text] of Object.entries(RECIPES)) {
     const { groups, monitors } = parse(text);
     const { type, expect, interval, requestTimeout, timeout = requestTimeout, retries } =
-      Object.values(groups.main.resources).find(({ check }) => check)?.check ?? monitors.leader;
+      Object.values(groups.main.resources).find(({ check }) => check)?.check ??
+        (name === "redis" ? automatic : monitors.leader);
     assert.ok(type !== "tcp" || expect !== undefined, name);
     assert.ok(retries > 0 && parseDurationMs(interval)! + (retries + 1) * parseDurationMs(timeout)! < 10_000, name);
   }
