@@ -34,6 +34,8 @@ export interface ServiceHealth {
   detail: string;
   /** How often the manager has restarted it automatically since the last requested start. */
   restarts: number;
+  /** True if it counts as running only because its container may have outlived the unit's link to the engine. */
+  isDetached?: true;
   /** A running unit that is part of the service. */
   runningPart?: string;
   /**

@@ -43,6 +43,11 @@ export function resourceMark(mark: string, resource: string): string {
   return `${mark}${resource}`;
 }
 
+/** Returns the mark of the group from a {@linkcode resourceMark}. */
+export function groupMarkOf(mark: string): string {
+  return mark.slice(0, mark.lastIndexOf(":") + 1);
+}
+
 /** Returns the cgroup in which a program with these variables starts; undefined if it has none. */
 export function cgroupFor(env: Readonly<Record<string, string>> = {}): string | undefined {
   const { [MARK_VARIABLE]: mark, [RESOURCE_VARIABLE]: resource } = env;

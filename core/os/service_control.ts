@@ -10,6 +10,8 @@ import type { SelfStarts, ServiceHealth, ServiceState } from "./machine_state.ts
 export interface StopOptions {
   /** True: processes that outlive the stop are meant to stay. Absent: the stop lasts until they are gone. */
   keepsLeftovers?: boolean;
+  /** True if a start on this server follows, so that the units that only supply the service need not be down. */
+  isRestart?: boolean;
 }
 
 /** A request to be notified as soon as a starting service listens on its port. */

@@ -1,7 +1,7 @@
 # A container behind a floating address. On all servers, create a systemd unit for it, web.service,
-# and don't enable the unit. The unit must remove the container when it stops (ExecStopPost), and
-# the container engine must not restart the container automatically. Baton can't pause a container,
-# so stopTime gives it time to stop after a loss of quorum.
+# and don't enable the unit. The unit must name the container (--name) and remove it when it stops
+# (ExecStopPost), and the engine must not restart the container automatically. Baton can't pause a
+# container, so stopTime gives it time to stop after a loss of quorum.
 cluster: web
 servers: { a: 10.0.1.10, b: 10.0.2.10 }
 quorum: { witness: { type: s3, bucket: my-votes } }

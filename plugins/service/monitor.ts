@@ -54,6 +54,9 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
       const log = health.work === undefined && await os.serviceLog?.(health.unit ?? options.service, signal);
       return unhealthy("error", "service-down", withLogQuote(text, log || ""));
     }
+    if (health.isDetached) {
+      return { status: "warning", code: FAULT_CODES.internal, symptom: "command-failed", message: text };
+    }
     if (restarts > options.restarts) {
       const often = `${restarts} times within ${duration(RESTART_WINDOW_MS)}`;
       return unhealthy("error", "service-restarts", `${text}, and was restarted ${often}`);

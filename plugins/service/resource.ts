@@ -60,8 +60,8 @@ const service: ResourcePlugin<ServiceOptions> = {
     log.info(`the service ${options.service} is running`);
   },
 
-  async deactivate({ options, signal, os, log, deactivation }) {
-    await os.stopService(options.service, signal, deactivation);
+  async deactivate({ options, signal, os, log, deactivation, reason }) {
+    await os.stopService(options.service, signal, { ...deactivation, ...reason === "recover" && { isRestart: true } });
     log.info(`the service ${options.service} is stopped`);
   },
 

@@ -70,6 +70,11 @@ export function startUnits(units: readonly string[]): CommandLine {
   return ["systemctl", "start", "--", ...units];
 }
 
+/** Queues the start of units, and does not wait. */
+export function queueStart(units: readonly string[]): CommandLine {
+  return ["systemctl", "--no-block", ...startUnits(units).slice(1)];
+}
+
 /** Stops units and waits for them. With `ignoresDependencies`, they neither wait for nor stop other units. */
 export function stopUnits(units: readonly string[], ignoresDependencies: boolean): CommandLine {
   return ["systemctl", "stop", ...ignoresDependencies ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];

@@ -2,6 +2,7 @@
  * Starts, stops and monitors systemd services. A service comprises the *family* of its unit: the unit, its parts and
  * triggers (the *core*), and the units that stop with it (`unit_family.ts`). It counts as stopped only when none of
  * their processes is left: with `KillMode=process` or `none`, or in a login session, processes outlive their unit.
+ * So do containers (`unit_containers.ts`).
  *
  * A *bar* is a flag file that keeps systemd from starting a unit (`unit_bar.ts`).
  *
@@ -15,6 +16,7 @@ import { endProcesses } from "../end_processes.ts";
 import type { ServiceFence, StartPolicy } from "../fencing.ts";
 import { commandFault, type CommandLine } from "../exec.ts";
 import type { ExecResult } from "../exec_result.ts";
+import { groupMarkOf } from "../marked_processes.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
 import type { ListenerWatch, ServiceControl, StopOptions } from "../service_control.ts";
 import type { ServiceManager } from "../service_manager.ts";
@@ -43,11 +45,21 @@ import { runningPackageManager } from "./package_manager.ts";
 import { systemctl, systemctlOutput, unitQuery } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
-import { keepKilling, killFenced, resumeUnits, UnitFence, type UnitFenceState } from "./unit_fence.ts";
+import { keepKilling, killFenced, resumeUnits, send, UnitFence, type UnitFenceState } from "./unit_fence.ts";
 import { externalCgroupOf, extraCgroupsOf, predictedObstacle, processesOfUnits, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { publishedState } from "./fence_file.ts";
 import { parseServiceCommand, serviceCommand } from "./service_command.ts";
+import { setRecord } from "./container_records.ts";
+import {
+  ContainerSearch,
+  despiteSilentEngine,
+  detachment,
+  endContainers,
+  expectContainers,
+  withContainers,
+} from "./unit_containers.ts";
+import { endSuppliers } from "./unit_suppliers.ts";
 import { killFamily } from "./unit_kill.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { endedUnits, UnitStarts } from "./unit_starts.ts";
@@ -84,6 +96,9 @@ export class Systemd implements ServiceControl {
   readonly #healthy = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
   readonly #external = new ExternalProcesses((name) => this.#isManaged(name));
   readonly #starts = new UnitStarts();
+  readonly #containers = new ContainerSearch();
+  /** For each service, the units outside its family that decide which suppliers it has. */
+  readonly #outsiders = new Map<string, readonly Unit[]>();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
   readonly #standbyBars = new StandbyBars(this.#families);
@@ -136,6 +151,7 @@ export class Systemd implements ServiceControl {
     const fences = this.#fences.get(service) ?? new Map<string, UnitFence>();
     const fence = fences.get(mark) ?? new UnitFence(service, mark, {
       show: (names, signal) => unitQuery(signal)(names),
+      start: (names, signal) => systemctl(commands.queueStart(names), signal),
       family: async (signal) => {
         const family = await this.#withDropIns(service, await this.#recentFamily(service, signal), signal);
         // A service that an earlier agent has left paused must not be adopted as running.
@@ -177,9 +193,10 @@ export class Systemd implements ServiceControl {
     const starts = await this.#starts.count((name) => this.#isManaged(name));
     if (
       known?.starts === starts && performance.now() < known.untilMs &&
-      !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
+      !(await Promise.all([...known.vital, ...this.#supplyOf(service)].map(isUnchanged))).includes(false)
     ) {
       await this.#external.recordListeners(targetsOf(known.vital), signal);
+      this.#containers.advance(this.#families.get(service) ?? known.vital);
       return known.health;
     }
     this.#healthy.delete(service);
@@ -191,7 +208,8 @@ export class Systemd implements ServiceControl {
       await this.#external.adopt(targetsOf(coreOf(family)), signal).catch(() => {});
     }
     await this.#updateFences(service, family, signal);
-    const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
+    this.#containers.advance(family);
+    const health: ServiceHealth = { ...await healthWithContainers(family, signal), run: runOf(family) };
     const uptimeMs = startedAtUptimeMs(family);
     if (uptimeMs > 0) health.startedMs = performance.now() - Math.max(0, Deno.osUptime() * 1_000 - uptimeMs);
     const work = jobOf(family) ?? (health.state === "down" ? await this.#packageWork(family, signal) : undefined);
@@ -208,7 +226,7 @@ export class Systemd implements ServiceControl {
         ? 0
         : Math.min(DURING_JOB.mostMs, DURING_JOB.times * (performance.now() - queriedMs));
       this.#unhealthy.set(service, { health, family, untilMs: performance.now() + Math.max(RECENT_CACHE_MS, reuseMs) });
-    } else if (health.state !== "changing") {
+    } else if (health.state !== "changing" && !health.isDetached) {
       this.#healthy.set(service, {
         health,
         vital: vitalUnits(family),
@@ -288,6 +306,7 @@ export class Systemd implements ServiceControl {
     for (const fence of this.#fencesOf(service)) fence.reset();
     const before = await this.#recentFamily(service, signal);
     this.#recent.delete(service);
+    await expectContainers(coreOf(before));
     await this.#updateFences(service, before, signal, "starting");
     signal.throwIfAborted();
     if (this.#isFenced(service)) {
@@ -335,6 +354,9 @@ export class Systemd implements ServiceControl {
       }
       if (state === "changing" || !await awaitExec(vitalUnits(family), signal)) continue;
       await this.#updateFences(service, family, signal, "running");
+      this.#containers.advance(family);
+      // This service may need what was the supplier of another one.
+      for (const other of this.#healthy.keys()) if (this.#supplyOf(other).length > 0) this.#healthy.delete(other);
       this.#remember(service, family);
       this.#unhealthy.delete(service);
       return;
@@ -352,16 +374,19 @@ export class Systemd implements ServiceControl {
     }
   }
 
-  async stopService(service: string, signal: AbortSignal, { keepsLeftovers }: StopOptions = {}): Promise<void> {
+  async stopService(
+    service: string,
+    signal: AbortSignal,
+    { keepsLeftovers, isRestart }: StopOptions = {},
+  ): Promise<void> {
     this.#healthy.delete(service);
     this.#unhealthy.delete(service);
     this.#recent.delete(service);
-    const show = unitQuery(signal);
     const [{ family, isShutdown }, manager] = await Promise.all([
       this.#familyToStop(service, signal),
       runningPackageManager(),
     ]);
-    const stopping = family.filter((unit) => !unit.isDependent || !isDown(unit));
+    const stopping = family.filter((unit) => !unit.isSupplier && (!unit.isDependent || !isDown(unit)));
     const names = loadedNames(inStopOrder(stopping));
     if (!keepsLeftovers) await this.#external.adopt(targetsOf(coreOf(family)), signal);
     // A login session without a tag (`process_tags.ts`) is recognized only while its leader runs.
@@ -376,21 +401,16 @@ export class Systemd implements ServiceControl {
     send(await processes().catch(() => []), "SIGCONT");
     // A full /run must not keep the service up.
     if (manager) await setPackageBars(coreOf(family), manager.pid).catch(() => {});
-    for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
-      const command = commands.stopUnits(step, isShutdown);
-      // A stop replaces other pending jobs, but a later job replaces the stop.
-      for (let attempt = 1;; attempt++) {
-        const result = await systemctl(command, signal);
-        if (result.status === 0 || (await show(step)).every((unit) => isDown(unit) && unit.Job === "")) break;
-        if (attempt === STOP_ATTEMPTS) throw commandFault(command, result);
-      }
-    }
+    const clients = await withContainers(family.filter(({ isSupplier }) => !isSupplier));
+    await despiteSilentEngine(keepsLeftovers ? [] : clients, signal, () => stopUnits(names, isShutdown, signal));
     this.#healthy.delete(service);
     if (!keepsLeftovers) {
       // Systemd does not signal the processes that were adopted from outside the unit.
       send(targetsOf(stopping).map(externalCgroupOf).flatMap(processesOf), "SIGTERM");
-      await endLeftovers(processes, signal);
-    }
+      await Promise.all([endLeftovers(processes, signal), ...clients.map((unit) => endContainers(unit, signal))]);
+      const suppliers = isRestart ? [] : await endSuppliers(family, isShutdown, signal);
+      await Promise.all((await withContainers(suppliers)).map((unit) => endContainers(unit, signal)));
+    } else for (const { Id } of clients) setRecord(Id, undefined);
     // Again, because the service may have been fenced during the stop.
     const fenced = killFenced(family);
     resumeUnits(fenced);
@@ -451,17 +471,46 @@ export class Systemd implements ServiceControl {
     return await this.#familyFrom(service, await unitQuery(signal)([service, ...this.#relativesOf(service)]), signal);
   }
 
-  /** Returns the other units of the latest family. Including them in the first query saves a `systemctl` call. */
+  /** Returns the other units that the latest search read. Including them in the first query saves `systemctl` calls. */
   #relativesOf(service: string): string[] {
-    return (this.#families.get(service) ?? []).slice(1).map(({ Id }) => Id);
+    return [...this.#families.get(service)?.slice(1) ?? [], ...this.#outsiders.get(service) ?? []].map(({ Id }) => Id);
+  }
+
+  /** Returns the units whose start or stop may change the suppliers of a service. */
+  #supplyOf(service: string): Unit[] {
+    const units = [
+      ...this.#families.get(service)?.filter(({ isSupplier }) => isSupplier) ?? [],
+      ...this.#outsiders.get(service) ?? [],
+    ];
+    return units.some(({ StopWhenUnneeded }) => StopWhenUnneeded === "yes") ? units : [];
+  }
+
+  /** Returns whether a unit belongs to another resource of the group of `service`. */
+  #isSibling(name: string, service: string): boolean {
+    const groupsOf = (one: string) => new Set(this.#fences.get(one)?.keys().map(groupMarkOf));
+    return this.#families.entries().some(([other, family]) =>
+      other !== service && !groupsOf(other).isDisjointFrom(groupsOf(service)) && family.some(({ Id }) => Id === name)
+    );
   }
 
   /** `shown` begins with the service's own unit. The others need not belong to its family any more. */
   async #familyFrom(service: string, shown: readonly Unit[], signal: AbortSignal): Promise<Unit[]> {
-    const show = cachedUnitQuery(shown, unitQuery(signal));
-    const family = await familyFrom(shown.slice(0, 1), show, (name) => this.#isManaged(name, service));
+    const read = new Map<string, Unit>();
+    const show = async (names: readonly string[]): Promise<Unit[]> => {
+      const units = await cachedUnitQuery([...shown, ...read.values()], unitQuery(signal))(names);
+      for (const unit of units) read.set(unit.Id, unit);
+      return units;
+    };
+    const family = await familyFrom(
+      shown.slice(0, 1),
+      show,
+      (name) => this.#isManaged(name, service),
+      (name) => this.#isSibling(name, service),
+    );
     if (this.#families.has(service)) {
       this.#families.set(service, family);
+      for (const { Id } of family) read.delete(Id);
+      this.#outsiders.set(service, [...read.values()]);
       this.#standbyBars.update();
     }
     return family;
@@ -528,6 +577,16 @@ export class Systemd implements ServiceControl {
   }
 }
 
+/** Returns the health of a family, in which a unit counts as running while it is cut off from its container. */
+async function healthWithContainers(family: readonly Unit[], signal: AbortSignal): Promise<ServiceHealth> {
+  const lasting = lastingUnits(family);
+  const details = await Promise.all(lasting.map((unit) => detachment(unit, signal)));
+  const detached = lasting.filter((_, at) => details[at] !== undefined);
+  const health = healthOf(family.map((unit) => detached.includes(unit) ? { ...unit, ActiveState: "active" } : unit));
+  if (detached[0] === undefined || health.state !== "running") return health;
+  return { ...health, unit: detached[0].Id, detail: details.find(Boolean)!, isDetached: true };
+}
+
 function startFault(service: string, unit: string, reason: string, log: string): Fault {
   const message = withLogQuote(`the service ${service} did not start: ${reason}`, log);
   return new Fault(FAULT_CODES.internal, message, {
@@ -545,12 +604,16 @@ async function awaitExec(units: readonly Unit[], signal: AbortSignal): Promise<b
   }
 }
 
-function send(pids: readonly number[], name: Deno.Signal): void {
-  for (const pid of pids) {
-    try {
-      Deno.kill(pid, name);
-    } catch {
-      // It has exited, or the next poll finds it again.
+/** Stops units, and waits until systemd reports them down. */
+async function stopUnits(names: readonly string[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
+  const show = unitQuery(signal);
+  for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
+    const command = commands.stopUnits(step, isShutdown);
+    // A stop replaces other pending jobs, but a later job replaces the stop.
+    for (let attempt = 1;; attempt++) {
+      const result = await systemctl(command, signal);
+      if (result.status === 0 || (await show(step)).every((unit) => isDown(unit) && unit.Job === "")) break;
+      if (attempt === STOP_ATTEMPTS) throw commandFault(command, result);
     }
   }
 }

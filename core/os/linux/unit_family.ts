@@ -5,16 +5,30 @@
  *   Debian's `postgresql` has no process: the database is a part of it, which starts and stops in a job of its own.
  * - Its **dependents** are the other units that systemd stops with the core. They are fenced and stopped with it, but
  *   say nothing about its health unless it requires them.
+ * - Its **suppliers** are the dependents that stop only because nothing needs them any more.
+ *
+ * These are all the settings of systemd.unit(5) that stop a unit B when a unit A stops:
+ *
+ * | setting                                               | how A shows B               | B is        |
+ * | ----------------------------------------------------- | --------------------------- | ----------- |
+ * | `PartOf=` in B                                        | `ConsistsOf`                | core        |
+ * | `Requires=`, `RequiresMountsFor=` in B                | `RequiredBy`                | a dependent |
+ * | `Requisite=`, `BindsTo=` in B                         | `RequisiteOf`, `BoundBy`    | a dependent |
+ * | `StopPropagatedFrom=` in B, `PropagatesStopTo=` in A  | `PropagatesStopTo`          | a dependent |
+ * | `StopWhenUnneeded=` in B                              | see {@linkcode neededBy}    | a supplier  |
+ *
+ * `Conflicts=` and an isolating `OnFailure=` or `OnSuccess=` stop B because of a start, so they make it no member.
  *
  * @module
  */
 import { join } from "node:path";
 import { entryNames, readIfThere } from "../machine_files.ts";
 import type { ServiceHealth } from "../machine_state.ts";
+import { CLIENT, type ClientLines } from "./container_commands.ts";
 
 /** The properties that are lists of units. */
 const LISTS = [
-  ...["ConsistsOf", "TriggeredBy", "Triggers", "Wants", "Requires", "BindsTo"],
+  ...["ConsistsOf", "TriggeredBy", "Triggers", "Wants", "Requires", "BindsTo", "Requisite"],
   ...["WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "Before", "Upholds", "RequisiteOf", "PropagatesStopTo"],
 ] as const;
 const SCALARS = [
@@ -30,7 +44,7 @@ const SCALARS = [
     "ActiveEnterTimestampMonotonic",
   ],
   ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
-  ...["Transient", "TimerSlackNSec", "PIDFile", "ControlPID"],
+  ...["Transient", "TimerSlackNSec", "PIDFile", "ControlPID", "User", "StopWhenUnneeded", "RefuseManualStop"],
 ] as const;
 
 /** The properties that are queried. */
@@ -38,7 +52,12 @@ export const UNIT_PROPERTIES: readonly string[] = [...SCALARS, ...LISTS];
 
 /** A unit as systemd shows it. A property that it does not have is empty. */
 export type Unit = Readonly<
-  Record<(typeof SCALARS)[number], string> & Record<(typeof LISTS)[number], string[]> & { isDependent?: true }
+  Record<(typeof SCALARS)[number], string> & Record<(typeof LISTS)[number], string[]> & {
+    isDependent?: true;
+    isSupplier?: true;
+    /** Absent if no command calls a container engine. */
+    clientLines?: ClientLines;
+  }
 >;
 
 /** Baton's own units, and the stages of the boot (systemd.special(7)). */
@@ -48,23 +67,33 @@ const NEVER_DEPENDENT = new RegExp(
     "network.*|(?:local|remote)-fs.*|nss-.*|time-.*)\\.target)$",
 );
 
+/** Mounts, slices and devices run nothing, and systemd's own units serve the whole machine. Each would slow a query. */
+const MAY_SUPPLY = /^(?!systemd-|dbus\.).*\.(?:service|target|socket|timer|path)$/;
+
 /** Queries systemd for the properties of units. */
 export type ShowUnits = (names: readonly string[]) => Promise<Unit[]>;
 
 /** Returns the units in the output of `systemctl show`. */
 export function parseUnits(output: string): Unit[] {
-  // Systemd prints the arguments of commands verbatim, with their line breaks. Only the programs matter here.
-  return output.replace(/ argv\[\]=.*? ; ignore_errors=/gs, " ignore_errors=").split("\n\n").filter((block) =>
-    block.trim() !== ""
-  ).map((block) => {
-    const value = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(block)?.[1] ?? "";
-    // A name with a backslash is quoted as for a shell.
-    const unquoted = (name: string) => name.startsWith('"') ? name.slice(1, -1).replace(/\\(.)/g, "$1") : name;
-    return Object.fromEntries([
-      ...SCALARS.map((key) => [key, value(key)]),
-      ...LISTS.map((key) => [key, value(key).split(" ").filter((name) => name !== "").map(unquoted)]),
-    ]) as Unit;
-  });
+  // Systemd prints the arguments of commands verbatim, with their line breaks. Only those for an engine matter.
+  const kept = (_: string, argv: string) =>
+    ` ${CLIENT.test(argv) ? `line=${encodeURIComponent(argv)} ` : ""}ignore_errors=`;
+  return output.replace(/ argv\[\]=(.*?) ; ignore_errors=/gs, kept).split("\n\n").filter((block) => block.trim() !== "")
+    .map((block) => {
+      const value = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(block)?.[1] ?? "";
+      // A name with a backslash is quoted as for a shell.
+      const unquoted = (name: string) => name.startsWith('"') ? name.slice(1, -1).replace(/\\(.)/g, "$1") : name;
+      const lines = (key: string) =>
+        [...block.matchAll(new RegExp(`^${key}=.* line=(\\S+)`, "gm"))].flatMap(([, line]) =>
+          decodeURIComponent(line!).split("\n")
+        );
+      const [start, stop] = [lines("ExecStart"), lines("ExecStop(?:Post)?")];
+      return Object.fromEntries([
+        ...start.length + stop.length > 0 ? [["clientLines", { start, stop }]] : [],
+        ...SCALARS.map((key) => [key, value(key)]),
+        ...LISTS.map((key) => [key, value(key).split(" ").filter((name) => name !== "").map(unquoted)]),
+      ]) as Unit;
+    });
 }
 
 /** Wraps `show`, so that systemd is queried only if a unit is not among `shown`. */
@@ -98,17 +127,60 @@ export function coreNeighboursOf({ Id, ConsistsOf, TriggeredBy, Triggers }: Unit
   return [...ConsistsOf, ...TriggeredBy, .../\.(?:socket|timer|path)$/.test(Id) ? Triggers : []];
 }
 
-/** Returns the family of the units `first`. The search does not enter a unit for which `isForeign` is true. */
+/**
+ * Returns the family of the units `first`. The search does not enter a unit for which `isForeign` is true. `isSibling`
+ * is true for the units of the group's other resources.
+ */
 export async function familyFrom(
   first: readonly Unit[],
   show: ShowUnits,
   isForeign: (name: string) => boolean,
+  isSibling?: (name: string) => boolean,
 ): Promise<Unit[]> {
   const core = await reachableUnits(first, coreNeighboursOf, show);
   const next = (unit: Unit): string[] =>
     stoppedWith(unit).filter((name) => !NEVER_DEPENDENT.test(name) && !isForeign(name));
   const dependents = (await reachableUnits(core, next, show)).slice(core.length);
-  return [...core, ...dependents.map((unit): Unit => ({ ...unit, isDependent: true }))];
+  const members = [...core, ...dependents.map((unit): Unit => ({ ...unit, isDependent: true }))];
+  return [...members, ...await suppliersOf(members, show, isForeign, isSibling)];
+}
+
+/**
+ * Returns the units with `StopWhenUnneeded=` that only `members` and their siblings need, and the units that stop with
+ * those. As in systemd, a unit needs another one only while it is up or has a job.
+ */
+export async function suppliersOf(
+  members: readonly Unit[],
+  show: ShowUnits,
+  isForeign: (name: string) => boolean,
+  isSibling: (name: string) => boolean = () => false,
+): Promise<Unit[]> {
+  const all = [...members];
+  const isOutside = (name: string) => !all.some(({ Id }) => Id === name);
+  const query = async (names: string[]) => names.length === 0 ? [] : await show([...new Set(names)]);
+  for (;;) {
+    const tied = all.slice(members.length).flatMap((unit) => [...unit.ConsistsOf, ...unit.PropagatesStopTo]);
+    const names = [...all.flatMap(neededBy), ...tied]
+      .filter((name) => isOutside(name) && MAY_SUPPLY.test(name) && !NEVER_DEPENDENT.test(name) && !isForeign(name));
+    const candidates = (await query(names)).filter((unit) =>
+      isOutside(unit.Id) && (unit.StopWhenUnneeded === "yes" || tied.includes(unit.Id))
+    );
+    const users = await query(candidates.flatMap(usersOf).filter((name) => isOutside(name) && !isSibling(name)));
+    const busy = users.filter((user) => !isDown(user) || user.Job !== "").map(({ Id }) => Id);
+    const found = candidates.filter((unit) =>
+      tied.includes(unit.Id) || !usersOf(unit).some((name) => busy.includes(name))
+    );
+    if (found.length === 0) return all.slice(members.length);
+    all.push(...found.map((unit): Unit => ({ ...unit, isDependent: true, isSupplier: true })));
+  }
+}
+
+function neededBy({ Requires, Requisite, Wants, BindsTo, Upholds }: Unit): string[] {
+  return [...Requires, ...Requisite, ...Wants, ...BindsTo, ...Upholds];
+}
+
+function usersOf({ RequiredBy, RequisiteOf, WantedBy, BoundBy, UpheldBy }: Unit): string[] {
+  return [...RequiredBy, ...RequisiteOf, ...WantedBy, ...BoundBy, ...UpheldBy];
 }
 
 function stoppedWith({ ConsistsOf, BoundBy, RequiredBy, RequisiteOf, PropagatesStopTo }: Unit): string[] {

@@ -19,6 +19,8 @@
  * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop. A
  * unit whose `ExecStopPost=` is allowed to run is thawed instead, for a limited time (`unit_cleanup.ts`).
  *
+ * A supplier never ends a pause. If it can't stay paused, it alone is killed, and it is restarted after the pause.
+ *
  * The child of a paused process does not end the pause. It comes from a `fork` that began before the pause, so systemd
  * does not wait for it. The kernel creates it frozen, in its parent's cgroup. If the parent has not been moved to the
  * frozen child cgroup by then, the next pass of `moveToFrozenChild` finds it.
@@ -57,6 +59,8 @@ export interface UnitSource {
   /** Returns the family of the service, with its drop-ins installed if possible. */
   family(signal: AbortSignal): Promise<Unit[]>;
   show(names: readonly string[], signal: AbortSignal): Promise<Unit[]>;
+  /** Queues a start of units. */
+  start(names: readonly string[], signal: AbortSignal): Promise<unknown>;
 }
 
 /**
@@ -92,6 +96,8 @@ export class UnitFence implements ServiceFence {
   #version = 0;
   #applied = 0;
   #killing: Disposable | undefined;
+  /** The suppliers that have not survived the current pause. */
+  readonly #lost = new Set<string>();
 
   /** Without a `source`, it can only kill, and publishes nothing. */
   constructor(private readonly service: string, mark: string, private readonly source?: UnitSource) {
@@ -187,6 +193,7 @@ export class UnitFence implements ServiceFence {
     const obstacle = this.#fenced || this.#state === "stopped" ? "it is not running" : this.#currentObstacle();
     if (obstacle !== undefined) throw new Error(`Baton can't reliably pause the service, because ${obstacle}`);
     this.#fenced = "paused";
+    this.#lost.clear();
     this.#targets.forEach(setBar);
     for (const { cgroup } of this.#all) freezer.freeze(cgroup);
     for (const { cgroup } of this.#findExtras()) freezer.freeze(cgroup);
@@ -216,6 +223,8 @@ export class UnitFence implements ServiceFence {
     if (this.#fenced === undefined) return;
     resumeUnits(this.#all);
     this.#fenced = undefined;
+    if (this.#lost.size === 0) return;
+    this.source?.start([...this.#lost], AbortSignal.timeout(SYSTEMD_TIMEOUT_MS)).catch(() => {});
   }
 
   kill({ cleansUp = false } = {}): boolean {
@@ -272,31 +281,31 @@ export class UnitFence implements ServiceFence {
     for (const { cgroup } of watched) await freezer.moveToFrozenChild(cgroup, signal);
     for (;; await delay(KERNEL_POLL_MS, signal)) {
       signal.throwIfAborted();
-      const [login] = this.#findExtras();
+      const login = this.#findExtras().find((unit) => !this.#killIfSupplier(unit));
       if (login) return `${login.Id} opened a login session while it was paused`;
-      for (const { Id, MainPID, isDependent, cgroup, paused } of watched) {
-        const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
-        if (now.length === 0 && (paused.size === 0 || isDependent)) continue;
-        if (!isDependent && (now.length === 0 || (paused.has(main) && !now.includes(main)))) {
-          return `the main process of ${Id} has exited, so the service can no longer be resumed`;
-        }
-        if (!freezer.isFrozen(cgroup) || !freezer.hasFrozenChild(cgroup)) {
-          return `another program unfroze the cgroup of ${Id}, so the service could run without quorum`;
-        }
-        for (const pid of now) if (!paused.has(pid) && paused.has(parentOf(pid))) paused.add(pid);
-        if (now.some((pid) => !paused.has(pid)) || blocksSystemd(now)) {
-          return `a new process was started in ${Id} while the unit was paused`;
-        }
+      for (const unit of watched) {
+        const reason = disturbanceOf(unit, unit.paused);
+        if (reason !== undefined && !this.#killIfSupplier(unit)) return reason;
       }
     }
+  }
+
+  /** Returns whether the unit was killed. */
+  #killIfSupplier({ Id, isSupplier }: Target): boolean {
+    if (!isSupplier || this.#fenced !== "paused") return false;
+    for (const unit of this.#all) if (unit.Id === Id) freezer.kill(unit.cgroup);
+    this.#lost.add(Id);
+    return true;
   }
 
   /** Repeats its check, because a request that was in flight can still be granted. */
   async #watchLocks(signal: AbortSignal): Promise<string> {
     for (;; await delay(SYSTEMD_POLL_MS, signal)) {
-      for (const { Id, cgroup } of this.#all) {
-        const path = await networkLockOf(freezer.processesOf(cgroup));
-        if (path !== undefined) return `${Id} holds a network file lock on ${path}, which would block a failover`;
+      for (const unit of this.#all) {
+        const path = await networkLockOf(freezer.processesOf(unit.cgroup));
+        if (path !== undefined && !this.#killIfSupplier(unit)) {
+          return `${unit.Id} holds a network file lock on ${path}, which would block a failover`;
+        }
       }
     }
   }
@@ -340,6 +349,25 @@ export class UnitFence implements ServiceFence {
   }
 }
 
+/** Returns why a unit can't stay paused. `paused` holds its processes, and gains their children. */
+function disturbanceOf(
+  { Id, MainPID, isDependent, isSupplier, cgroup }: Target,
+  paused: Set<number>,
+): string | undefined {
+  const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
+  const mayExit = isDependent && !isSupplier;
+  if (now.length === 0 && (paused.size === 0 || mayExit)) return undefined;
+  if (!mayExit && (now.length === 0 || (paused.has(main) && !now.includes(main)))) {
+    return `the main process of ${Id} has exited, so the service can no longer be resumed`;
+  }
+  if (!freezer.isFrozen(cgroup) || !freezer.hasFrozenChild(cgroup)) {
+    return `another program unfroze the cgroup of ${Id}, so the service could run without quorum`;
+  }
+  for (const pid of now) if (!paused.has(pid) && paused.has(parentOf(pid))) paused.add(pid);
+  const hasNew = now.some((pid) => !paused.has(pid)) || blocksSystemd(now);
+  return hasNew ? `a new process was started in ${Id} while the unit was paused` : undefined;
+}
+
 /** Kills a unit that does not exist, so that the code for a real one is compiled and in memory. */
 export function rehearseKill(): void {
   const targets = parseUnits("Id=none").map((unit) => ({ ...unit, cgroup: "/sys/fs/cgroup/none/none" }));
@@ -369,6 +397,11 @@ export function keepKilling(units: readonly Target[]): Disposable {
 export function resumeUnits(units: readonly Target[]): void {
   for (const { cgroup } of units) freezer.thaw(cgroup);
   units.forEach(liftBar);
+}
+
+/** Sends a signal to those of these processes that still exist. */
+export function send(pids: readonly number[], name: Deno.Signal): void {
+  tryEach(pids, (pid) => Deno.kill(pid, name));
 }
 
 /** Acts on all items, even if some fail. Returns whether none has. */

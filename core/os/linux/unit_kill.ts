@@ -12,6 +12,7 @@ import { delay } from "../../base/deadline.ts";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
 import * as commands from "./commands.ts";
 import { systemctl, systemctlOutput } from "./systemctl.ts";
+import { canOnlyBeKilled, killContainers, withContainers } from "./unit_containers.ts";
 import { coreOf, inStopOrder, invocationLinkOf, isDown, loadedNames, type Unit } from "./unit_family.ts";
 import { killFenced, tryEach } from "./unit_fence.ts";
 import { delegationIn, extraCgroupsOf, onlyGroups, processesOfUnits, statusOf, targetsOf } from "./unit_reach.ts";
@@ -29,16 +30,23 @@ const [STOP_COMMAND_MS, POLL_MS] = [200, 5];
 export async function killFamily(family: readonly Unit[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
   // Before the stop, because systemd would thaw them.
   const fenced = killFenced(family).map(({ Id }) => Id);
+  const clients = await withContainers(coreOf(family));
   const extras = extraCgroupsOf(targetsOf(family));
   const killable: Unit[] = [];
   const unreached: Unit[] = [];
   for (const unit of family) {
-    const reach = fenced.includes(unit.Id) ? "all" : reachOf(unit, await processesOfUnits([unit], extras));
+    const reach = fenced.includes(unit.Id) || canOnlyBeKilled(unit)
+      ? "all"
+      : reachOf(unit, await processesOfUnits([unit], extras));
     if (reach !== "none") killable.push(unit);
     if (reach !== "all") unreached.push(unit);
   }
   const busy = family.filter((unit) => !isDown(unit) || unit.Job !== "");
-  if (busy.length > 0) await systemctlOutput(commands.queueStop(loadedNames(inStopOrder(busy)), isShutdown), signal);
+  // Systemd stops such a supplier by itself.
+  const queued = busy.filter((unit) => !unit.isSupplier || unit.RefuseManualStop !== "yes");
+  if (queued.length > 0) {
+    await systemctlOutput(commands.queueStop(loadedNames(inStopOrder(queued)), isShutdown), signal);
+  }
   const untilMs = performance.now() + STOP_COMMAND_MS;
   const withStopCommand = killable.filter((unit) => busy.includes(unit) && unit.ExecStop !== "");
   // A large service takes seconds to exit, and can't act meanwhile.
@@ -59,6 +67,7 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
   }
   const names = coreOf(unreached).map(({ Id }) => Id);
   if (names.length > 0) throw new Error(`killing processes is not enough to stop these units: ${names.join(" ")}`);
+  await Promise.all(clients.map((unit) => killContainers(unit, signal)));
 }
 
 function hasInvocation(unit: Unit): Promise<boolean> {

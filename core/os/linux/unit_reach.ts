@@ -11,6 +11,7 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
 import { GROUPS_CGROUP } from "./cgroups.ts";
+import { recordOf } from "./container_records.ts";
 import { ignoreGone, isPopulated, processesOf, unlessGone } from "./freezer.ts";
 import { type Login, readLogins } from "./logins.ts";
 import { cgroupIn } from "./process_cgroups.ts";
@@ -22,6 +23,7 @@ import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, processesInUnitCgroups, type U
 const LOGIN_PROGRAMS: readonly string[] = ["su", "runuser", "sudo"];
 /** A unit with more processes than this is not just a wrapper script. */
 const WRAPPER_PROCESSES = 4;
+const RUNS_CONTAINER = "runs a container, outside the unit's cgroup";
 
 /** A service unit with the directory of its cgroup, which exists only while it runs. */
 export type Target = Unit & { readonly cgroup: string };
@@ -162,6 +164,7 @@ export async function fenceable(family: readonly Unit[], isStarting: boolean): P
 
 async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | undefined> {
   const mayStart = isStarting || unit.Job !== "" || unit.TriggeredBy.length + unit.UpheldBy.length > 0;
+  if (recordOf(unit.Id)) return clientObstacleOf(unit) ?? RUNS_CONTAINER;
   if (isDown(unit) && !mayStart) return undefined;
   if (!canBar(unit) && (mayStart || restartsItself(unit))) {
     return "might be restarted by systemd and then run without quorum";
@@ -214,6 +217,7 @@ async function reachObstacleOf(unit: Target): Promise<string | undefined> {
  * the lease expires, so it reads only a few files.
  */
 export function lateDelegation(unit: Target, extras: readonly Target[]): string | undefined {
+  if (recordOf(unit.Id)) return `${unit.Id} ${RUNS_CONTAINER}`;
   const pids = processesWith(unit, extras);
   const how = pids.length > WRAPPER_PROCESSES ? undefined : delegationIn(pids.map(statusOf));
   return how && `${unit.Id} ${how}`;

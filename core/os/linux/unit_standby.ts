@@ -23,12 +23,13 @@ const LIFTED_DIR = `${FENCING_DIR}/start-allowed`;
 
 /**
  * Returns the services of a family (`unit_family.ts`) that get a flag: its core, and the dependents that it pulls in.
+ * A supplier gets none, because another unit may need it on a standby.
  */
 export function barredWith(family: readonly Unit[]): string[] {
   const barred = new Set(coreOf(family));
   for (const { Wants, Requires, BindsTo, Upholds } of barred) {
     const pulled = [...Wants, ...Requires, ...BindsTo, ...Upholds];
-    for (const unit of family) if (pulled.includes(unit.Id)) barred.add(unit);
+    for (const unit of family) if (pulled.includes(unit.Id) && !unit.isSupplier) barred.add(unit);
   }
   return [...barred].map(({ Id }) => Id).filter((name) => name.endsWith(".service"));
 }

@@ -24,11 +24,13 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   start: (name, signal) => systemd.startService(name, signal),
   stop: (name, signal) => systemd.stopService(name, signal),
   stopWithin6s: (name, signal) => withDeadline(signal, 6_000, (within) => systemd.stopService(name, within)),
+  stopToRestart: (name, signal) => systemd.stopService(name, signal, { isRestart: true }),
   stopAndKeep: (name, signal) => systemd.stopService(name, signal, { keepsLeftovers: true }),
   switchStop: (name, signal) => asSwitch(name, systemd.stopServiceCommand(name), signal),
   switchStopWithin3s: (name, signal) =>
     withDeadline(signal, 3_000, (within) => asSwitch(name, systemd.stopServiceCommand(name), within)),
   switchKill: (name, signal) => asSwitch(name, systemd.killServiceCommand(name), signal),
+  switchFence: (name) => Promise.resolve(Systemd.withoutAgent(fenceOf(name).file).adoptedFence?.kill()),
   members: (name, signal) => systemd.serviceMembers(name, signal),
   boot: async (name, signal) => `by ${(await systemd.selfStarts(name, signal)).by}`,
   async health(name, signal) {
@@ -39,6 +41,13 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   log: (name, signal) => systemd.serviceLog(name, signal),
   async untilDown(name, signal) {
     while ((await systemd.serviceHealth(name, signal)).state !== "down") await delay(100, signal);
+  },
+  /** Checks a service, as its monitor does, until a condition of `sh` holds. */
+  async watch(words, signal) {
+    const [name, ...script] = words.split(" ");
+    do await Promise.all([systemd.serviceHealth(name!, signal), delay(100, signal)]); while (
+      (await exec(["sh", "-c", script.join(" ")], { signal })).status !== 0
+    );
   },
   /** Runs a command while the service is watched, and returns whether a crash was reported. */
   async crashes(words, signal) {

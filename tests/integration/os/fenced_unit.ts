@@ -35,6 +35,7 @@ async function service(properties: string, program: string) {
   const fence = new UnitFence(name, ":test:", {
     family: () => Promise.resolve(family),
     show: () => Promise.resolve([]),
+    start: () => Promise.resolve(),
   });
   await fence.refresh("running", signal);
   return {

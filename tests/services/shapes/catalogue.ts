@@ -63,6 +63,17 @@ function tied(setting: string): Shape {
   };
 }
 
+/** A worker that the service pulls in with these settings. It is slow to stop, so that a release without it shows. */
+function pulled(settings: readonly string[], ofWorker = ""): Shape {
+  return {
+    files: {
+      "NAME.service": service("ExecStart=DAEMON", settings.map((one) => `${one}=NAME-worker.service`).join("\n")),
+      "NAME-worker.service": service("ExecStart=WORKER --stop 3", ofWorker),
+    },
+    hasWorker: true,
+  };
+}
+
 function initScript(start: string, stop: string): Shape {
   const header = "### BEGIN INIT INFO\n# Provides: NAME\n# Default-Start: 2 3 4 5\n### END INIT INFO";
   return { files: { "/etc/init.d/NAME": shell(`${header}\ncase $1 in\nstart) ${start} ;;\nstop) ${stop} ;;\nesac`) } };
@@ -153,6 +164,12 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
   "part-of": tied("PartOf"),
   "binds-to": tied("BindsTo"),
   "requires": tied("Requires"),
+  "requisite": tied("Requisite"),
+  "stop-from": tied("StopPropagatedFrom"),
+  "stop-to": pulled(["Wants", "PropagatesStopTo"]),
+  "unneeded-required": pulled(["Requires", "After"], "StopWhenUnneeded=yes"),
+  "unneeded-wanted": pulled(["Wants"], "StopWhenUnneeded=yes"),
+  "unneeded-upheld": pulled(["Upholds"], "StopWhenUnneeded=yes"),
   // Like Debian's nfs-server: the main unit has no process, and requires the daemon.
   "required-daemon": {
     files: {

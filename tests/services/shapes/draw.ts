@@ -33,10 +33,12 @@ export function applies(verb: Verb, name: string): boolean {
 export function drawPlan(seed: number): Plan {
   const random = randomOf(seed);
   const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!;
+  const names = Object.keys(SHAPES);
   const cluster = {
     release: pick([12, 13] as const),
     servers: pick([2, 2, 3] as const),
-    shapes: [...new Set(Array.from({ length: pick([1, 1, 2]) }, () => pick(Object.keys(SHAPES))))],
+    // The shapes take turns, so that chance leaves none out.
+    shapes: [...new Set([names[seed % names.length]!, ...pick([false, false, true]) ? [pick(names)] : []])],
   };
   const steps: Step[] = [];
   for (let left = pick([2, 3, 4]); left > 0; left--) {

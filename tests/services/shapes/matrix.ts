@@ -19,7 +19,7 @@ export const EVENTS: Readonly<Record<string, { steps: string; shapes?: readonly 
   "hang": { steps: "hang NAME +0", shapes: ["notify", "part-of", "su-login-script"] },
   "agent-kill": {
     steps: "agent-kill n1 +0",
-    shapes: ["simple", "slow-stop", "binds-to", "runuser-script", "pausable-script"],
+    shapes: ["simple", "slow-stop", "binds-to", "unneeded-required", "runuser-script", "pausable-script"],
   },
   "agent-hang": { steps: "agent-hang n1 +0", shapes: ["simple", "lock", "su-login-unit", "pausable-script", "exec"] },
   "agent-restart": { steps: "agent-restart n1 +0", shapes: ["template", "socket", "su-login-script", "exec"] },

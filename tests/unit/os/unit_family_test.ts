@@ -119,3 +119,37 @@ Deno.test("units: a unit starts at boot if any unit that the boot reaches pulls 
   const show = showing(unit("user.service", "WantedBy=default.target"), unit("idle.service", "WantedBy=rescue.target"));
   assert.deepEqual(await bootStarters(family, show), ["user.service"]);
 });
+
+Deno.test("units: a unit that stops when unneeded is a member, unless a running outsider needs it", async () => {
+  const needs = {
+    Requires: "RequiredBy",
+    Requisite: "RequisiteOf",
+    Wants: "WantedBy",
+    BindsTo: "BoundBy",
+    Upholds: "UpheldBy",
+  };
+  for (const [need, inverse] of Object.entries(needs)) {
+    const top = unit("top.service", `${RUNS}; ${need}=a.service lasting.service`);
+    const family = (outsider: string) =>
+      familyFrom(
+        [top],
+        showing(
+          unit(
+            "a.service",
+            `ActiveState=failed; StopWhenUnneeded=yes; ${inverse}=top.service x.service; Wants=b.service`,
+          ),
+          unit("b.service", `${RUNS}; StopWhenUnneeded=yes; WantedBy=a.service; ConsistsOf=c.service`),
+          unit("x.service", outsider),
+        ),
+        () => false,
+      );
+    const whole = await family("ActiveState=inactive");
+    assert.deepEqual([ids(whole), healthOf(whole).state], ["top.service a.service b.service c.service", "running"]);
+    for (const busy of [RUNS, "ActiveState=inactive; Job=7"]) assert.equal(ids(await family(busy)), "top.service");
+  }
+});
+
+Deno.test("units: the default dependencies of a service cost no query", async () => {
+  const top = unit("top.service", "Requires=sysinit.target system.slice -.mount; Wants=network-online.target");
+  assert.deepEqual(await familyFrom([top], () => assert.fail("a query"), () => false), [top]);
+});

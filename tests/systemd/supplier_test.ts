@@ -1,0 +1,73 @@
+/** Units that stop with a service because of `StopWhenUnneeded=`. */
+import { startContainers } from "../guests/container.ts";
+import { awaits, does, serviceCalls } from "../guests/service_calls.ts";
+import { installFenced, isSecured } from "../guests/shared/fence.ts";
+
+const user = (need: string) => `[Unit]\n${need}.service\n[Service]\nExecStart=sleep infinity`;
+const UNITS = {
+  "front.service": user("Requires=feed"),
+  "outsider.service": user("Wants=feed"),
+  "feed.service": "[Unit]\nStopWhenUnneeded=yes\n[Service]\nExecStart=sleep 7000\nExecReload=true",
+  "hasty.service": user("Wants=deaf"),
+  "deaf.service": "[Unit]\nStopWhenUnneeded=yes\nRefuseManualStop=yes\n" +
+    "[Service]\nExecStart=sleep 7000\nKillSignal=SIGCONT\nTimeoutStopSec=infinity\nRestart=always",
+};
+const RUNS = 'pgrep -xf "sleep 7000" >/dev/null';
+const FROZEN = 'grep -q "frozen 1" /sys/fs/cgroup/system.slice/feed.service/cgroup.events';
+
+Deno.test("systemd: a supplier is fenced with its service, and never harms it", async (test) => {
+  await using guests = await startContainers();
+  await installFenced(guests, UNITS);
+  const calls = serviceCalls(test, guests.guest(1));
+  const start = (unit: string) => does("sh systemctl reset-failed", `activate ${unit}`, awaits(RUNS));
+
+  await calls(
+    "it is paused, resumed and killed",
+    ...start("front"),
+    ...does(
+      "pause front",
+      `sh ${FROZEN}`,
+      "resume front",
+      `sh ! ${FROZEN}`,
+      "switchFence front",
+      "stop front",
+      `sh ! ${RUNS}`,
+    ),
+  );
+  await calls(
+    "it is left alone for as long as another unit needs it",
+    ...start("front"),
+    ...does("sh systemctl start outsider", "watch front true", "pause front", `sh ! ${FROZEN}`),
+    ...does("kill front", "stop front", `sh ${RUNS}`, "activate front", "watch front true"),
+    ...does(
+      "sh systemctl stop outsider",
+      "watch front true",
+      "pause front",
+      `sh ${FROZEN}`,
+      "resume front",
+      "stop front",
+    ),
+  );
+  await calls(
+    "one that two resources of a group need is fenced, and stops with the last of them",
+    ...start("front"),
+    ...does("activate outsider", "pause outsider", `sh ${FROZEN}`, "resume outsider"),
+    ...does("stop outsider", `sh ${RUNS}`, "stop front", `sh ! ${RUNS}`),
+  );
+  await calls(
+    "one that can't stay paused is killed alone and started again, and its exit is no crash",
+    ...start("front"),
+    ...does("pause front", isSecured("feed"), "sh systemctl reload --no-block feed"),
+    ...does(awaits("systemctl -q is-failed feed"), "resume front", awaits(RUNS)),
+    ...does("sh systemctl kill feed", awaits(`! ${RUNS}`)),
+    ["health front", /^running/],
+    ...does("stop front"),
+  );
+  await calls(
+    "a slow one is killed before a release, but not for a restart",
+    ...start("hasty"),
+    ...does("stopToRestart hasty", `sh ${RUNS}`, "stopWithin6s hasty", `sh ! ${RUNS}`),
+    ...start("hasty"),
+    ...does("switchStopWithin3s hasty", `sh ! ${RUNS}`),
+  );
+});
