@@ -45,7 +45,7 @@ export async function showProgress(context: Context, report: (line: string) => v
   return assessMirror(state, await checkSplitBrain(context, state)).message;
 }
 
-/** What the agents know about a mirror whose replicas are not connected. */
+/** The agents' knowledge of a mirror whose replicas are not connected. */
 export interface ClusterKnowledge {
   sides(): Promise<Side[]>;
   /** Returns whether the voters have recorded that this server's replica lacks writes. */
