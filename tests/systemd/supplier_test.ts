@@ -8,6 +8,7 @@ const UNITS = {
   "front.service": user("Requires=feed"),
   "outsider.service": user("Wants=feed"),
   "feed.service": "[Unit]\nStopWhenUnneeded=yes\n[Service]\nExecStart=sleep 7000\nExecReload=true",
+  "base.service": "[Service]\nExecStart=sleep infinity",
   "hasty.service": user("Wants=deaf"),
   "deaf.service": "[Unit]\nStopWhenUnneeded=yes\nRefuseManualStop=yes\n" +
     "[Service]\nExecStart=sleep 7000\nKillSignal=SIGCONT\nTimeoutStopSec=infinity\nRestart=always",
@@ -69,5 +70,11 @@ Deno.test("systemd: a supplier is fenced with its service, and never harms it", 
     ...does("stopToRestart hasty", `sh ${RUNS}`, "stopWithin6s hasty", `sh ! ${RUNS}`),
     ...start("hasty"),
     ...does("switchStopWithin3s hasty", `sh ! ${RUNS}`),
+  );
+  await calls(
+    "it is also killed if the group leaves before the restart has reached its service",
+    ...does("activate base"),
+    ...start("hasty"),
+    ...does("stopToRestart hasty", "stopToRestart base", `sh ${RUNS}`, "stopWithin6s base", `sh ! ${RUNS}`),
   );
 });

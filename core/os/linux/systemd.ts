@@ -99,6 +99,8 @@ export class Systemd implements ServiceControl {
   readonly #containers = new ContainerSearch();
   /** For each service, the units outside its family that decide which suppliers it has. */
   readonly #outsiders = new Map<string, readonly Unit[]>();
+  /** The services that were stopped for a restart, and whose suppliers may still be stopping. */
+  readonly #restarting = new Set<string>();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
   readonly #standbyBars = new StandbyBars(this.#families);
@@ -303,6 +305,7 @@ export class Systemd implements ServiceControl {
   async startService(service: string, signal: AbortSignal, listening?: ListenerWatch): Promise<void> {
     this.#healthy.delete(service);
     signal.throwIfAborted();
+    this.#restarting.delete(service);
     for (const fence of this.#fencesOf(service)) fence.reset();
     const before = await this.#recentFamily(service, signal);
     this.#recent.delete(service);
@@ -408,8 +411,8 @@ export class Systemd implements ServiceControl {
       // Systemd does not signal the processes that were adopted from outside the unit.
       send(targetsOf(stopping).map(externalCgroupOf).flatMap(processesOf), "SIGTERM");
       await Promise.all([endLeftovers(processes, signal), ...clients.map((unit) => endContainers(unit, signal))]);
-      const suppliers = isRestart ? [] : await endSuppliers(family, isShutdown, signal);
-      await Promise.all((await withContainers(suppliers)).map((unit) => endContainers(unit, signal)));
+      if (isRestart) this.#restarting.add(service);
+      else await this.#endSuppliers(service, family, isShutdown, signal);
     } else for (const { Id } of clients) setRecord(Id, undefined);
     // Again, because the service may have been fenced during the stop.
     const fenced = killFenced(family);
@@ -417,6 +420,15 @@ export class Systemd implements ServiceControl {
     for (const fence of this.#fencesOf(service)) fence.stopped();
     // Refused starts count against the start limit.
     if (fenced.length > 0) await systemctl(commands.resetUnits(loadedNames(family)), signal);
+  }
+
+  /** Includes the suppliers of the group's services that a failed restart has left down: those get no further stop. */
+  async #endSuppliers(service: string, family: Unit[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
+    const others = [...this.#restarting].filter((other) => this.#areSiblings(other, service));
+    const units = [...family, ...others.flatMap((other) => this.#families.get(other) ?? [])];
+    const suppliers = await endSuppliers(units, isShutdown, signal);
+    await Promise.all((await withContainers(suppliers)).map((unit) => endContainers(unit, signal)));
+    for (const one of [service, ...others]) this.#restarting.delete(one);
   }
 
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {
@@ -487,10 +499,14 @@ export class Systemd implements ServiceControl {
 
   /** Returns whether a unit belongs to another resource of the group of `service`. */
   #isSibling(name: string, service: string): boolean {
-    const groupsOf = (one: string) => new Set(this.#fences.get(one)?.keys().map(groupMarkOf));
     return this.#families.entries().some(([other, family]) =>
-      other !== service && !groupsOf(other).isDisjointFrom(groupsOf(service)) && family.some(({ Id }) => Id === name)
+      this.#areSiblings(other, service) && family.some(({ Id }) => Id === name)
     );
+  }
+
+  #areSiblings(one: string, other: string): boolean {
+    const groupsOf = (service: string) => new Set(this.#fences.get(service)?.keys().map(groupMarkOf));
+    return one !== other && !groupsOf(one).isDisjointFrom(groupsOf(other));
   }
 
   /** `shown` begins with the service's own unit. The others need not belong to its family any more. */
