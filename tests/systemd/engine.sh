@@ -30,6 +30,9 @@ run)
   while runs "$name" && [ ! -e ../down ] && [ ! -e ../hung ]; do sleep 0.1; done
   exit 125
   ;;
+start)
+  while [ -e ../slow ]; do sleep 0.1; done
+  ;;
 ps)
   for name in *; do
     [ ! -e "$name" ] || echo "$(cat "$name") $name image $(if runs "$name"; then echo Up; else echo Exited; fi)"

@@ -14,6 +14,10 @@ const UNITS = {
   detached: `Type=oneshot\nRemainAfterExit=yes\nExecStart=${RUN.replace("run", "run -d")}\nExecStop=docker stop web`,
   wrapped: "ExecStart=/opt/wrapper",
   unnamed: "ExecStart=docker run --rm image sleep 7000",
+  twinned: "ExecStartPre=docker run -d --name twin image sleep 7002\nExecStart=docker run --rm image sleep 7000",
+  chained: `ExecStart=sh -c "${RUN} && echo done"`,
+  migrating: "ExecStart=/opt/native run --rm image sleep 7000",
+  sharing: "ExecStart=/opt/native start other",
 };
 
 const RUNS = 'pgrep -xf "sleep 7000" >/dev/null';
@@ -28,10 +32,11 @@ const UNCONFIRMED = /its container may still be running/;
 /** Starts a unit, and waits until Baton has found its container. */
 function started(unit: string): Call[] {
   const found = `grep -qsE "${
-    unit === "unnamed" ? "" : "own.{4}[0-9a-f]{64}.*"
+    unit === "twinned" ? "" : "own.{4}[0-9a-f]{64}.*"
   }.local.[,}]" /run/baton-fencing/containers/${unit}.service`;
   return does(UP, "sh systemctl reset-failed", `activate ${unit}`, `watch ${unit} ${RUNS} && ${found}`);
 }
+const isRecorded = (unit: string) => `test -e /run/baton-fencing/containers/${unit}.service`;
 const failed = (unit: string) => awaits(`systemctl show -p SubState ${unit} | grep -qE "failed|auto-restart"`);
 
 Deno.test("systemd: a unit has stopped only when its container has ended", async (test) => {
@@ -42,6 +47,7 @@ Deno.test("systemd: a unit has stopped only when its container has ended", async
     Object.fromEntries(Object.entries(UNITS).map(([name, text]) => [`${name}.service`, `[Service]\n${text}`])),
   );
   await guest.write("/opt/wrapper", `#!/bin/sh\n${RUN}\n`, "755");
+  await guest.write("/opt/native", '#!/bin/sh\ndocker "$@"\nexec sleep 7003\n', "755");
   await guest.write("/usr/local/bin/docker", ENGINE, "755");
   await guest.run("docker run -d --name other image sleep 7001");
   const calls = serviceCalls(test, guest);
@@ -59,7 +65,7 @@ Deno.test("systemd: a unit has stopped only when its container has ended", async
     ...[UP, DOWN].flatMap((engine) => [...started("post"), ...does(engine, CRASH, "untilDown post", "stop post")]),
   );
 
-  for (const unit of ["post", "ignored", "restarting", "wrapped"]) {
+  for (const unit of ["post", "ignored", "restarting", "wrapped", "chained", "unnamed"]) {
     await calls(
       `${unit}: it counts as running without its engine, and is recovered when that returns`,
       ...started(unit),
@@ -98,14 +104,27 @@ Deno.test("systemd: a unit has stopped only when its container has ended", async
 
   await calls(
     "without evidence, every stop fails",
-    ...started("unnamed"),
-    ...does(DOWN, failed("unnamed")),
-    ["health unnamed", /^running .* may still run/],
-    ["stopWithin6s unnamed", UNCONFIRMED],
-    ["switchKill unnamed", UNCONFIRMED],
+    ...started("twinned"),
+    ...does(DOWN, failed("twinned")),
+    ["health twinned", /^running .* may still run/],
+    ["stopWithin6s twinned", UNCONFIRMED],
+    ["switchKill twinned", UNCONFIRMED],
     ...does(UP),
-    ["switchStopWithin3s unnamed", UNCONFIRMED],
-    ...does(CRASH, "stop unnamed"),
+    ["switchStopWithin3s twinned", UNCONFIRMED],
+    ...does(CRASH, "sh docker stop twin", "stop twinned"),
+  );
+
+  await calls(
+    "a native service can be paused once the container that prepared it has ended",
+    ...does("activate migrating", `watch migrating ${RUNS} && ${isRecorded("migrating")}`, CRASH),
+    ...does(`watch migrating ! ${isRecorded("migrating")}`, "activate migrating"),
+    ...does("pause migrating", "resume migrating", "stop migrating"),
+  );
+
+  await calls(
+    "a script that makes sure that a shared container is up does not own it",
+    ...does("sh : >/run/engine/slow", "activate sharing", awaits("pgrep -x docker >/dev/null"), "stop sharing"),
+    ...does('sh pgrep -xf "sleep 7001" >/dev/null'),
   );
 
   await calls("another container of the same image was left alone", ...does('sh pgrep -xf "sleep 7001" >/dev/null'));
@@ -144,6 +163,7 @@ Deno.test("systemd: a group serves on without its engine, and leaves without a p
   await test.step("it warns, and recovers when the engine returns", () =>
     withJournal(one, async () => {
       await loseEngine(one, "down");
+      assert.match((await one.try("baton health")).out, /^BATON WARNING/);
       await one.run("rm /run/engine/down");
       await one.up(`${serves} && systemctl -q is-active post`, SLOW_MS);
     }));

@@ -23,7 +23,6 @@ const VALUED_LATER = new Set([
   ...["-t", "--time", "--timeout", "-s", "--signal", "--cidfile", "--detach-keys", "--filter"],
   ...["--pull", "--scale", "--attach", "--no-attach", "--exit-code-from", "--wait-timeout"],
 ]);
-const STOPS: readonly string[] = ["stop", "kill", "rm"];
 
 /** The command lines of a unit that call a client. */
 export interface ClientLines {
@@ -55,8 +54,10 @@ interface Call {
 /** Returns undefined if the commands run no container. */
 export function selectionOf(lines: ClientLines, env?: Record<string, string>): ContainerSelection | undefined {
   const callsOf = (some: readonly string[]) => some.flatMap((line) => callsIn(env ? expanded(line, env) : line));
-  const starts = callsOf(lines.start).filter(({ verb, compose }) => ["start", compose ? "up" : "run"].includes(verb));
-  const stops = callsOf(lines.stop).filter(({ verb }) => verb === "down" || STOPS.includes(verb));
+  const starts = callsOf(lines.start.filter((line) => !onlyPrepares(line))).filter(({ verb, compose }) =>
+    ["start", compose ? "up" : "run"].includes(verb)
+  );
+  const stops = callsOf(lines.stop).filter(isStop);
   // If a script starts the containers, only the stop names them.
   const calls = starts.length > 0
     ? starts
@@ -75,6 +76,15 @@ export function selectionOf(lines: ClientLines, env?: Record<string, string>): C
   };
 }
 
+/** Returns whether a client only makes sure that containers are up. They may be shared with other services. */
+export function onlyEnsures(line: string): boolean {
+  return callsIn(line).some(({ verb, rest }) =>
+    verb === "start"
+      ? !rest.some((word) => /^(?:-[ai]+|--attach)$/.test(word))
+      : verb === "up" && rest.some((word) => ["-d", "--detach", "--wait"].includes(word))
+  );
+}
+
 /** Returns whether `run` was given this image. Podman adds the registry and the tag to its name. */
 export function runsImage({ runWords }: ContainerSelection, image: string): boolean {
   const short = (name: string) => name.replace(/^.*\//, "").replace(/[:@].*/, "");
@@ -91,6 +101,17 @@ export function variablesIn(text: string, form: "property" | "file"): Record<str
     const [, name, value = ""] = /^([A-Za-z_]\w*)\s*=\s*(.*)$/.exec(entry.trim()) ?? [];
     return name === undefined ? [] : [[name, unquoted(value)]];
   }));
+}
+
+/** Returns whether a shell goes on to another program, so that its clients are like those in `ExecStartPre=`. */
+function onlyPrepares(line: string): boolean {
+  return !CLIENT.test(line.split(/&&|;\s*exec\s/).at(-1)!);
+}
+
+/** With a signal, `kill` usually makes another service reload. */
+function isStop({ verb, rest }: Call): boolean {
+  if (verb === "kill") return !rest.some((word) => /^(?:-s|--signal)/.test(word));
+  return ["stop", "rm", "down"].includes(verb);
 }
 
 function expanded(line: string, env: Record<string, string>): string {

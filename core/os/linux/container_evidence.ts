@@ -27,6 +27,8 @@ export interface ContainerFacts {
   engine: "unheard" | "inaccessible" | "heard" | "local";
   /** True if the engine has failed to answer. Without a known container, only a normal run of the unit clears it. */
   wasSilent?: boolean;
+  /** True if its own container has no name, so that a successor has to be identified anew. */
+  isUnnamed?: true;
 }
 
 export type ContainerState = "ended" | "running" | "unknown";
@@ -34,12 +36,22 @@ export type ContainerState = "ended" | "running" | "unknown";
 /** Returns the facts after an answer of the engine. `live` are the containers that had processes before the query. */
 export function withAnswer(facts: ContainerFacts, live: readonly string[], all: readonly Container[]): ContainerFacts {
   const named = all.filter(({ match }) => match === "name").map(({ id }) => id);
-  const own = [...new Set([...facts.own.filter((id) => live.includes(id) || named.length === 0), ...named])];
+  const kept = facts.own.filter((id) => live.includes(id) || (named.length === 0 && !facts.isUnnamed));
+  const own = [...new Set([...kept, ...named])];
   const isSuspect = (id: string) =>
     own.length === 0 && !facts.foreign.includes(id) && all.some((one) => one.id === id && one.match === "image");
   const isLocal = facts.engine === "local" || all.some(({ id }) => live.includes(id));
   const foreign = live.filter((id) => !own.includes(id) && !isSuspect(id));
   return { ...facts, own, foreign, engine: isLocal ? "local" : "heard", ...own.length > 0 && { wasSilent: false } };
+}
+
+/**
+ * Identifies a container without a name: it is the only one of its image that has appeared since the unit's start.
+ * `facts` must include an answer about `live`, from a time when the unit had long been running.
+ */
+export function withUnnamed(facts: ContainerFacts, live: readonly string[]): ContainerFacts {
+  const own = live.filter((id) => !facts.foreign.includes(id));
+  return facts.own.length === 0 && own.length === 1 ? { ...facts, own, isUnnamed: true } : facts;
 }
 
 /** Returns the state of the unit's containers. Without `all`, the engine has not answered. */

@@ -7,9 +7,9 @@
 import { bounded, delay, elapsed, isTimeout, remainingMs, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { awaitExit } from "../end_processes.ts";
-import { CLIENT, type ClientLines, selectionOf } from "./container_commands.ts";
+import { CLIENT, type ClientLines, onlyEnsures, selectionOf } from "./container_commands.ts";
 import { containerProcesses, engineOf } from "./container_engine.ts";
-import { type ContainerState, stateOf, withAnswer } from "./container_evidence.ts";
+import { type ContainerState, stateOf, withAnswer, withUnnamed } from "./container_evidence.ts";
 import { type ContainerRecord, recordOf, setRecord } from "./container_records.ts";
 import { isDown, isUnchanged, processesInUnitCgroups, type Unit } from "./unit_family.ts";
 import { send } from "./unit_fence.ts";
@@ -19,6 +19,8 @@ import { parentOf, statusOf } from "./unit_reach.ts";
 const [QUERY_MS, BACKGROUND_QUERY_MS] = [5_000, 30_000];
 /** The interval between two searches for the containers of a running unit grows between these bounds. */
 const [FIRST_SEARCH_MS, LAST_SEARCH_MS] = [250, 30_000];
+/** Once the interval has grown to this, the unit has had the time to create its container. */
+const SETTLED_SEARCH_MS = 4_000;
 const [KILL_POLL_MS, ENGINE_POLL_MS] = [50, 500];
 /** The time for a graceful end: through the engine, and after Baton's own SIGTERM. */
 const [ENGINE_STOP_MS, TERM_MS] = [60_000, 10_000];
@@ -43,8 +45,7 @@ export async function expectContainers(units: readonly Unit[]): Promise<void> {
 /** Returns those of these units that may have a container, and records any that runs without a record. */
 export async function withContainers(units: readonly Unit[]): Promise<Unit[]> {
   for (const unit of units.filter((one) => !isDown(one) && !recordOf(one.Id))) {
-    const { start = [], stop = [] } = unit.clientLines ?? {};
-    const lines = { start: start.length > 0 ? start : await wrappedClients(unit), stop };
+    const lines = await clientLinesOf(unit);
     if (selectionOf(lines) && !recordOf(unit.Id)) setRecord(unit.Id, newRecord(lines));
   }
   return units.filter(({ Id }) => recordOf(Id));
@@ -62,7 +63,7 @@ export class ContainerSearch {
       const state = this.#runs.get(Id)!;
       if (performance.now() < state.dueMs) continue;
       state.dueMs = Infinity;
-      void search(unit).finally(() => {
+      void search(unit, state.intervalMs >= SETTLED_SEARCH_MS).finally(() => {
         state.dueMs = performance.now() + state.intervalMs;
         state.intervalMs = Math.min(LAST_SEARCH_MS, 2 * state.intervalMs);
       }).catch(() => {});
@@ -70,18 +71,27 @@ export class ContainerSearch {
   }
 }
 
-async function search(unit: Unit): Promise<void> {
+async function search(unit: Unit, isSettled: boolean): Promise<void> {
   // The unit may have been stopped since it was queried.
   if (!await isUnchanged(unit) || (await withContainers([unit])).length === 0) return;
   const live = [...(await containerProcesses()).keys()];
   const record = recordOf(unit.Id);
   if (!record) return;
+  const selection = selectionOf(await clientLinesOf(unit));
+  // The unit's script ran a container as one of its steps, such as a migration, and has moved on.
+  if (!selection && (await examine(unit, new AbortController().signal)).state === "ended") {
+    if (recordOf(unit.Id)?.id === record.id) setRecord(unit.Id, undefined);
+    return;
+  }
   const { own, foreign, engine, wasSilent } = record;
   if (engine === "local" && !wasSilent && live.every((id) => own.includes(id) || foreign.includes(id))) return;
   try {
     const all = await bounded(new AbortController().signal, BACKGROUND_QUERY_MS, engineOf(unit.Id, record.lines).list);
     const isNormal = await isUnchanged(unit);
     update(unit, record, (now) => ({ ...withAnswer(now, live, all), ...isNormal && { wasSilent: false } }));
+    if (isNormal && isSettled && record.isStarted && selection?.names.length === 0) {
+      update(unit, record, (now) => withUnnamed(now, live));
+    }
   } catch (error) {
     if (isTimeout(error) || !await isUnchanged(unit)) return;
     update(unit, record, (now) => now.engine === "unheard" ? { engine: "inaccessible" } : {});
@@ -190,6 +200,11 @@ function newRecord(lines: ClientLines): ContainerRecord {
   return { id: crypto.randomUUID(), lines, isStarted: false, own: [], foreign: [], engine: "unheard" };
 }
 
+async function clientLinesOf(unit: Unit): Promise<ClientLines> {
+  const { start = [], stop = [] } = unit.clientLines ?? {};
+  return { start: selectionOf({ start, stop: [] }) ? start : await wrappedClients(unit), stop };
+}
+
 /**
  * Returns the command line of the client that a unit's script has become or waits for. A daemon that merely uses an
  * engine, such as a build server, does not count.
@@ -207,7 +222,7 @@ async function wrappedClients({ MainPID, User }: Unit): Promise<string[]> {
     if (!CLIENT.test(status.split("\n", 1)[0]!) || (User === "" && !/^Uid:\t0\t/m.test(status))) continue;
     lines.push((await read(`${pid}/cmdline`)).replaceAll("\0", " "));
   }
-  return lines;
+  return lines.filter((line) => !onlyEnsures(line));
 }
 
 async function ownProcesses({ Id }: Unit): Promise<number[]> {

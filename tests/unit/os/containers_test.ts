@@ -23,6 +23,15 @@ Deno.test("containers: a unit's commands name its engine and its containers", ()
   }
 });
 
+Deno.test("containers: one that a service only prepares or signals is not its own", () => {
+  for (const step of ["docker start db &&", "docker run --rm migrate; exec", "docker compose up -d && exec"]) {
+    assert.equal(selected(`sh -c ${step} app`), undefined, step);
+  }
+  for (const option of ["-s HUP", "--signal=USR1"]) assert.equal(selected("app", `docker kill ${option} a`), undefined);
+  assert.equal(selected("sh -c docker start db a && app", "docker kill a"), "docker: a");
+  assert.equal(selected("sh -c docker run -d --name web image && docker wait web"), "docker: web");
+});
+
 Deno.test("containers: variables are read from the unit and from its files", () => {
   assert.deepEqual(variablesIn('A=1 "B=x y"', "property"), { A: "1", B: "x y" });
   assert.deepEqual(variablesIn("# C=3\nA=1\n B = 'x y'\n", "file"), { A: "1", B: "x y" });
