@@ -57,7 +57,7 @@ export interface Situation {
 }
 
 export type Decision =
-  /** `discards`: a server that is known to have newer data. */
+  /** `discards`: a server whose data ranks higher. */
   | { do: "promote"; own: State; discards?: string | undefined }
   /** `server` is absent for the local Redis. */
   | { do: "wait"; server?: string }
@@ -102,7 +102,8 @@ function withoutOwnData({ own, peers, reason, writtenMs, isForced, nowMs, waited
   if (ready && !isForced) return { do: "refuse", why: "unavailable", server: ready.name };
   if (!(own instanceof Fault) || waitedMs < START_WAIT_MS) return { do: "wait" };
   // Without a standby, a failure would only add the delay before the next start to a slow restart of Redis.
-  const hasStandby = peers.some(({ isCandidate, reading }) => isCandidate && isLoaded(reading) && !isEmpty(reading));
+  // One that is no candidate counts too, because an operator may move the group there.
+  const hasStandby = peers.some(({ reading }) => isLoaded(reading) && !isEmpty(reading));
   const isRestarting = reason === "recover" && own.symptom === "connection-refused";
   return isRestarting && !hasStandby ? { do: "wait" } : { do: "fail", fault: own };
 }

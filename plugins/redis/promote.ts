@@ -32,7 +32,7 @@ export async function promote(context: Context): Promise<void> {
       const message = `waiting for Redis on ${decision.server ?? context.server} to start and load its data`;
       if (logged !== message) log.info(logged = message);
     } else if (await takeOver(context, decision.own, situation)) {
-      if (decision.discards) log.warn(`the writes that only Redis on ${decision.discards} has are discarded`);
+      if (decision.discards) log.warn(`any writes that only Redis on ${decision.discards} has are discarded`);
       return log.info(`Redis is the primary${situation.isForced ? ", as an operator has forced" : ""}`);
     }
   }

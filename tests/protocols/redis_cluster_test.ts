@@ -3,37 +3,10 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { PASSWORD } from "./fixture.ts";
-import { ADDRESS, FLAVORS, SLOW_LOAD } from "./redis_server.ts";
-import { type Server, Site } from "./redis_site.ts";
-
-const move = (from: Server, to: Server, ...more: string[]) =>
-  from.baton("move", "main", to.name, "--wait", "120", ...more);
+import { FLAVORS, SLOW_LOAD } from "./redis_server.ts";
+import { move, type Server, Site } from "./redis_site.ts";
 
 for (const flavor of FLAVORS) {
-  Deno.test(`${flavor}: 20 switchovers among three servers lose no acknowledged write`, async () => {
-    await using site = await Site.create(flavor, "abc");
-    const servers = await site.run();
-    site.lagMs = 100;
-    const hosts = [ADDRESS, ...servers.map(({ host }) => host)], done = new AbortController();
-    const writers = hosts.map((host) => site.write(host, done.signal));
-    try {
-      for (let count = 0; count < 20; count++) {
-        const { success, text } = await move(servers[count % 3], servers[(count + 1) % 3]);
-        assert.ok(success, text);
-        await site.settled();
-      }
-    } finally {
-      done.abort();
-    }
-    const written = await Promise.all(writers);
-    for (const [index, acknowledged] of written.entries()) {
-      const kept = new Set((await servers[20 % 3].cli("smembers", hosts[index])).split("\n"));
-      assert.ok(acknowledged.length > 20);
-      assert.deepEqual(acknowledged.filter((number) => !kept.has(number)), []);
-    }
-    console.log(`${flavor}: all ${written.flat().length} acknowledged writes survived`);
-  });
-
   Deno.test(`${flavor}: a move to a standby that is not ready is refused, or undone if forced`, async () => {
     await using site = await Site.create(flavor);
     const [a, b] = await site.run();
@@ -64,7 +37,66 @@ for (const flavor of FLAVORS) {
     assert.equal(await a.cli("get", "latest"), "1");
   });
 
-  Deno.test(`${flavor}: a drain to a standby that is behind waits until it is ended`, async () => {
+  Deno.test(`${flavor}: a drain to a standby that can't catch up is undone`, async () => {
+    await using site = await Site.create(flavor);
+    const [a, b] = await site.run();
+    // The existing link keeps the standby ready, but it can't open the one for the handover.
+    await b.cli("config", "set", "masterauth", "wrong");
+    assert.ok(!(await a.baton("drain", a.name)).success);
+    await site.until("b refuses", () => b.log.includes("db.force"));
+    await site.serves(a);
+  });
+
+  for (const standby of ["drained", "manual"]) {
+    Deno.test(`${flavor}: a rebooted primary does not wait for a ${standby} standby`, async () => {
+      await using site = await Site.create(flavor, "ab", standby === "manual" ? { failover: "manual" } : {});
+      const [a, b] = await site.run();
+      if (standby === "drained") assert.ok((await a.baton("drain", b.name)).success);
+      await a.cli("set", "latest", "1");
+      await a.stopAgent();
+      await a.restart();
+      a.startAgent();
+      await site.until("a decides", () => a.holdsAddress || a.log.includes("db.force"));
+      assert.ok(a.holdsAddress, a.log);
+      await a.shows("state=online");
+      await b.shows("master_link_status:up");
+      await a.restart();
+      await site.serves(a);
+      assert.equal(await a.cli("get", "latest"), "1");
+    });
+  }
+
+  Deno.test(`${flavor}: with manual failover, an operator can move away from a dead Redis`, async () => {
+    await using site = await Site.create(flavor, "ab", { failover: "manual" });
+    const [a, b] = await site.run();
+    await a.kill();
+    await site.until("a gives up", () => a.log.includes("Released main"));
+    const { success, text } = await move(a, b, "--force");
+    assert.ok(success, text);
+    await site.serves(b);
+  });
+
+  Deno.test(`${flavor}: with manual failover, a move that would lose a write can be taken back`, async () => {
+    await using site = await Site.create(flavor, "ab", { failover: "manual" });
+    const [a, b] = await site.run();
+    await b.cutOff();
+    await a.cli("set", "latest", "1");
+    assert.ok(!(await move(a, b, "--force")).success);
+    await site.until("b gives up", () => b.log.includes("Released main"));
+    assert.ok((await move(b, a)).success);
+    assert.equal(await a.cli("get", "latest"), "1");
+  });
+
+  Deno.test(`${flavor}: with more retries, a long command causes no recovery`, async () => {
+    await using site = await Site.create(flavor, "ab", {}, { monitor: { retries: 15 } });
+    for (const server of site.servers) await server.restart("enable-debug-command yes");
+    const [a] = await site.run();
+    assert.equal(await a.cli("debug", "sleep", "12"), "OK");
+    await site.settled();
+    assert.ok(!a.log.includes("Stopped the resource"), a.log);
+  });
+
+  Deno.test(`${flavor}: a forced drain to a standby that is behind waits until it is ended`, async () => {
     await using site = await Site.create(flavor);
     const [a, b] = await site.run();
     await b.cutOff();

@@ -72,6 +72,10 @@ export class Server extends RedisServer {
   }
 }
 
+export function move(from: Server, to: Server, ...more: string[]): ReturnType<Server["baton"]> {
+  return from.baton("move", "main", to.name, "--wait", "120", ...more);
+}
+
 export class Site implements AsyncDisposable {
   readonly port: number = freePorts(1)[0]!;
   readonly servers: Server[];
@@ -85,11 +89,11 @@ export class Site implements AsyncDisposable {
   }
 
   /** Starts the Redis servers, but no agent. */
-  static async create(flavor: Flavor, names = "ab"): Promise<Site> {
+  static async create(flavor: Flavor, names = "ab", groupKeys = {}, resourceKeys = {}): Promise<Site> {
     const site = new Site(flavor, names);
     const each = (value: (server: Server) => object) =>
       Object.fromEntries(site.servers.map((server) => [server.name, value(server)]));
-    const shared = { replicaOf: ADDRESS, service: "baton-test-none" };
+    const shared = { replicaOf: ADDRESS, service: "baton-test-none", ...resourceKeys };
     const resources = {
       db: { type: "redis", ...shared, individually: each(({ login }) => login) },
       vip: { type: "floating-ip", ip: SIMULATED_IP, nic: "eth0", probe: "50ms" },
@@ -100,7 +104,7 @@ export class Site implements AsyncDisposable {
         cluster: "lab",
         state: "state",
         servers,
-        groups: { main: { stopTime: "5s", resources } },
+        groups: { main: { stopTime: "5s", resources, ...groupKeys } },
       });
       await server.start();
     }
@@ -132,7 +136,7 @@ export class Site implements AsyncDisposable {
   async settled(): Promise<void> {
     const active = this.servers.find(({ holdsAddress }) => holdsAddress)!, token = crypto.randomUUID();
     await this.serves(active);
-    await active.cli("set", "token", token);
+    await this.until(`${active.name} takes writes`, async () => await active.cli("set", "token", token) === "OK");
     for (const one of this.servers) {
       await this.until(`${one.name} replicates`, async () => await one.cli("get", "token") === token);
     }

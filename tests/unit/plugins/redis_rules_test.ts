@@ -49,6 +49,7 @@ Deno.test("redis: the decision for each pair of copies", () => {
     [LOADING, CURRENT, "unavailable", RECOVER],
     [LOADING, CURRENT, "wait", { ...RECOVER, writtenMs: NOW_MS + 1 }],
     [DOWN, OLD, "fail", RECOVER],
+    [DOWN, CURRENT, "fail", { ...RECOVER, ...GONE }],
     [DOWN, SILENT, "wait", { ...RECOVER, ...GONE }],
     [EMPTY, EMPTY, "promote"],
     [EMPTY, DOWN, "wait", { waitedMs: 0 }],
