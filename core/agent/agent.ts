@@ -215,7 +215,7 @@ export class Agent {
   /** Runs after each step of the engine. The dead man's switches and the watchdog come first, as they guard leases. */
   #stepped(): void {
     const { engine, watchdog, newResources } = this.core;
-    this.#groups.stepped(engine.queries.expected());
+    this.#groups.stepped(engine.queries.expected(), engine.queries.mayTakeOver());
     watchdog?.step();
     this.#propagateTiming();
     for (const watcher of this.#watchers) watcher.stepped?.();

@@ -112,6 +112,11 @@ export class Queries {
     return this.groups.filter((run) => this.candidateServers.isNextAfterHandover(run)).map(({ name }) => name);
   }
 
+  /** Returns whether this server may soon have to take a group over. No decision depends on it. */
+  mayTakeOver(): boolean {
+    return this.groups.some((run) => this.candidateServers.mayTakeOver(run));
+  }
+
   /** Returns whether the server is drained, as far as is known here. */
   drained(server: string): boolean {
     return this.standingRequests.drain(server) !== undefined;

@@ -119,6 +119,8 @@ export interface Os extends ServiceControl {
   powerCommands?(action: "shutdown" | "reboot", reason: string): CommandLines;
   /** Does the slow part of starting dead man's switches in advance, if there is one. `dir` is the state directory. */
   prepareSwitches?(dir: string): Promise<void>;
+  /** Starts what a switch needs, because one is likely to be armed soon. Resolves when that is no longer expected. */
+  expectSwitch?(signal: AbortSignal): Promise<void>;
   /**
    * Starts a dead man's switch: a small process that stops a group according to `plan` ("fires") as soon as the agent
    * dies or fails to call `alive` in time. It first kills the programs that the agent was running.

@@ -87,6 +87,7 @@ export class Groups {
   readonly orders = new Map<string, GroupOrders>();
 
   #replicas: Replicas | undefined;
+  #expectsSwitch = false;
   readonly #switches: SwitchPidFiles;
   /** For each group, the controller that aborts its startup. */
   readonly #startUps = new Map<string, AbortController>();
@@ -154,10 +155,13 @@ export class Groups {
   }
 
   /** Called after each step of the engine. `expected`: the groups that another server is handing over to this one. */
-  stepped(expected: readonly string[]): void {
+  stepped(expected: readonly string[], mayTakeOver: boolean): void {
     this.orders.forEach((orders) => orders.updateSwitch());
     for (const name of expected) if (!this.#incomingGroups.includes(name)) this.orders.get(name)?.probeEarly();
     this.#incomingGroups = expected;
+    const { background, contexts: { os }, signal } = this.parts;
+    if (mayTakeOver && !this.#expectsSwitch && os.expectSwitch) background.spawn(os.expectSwitch(signal));
+    this.#expectsSwitch = mayTakeOver;
   }
 
   /** Returns, for each group that is not `down`, the time that remains for a shutdown or reboot, in milliseconds. */

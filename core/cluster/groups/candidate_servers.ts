@@ -89,9 +89,19 @@ export class CandidateServers {
   /** Returns whether another server is handing the group over, and this one is next. */
   isNextAfterHandover(run: GroupRun): boolean {
     const { holder } = this.voter.voteRecord(run.name);
-    if (holder === null || !this.peerCandidates.handsOver(holder, run.name) || !this.intents.of(run.name).run) {
-      return false;
-    }
+    return holder !== null && this.peerCandidates.handsOver(holder, run.name) && this.#isNextAfter(run, holder);
+  }
+
+  /** Returns whether another server is stopping the group or has gone silent with it, and this one is next. */
+  mayTakeOver(run: GroupRun): boolean {
+    const { holder, released } = this.voter.voteRecord(run.name);
+    if (holder === null || holder === this.local.me || released) return false;
+    return this.peerCandidates.isLosing(holder, run.name, this.local.spec.timing.leaseMs) &&
+      this.#isNextAfter(run, holder);
+  }
+
+  #isNextAfter(run: GroupRun, holder: string): boolean {
+    if (!this.intents.of(run.name).run) return false;
     const others = this.of(run).filter(({ server }) => server !== holder);
     return place(others, { policy: run.spec.policy, wanted: this.intents.pendingMoveTarget(run.name) }).server ===
       this.local.me;

@@ -55,6 +55,12 @@ export class PeerCandidates {
     return this.peers.groupReport(server, group)?.handsOver === true && this.peers.isReachable(server);
   }
 
+  /** Returns whether a server is stopping a group, or has been silent for `silentMs`. */
+  isLosing(server: string, group: string, silentMs: number): boolean {
+    return this.peers.groupReport(server, group)?.status === "offline-pending" ||
+      this.peers.silentMs(server) >= silentMs;
+  }
+
   /**
    * Returns whether a server's agent is shutting down. Its monitors then report nothing, so it may falsely look
    * healthy.

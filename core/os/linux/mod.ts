@@ -181,6 +181,10 @@ export class LinuxOs extends Systemd implements Os {
     return marked(mark, signal);
   }
 
+  expectSwitch(signal: AbortSignal): Promise<void> {
+    return this.#supervisor.expect(signal);
+  }
+
   deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
     return this.#supervisor.arm(plan);
   }

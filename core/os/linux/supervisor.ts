@@ -1,7 +1,7 @@
 /**
  * The agent's side of the supervisor (`supervisor_main.ts`), the helper process that stops a group when its dead man's
- * switch fires. One supervisor runs while any switch is armed, and is replaced if it dies. A switch that finds it hung
- * starts another one for its own group.
+ * switch fires. One supervisor runs while any switch is armed or expected, and is replaced if it dies. A switch that
+ * finds it hung starts another one for its own group.
  *
  * A group's start does not wait for the supervisor's runtime to start. The stop plan and the switch's `fire` request
  * wait in pipes, so the supervisor needs nothing more from an agent that hangs right after arming the switch.
@@ -31,6 +31,8 @@ const HANDSHAKE_TIMEOUT_MS = 2_000;
 const [RESTART_DELAY_MS, MAX_RESTART_DELAY_MS] = [50, 10_000];
 /** The operator is warned when this many replacements in a row have failed to start. */
 const TOLERATED_FAILURES = 3;
+/** How long a supervisor waits for an expected switch: as long as the other server may take to stop a service. */
+const EXPECTED_FOR_MS = 120_000;
 
 type LeaveCgroup = (pid: number) => Promise<string | undefined>;
 
@@ -44,7 +46,9 @@ export class Supervisor {
    */
   readonly #handshakes = new Map<ArmedSwitch, () => void>();
   #wake = (): void => {};
-  /** Aborts when the last switch has exited. Undefined while there is none. */
+  /** Aborts when the expected switch is armed. Undefined while none is expected. */
+  #expected: AbortController | undefined;
+  /** Aborts when no switch is armed or expected any more. Undefined from then on. */
   #needed: AbortController | undefined;
   #restartLoop: Promise<void> = Promise.resolve();
 
@@ -60,9 +64,24 @@ export class Supervisor {
     });
     const handshake = new Promise<void>((resolve) => this.#handshakes.set(armed, resolve));
     this.#queuePlan(armed, plan);
-    if (!this.#needed) this.#restartLoop = this.#keepRunning((this.#needed = new AbortController()).signal);
+    this.#start();
+    this.#expected?.abort();
     await atMost(HANDSHAKE_TIMEOUT_MS, handshake);
     return armed;
+  }
+
+  /** Starts the supervisor ahead of a switch. Resolves when one is armed, or when none is expected any more. */
+  async expect(signal: AbortSignal): Promise<void> {
+    if (this.#needed || signal.aborted) return;
+    this.#expected = new AbortController();
+    this.#start();
+    await elapsed(EXPECTED_FOR_MS, AbortSignal.any([signal, this.#expected.signal]));
+    this.#expected = undefined;
+    await this.#endIfUnused();
+  }
+
+  #start(): void {
+    if (!this.#needed) this.#restartLoop = this.#keepRunning((this.#needed = new AbortController()).signal);
   }
 
   #queuePlan(armed: ArmedSwitch, plan: SwitchPlan): void {
@@ -76,6 +95,10 @@ export class Supervisor {
     this.#unsent.delete(armed);
     this.#handshakes.get(armed)?.();
     this.#handshakes.delete(armed);
+    await this.#endIfUnused();
+  }
+
+  async #endIfUnused(): Promise<void> {
     if (this.#plans.size > 0) return;
     this.#needed?.abort();
     this.#needed = undefined;

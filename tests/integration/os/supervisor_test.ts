@@ -49,6 +49,25 @@ Deno.test("one supervisor serves all switches, is out of the agent's reach, and 
     assert.equal(await log(), "second\n");
   }));
 
+Deno.test("a supervisor starts ahead of an expected switch and serves it, or ends if none comes", async () => {
+  for (const comes of [true, false]) {
+    const [first, end] = [Promise.withResolvers(), new AbortController()];
+    const supervisor = new Supervisor((pid) => Promise.resolve(void first.resolve(pid)));
+    const expecting = supervisor.expect(end.signal);
+    const pid = await first.promise;
+    if (comes) {
+      const armed = await supervisor.arm(stops([["true"]], NEVER_MS));
+      await expecting;
+      end.abort();
+      assert.equal(await supervisorOf(armed.pid), pid);
+      await armed.disarm();
+    }
+    end.abort();
+    await expecting;
+    await eventually("its end", () => !runs(pid));
+  }
+});
+
 Deno.test("a switch has its supervisor even if the agent does nothing more after arming it", () =>
   withSupervisor(async ({ arm, log }) => {
     const armed = await arm("echo $PPID $(cat /proc/self/oom_score_adj) >>log");
