@@ -45,6 +45,11 @@ export interface ExecOptions {
   signal: AbortSignal;
   /** The dead man's switch does not kill this program when it fires. */
   spared?: boolean;
+  /**
+   * For Baton's own short commands that start no service: the program keeps the agent's priority, which saves loading
+   * two wrappers (`session.ts`). A `query` changes nothing, so it need not be held either (`programs.ts`).
+   */
+  brief?: "query" | "change" | undefined;
   /** Called if the program was killed but hangs in the kernel. `ended` resolves when it finally exits. */
   hangs?: (ended: Promise<unknown>) => void;
 }
@@ -125,12 +130,20 @@ async function closeAll(outputs: readonly BoundedOutput[]): Promise<void> {
   await Promise.all(outputs.map((output) => output.close()));
 }
 
-function spawn(command: CommandLine, { env, cwd, stdin, commonOnly }: ExecOptions): Started {
+function spawn(command: CommandLine, { env, cwd, stdin, commonOnly, brief }: ExecOptions): Started {
   try {
     const pipes = { stdin: stdin === undefined ? "null" : "piped", stdout: "piped", stderr: "piped" } as const;
     const fullEnv = (commonOnly ? commonEnvironment : childEnvironment)({ ...loginLabel(env), ...env });
-    const held = mustHoldProgram();
-    return startInSession(command, { env: fullEnv, cwd, cgroup: cgroupFor(env), tag: tagFor(env), held, ...pipes });
+    const [held, urgent] = [brief !== "query" && mustHoldProgram(), brief !== undefined];
+    return startInSession(command, {
+      env: fullEnv,
+      cwd,
+      cgroup: cgroupFor(env),
+      tag: tagFor(env),
+      held,
+      urgent,
+      ...pipes,
+    });
   } catch (error) {
     throw spawnFault(command[0], error, env?.["PATH"]);
   }

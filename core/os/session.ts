@@ -7,7 +7,7 @@
  * seconds on an overloaded machine. So the thread only starts `setsid`, which needs no copy (vfork), and that process
  * does the rest:
  *
- *     setsid [env -C DIRECTORY] [sh, which enters a cgroup and drops the agent's OOM protection] nice -n N PROGRAM ...
+ *     setsid [env -C DIRECTORY] [sh, which enters a cgroup and drops the agent's OOM protection] [nice -n N] PROGRAM
  *
  * Each of these execs the next, so the process id stays the same. A system without these tools starts the program
  * directly.
@@ -45,7 +45,7 @@ export interface Session {
   kill(): void;
 }
 
-/** The exit statuses of `env` and `nice` for what they could not start (POSIX). */
+/** The exit statuses of these tools for what they could not start. */
 const [NO_DIRECTORY, NOT_EXECUTABLE, NOT_FOUND] = [125, 126, 127];
 
 let tools: { setsid: string; env: string; nice: string } | null | undefined;
@@ -66,8 +66,10 @@ export function startInSession(command: readonly [string, ...string[]], options:
   } else {
     // Entering any directory other than the root may hang, so `env` does that in the child.
     const [own, enter] = cwd === undefined || cwd === "/" ? [defined({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
-    const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
     const setup = setupPrefix(options.env, cgroup, oomScore, tag, held ? common.stdin : "");
+    // The last tool reports a program that can't be started, and only `setsid` and `nice` do that in a known form.
+    const isDirect = urgent && enter.length === 0 && setup.length === 0;
+    const lower = isDirect ? [] : [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
     const words = [...enter, ...setup, ...lower, ...command];
     child = new Deno.Command(tools.setsid, { ...common, ...own, ...held && { stdin: "piped" }, args: words }).spawn();
     isHeld = held;
@@ -117,7 +119,7 @@ export function startError(
   program: string,
   cwd?: string,
 ): Error | undefined {
-  const [, tool, errorText = ""] = stdout === "" && /^(?:\S*\/)?(env|nice): (.*)\n$/.exec(stderr) || [];
+  const [, tool, errorText = ""] = stdout === "" && /^(?:\S*\/)?(env|nice|setsid): (.*)\n$/.exec(stderr) || [];
   if (tool === "env") return status === NO_DIRECTORY && cwd !== undefined ? new Error(errorText) : undefined;
   // The program may run a `nice` of its own. A name with unusual characters is escaped, and can't be compared.
   const named = /[^\w./+-]/.test(program) || errorText.split(/[^\w./+-]+/).includes(program);

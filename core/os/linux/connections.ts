@@ -20,7 +20,7 @@ export async function closeAddress(ip: string, signal: AbortSignal): Promise<voi
   try {
     // IPv6 can send from an address that is gone. IPv4 needs the address, but not its local route.
     if (ip.includes(":")) dropAddress(ip);
-    else await checked(["ip", "route", "flush", "table", "local", `${ip}/32`], { signal });
+    else await checked(["ip", "route", "flush", "table", "local", `${ip}/32`], { signal, brief: "change" });
     await reset(ip, [], signal);
   } finally {
     // Remove the address in any case: without that route it is unusable, but would look healthy to a later start.
@@ -40,7 +40,7 @@ export async function resetClients(ip: string, spared: readonly string[], signal
 async function reset(ip: string, conditions: readonly string[], signal: AbortSignal): Promise<void> {
   const filter = [`src ${ip.includes(":") ? `[${ip}]` : ip}`, `sport != :${SSH_PORT}`, ...conditions].join(" and ");
   const lists = async (flags: string): Promise<boolean> =>
-    (await checked(["ss", flags, ...OPEN, filter], { signal })).trim() !== "";
+    (await checked(["ss", flags, ...OPEN, filter], { signal, brief: "change" })).trim() !== "";
   // Where the kernel can't kill sockets, ss succeeds and lists none.
   if (!await lists("-Htn") || await lists("-HtnK") || !await lists("-Htn")) return;
   throw new Fault(FAULT_CODES.internal, "ss --kill needs CAP_NET_ADMIN and a kernel with CONFIG_INET_DIAG_DESTROY", {

@@ -95,7 +95,7 @@ export class LinuxOs extends Systemd implements Os {
     const command = commands.addAddress(nic, ip, detect);
     const nics = detected ? await this.nics(signal) : [];
     if (nics.some((one) => one.name === nic)) await notifyNeighbours(nic);
-    const result = await exec(command, { env: ENGLISH, signal });
+    const result = await exec(command, { env: ENGLISH, signal, brief: "change" });
     if (result.status !== 0) {
       // The message for an address that exists already differs between versions, so the state is checked instead.
       const there = (await this.nics(signal)).some((one) => one.name === nic && one.addresses.some(isHost(ip)));

@@ -24,7 +24,7 @@ const DISCARD_PORT = 9;
 
 /** Returns the network interfaces. */
 export const readNics: (signal: AbortSignal) => Promise<Nic[]> = sharedRead(async (signal) =>
-  parseIpAddr(await checked(commands.showAddresses(), { env: ENGLISH, signal }))
+  parseIpAddr(await checked(commands.showAddresses(), { env: ENGLISH, signal, brief: "query" }))
 );
 
 /**

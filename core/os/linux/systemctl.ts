@@ -23,7 +23,7 @@ export async function systemctl(
   hasEnded?: () => Promise<boolean>,
 ): Promise<ExecResult> {
   for (let attempt = 1;; attempt++) {
-    const result = await exec(command, { env: ENGLISH, signal });
+    const result = await exec(command, { env: ENGLISH, signal, brief: command[1] === "show" ? "query" : undefined });
     if (result.status === 0 || attempt === ATTEMPTS || !LOST_CONNECTION.test(result.stderr)) return result;
     await delay(RETRY_MS, signal);
     if (await hasEnded?.()) return { ...result, status: 0 };
