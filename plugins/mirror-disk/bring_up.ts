@@ -41,7 +41,7 @@ async function attachAndConnect(context: Context): Promise<void> {
   const hasFailed = await hasMarker(context, DISK_FAILED_FILE);
   const state = await readState(context);
   // DRBD's handler does this at once, but not every loss of a disk runs it.
-  if (state?.role === "Primary" && state.suspended.some((why) => hasFailed || why === "no-data")) {
+  if (state?.role === "Primary" && state.suspended.some((why) => why === "no-data" || (hasFailed && state.volumes))) {
     if (hasFailed || !await hasMarker(context, LEAVING_FILE)) {
       await context.exec(systemOf(context).abandonCommand(context));
     }
@@ -64,8 +64,7 @@ async function attachAndConnect(context: Context): Promise<void> {
     await drbdadmUntil(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
     return;
   }
-  await adjust(context, state);
-  appliedFilesIn(context).set(context.name, text);
+  if (await adjust(context, state)) appliedFilesIn(context).set(context.name, text);
 }
 
 /** Memory key. Maps a resource to the text of the DRBD resource file that this process last applied to the kernel. */
@@ -101,8 +100,8 @@ export async function withoutReconnecting<Result>(context: Context, work: () => 
 /** The steps of `drbdadm adjust` that interrupt the replication, as after a change of the port or the partition. */
 const INTERRUPTING_STEP = /^\S*drbdsetup\S* (?:disconnect|del-path|del-peer|detach|down) /m;
 
-/** Applies the DRBD resource file to the kernel. Throws if the kernel's state still differs afterwards. */
-async function adjust(context: Context, before: MirrorState | undefined): Promise<void> {
+/** Applies the DRBD resource file to the kernel. Returns false if that must wait, and throws if it fails. */
+async function adjust(context: Context, before: MirrorState | undefined): Promise<boolean> {
   const { name, exec, log } = context;
   const pendingChanges = async () => (await exec(["drbdadm", "--dry-run", "adjust", name])).stdout.trim();
   const changes = before === undefined ? "" : await pendingChanges();
@@ -117,18 +116,11 @@ async function adjust(context: Context, before: MirrorState | undefined): Promis
     );
   }
   if (INTERRUPTING_STEP.test(changes)) {
-    // `drbdadm` would look for the connection under its new addresses.
-    const old = /^\S*drbdsetup\S* (?:disconnect|del-peer) (\S+) (\S+)/m.exec(changes)?.slice(1);
-    if (old === undefined) await dropConnection(context);
-    else {
-      await runUntil(
-        context,
-        [["drbdsetup", "disconnect", ...old, "--force"]],
-        ({ peer }) => peer.connection === "StandAlone",
-      );
-    }
-    // DRBD 9 forgets that writes are suspended when it deletes the connection.
-    if (/ del-peer /.test(changes)) await writesResume(context);
+    await dropOldConnection(context, changes);
+    // A new connection must not overlap `resumeWrites`, and DRBD 9 forgets the suspension with a deleted connection.
+    const resumed = await writesResume(context);
+    // Self-fencing ends a suspension too, and its disk must stay detached.
+    if (resumed?.role === "Primary" && resumed.disk !== "UpToDate") return false;
   }
   const command: [string, ...string[]] = ["drbdadm", "adjust", name];
   const result = await exec(command);
@@ -137,6 +129,19 @@ async function adjust(context: Context, before: MirrorState | undefined): Promis
     throw commandFault(command, result, state);
   }
   log.info(`the mirror "${name}" is running (disk ${state.disk}, connection ${state.peer.connection})`);
+  return true;
+}
+
+/** Drops the connection that `changes` replace. `drbdadm` would look for it under its new addresses. */
+async function dropOldConnection(context: Context, changes: string): Promise<void> {
+  // The brackets of an IPv6 address are escaped for a shell.
+  const old = /^\S*drbdsetup\S* (?:disconnect|del-peer) (\S+) (\S+)/m.exec(changes.replaceAll("\\", ""))?.slice(1);
+  if (old === undefined) return void await dropConnection(context);
+  await runUntil(
+    context,
+    [["drbdsetup", "disconnect", ...old, "--force"]],
+    ({ peer }) => peer.connection === "StandAlone",
+  );
 }
 
 /**
@@ -171,7 +176,10 @@ export async function writeFiles(context: Context): Promise<string> {
   const nodeId = installed.version === 8 ? undefined : context.options.nodeId ??
     nodeIdIn(present ?? "", installed.hostname) ?? await systemOf(context).nodeId(eachVolume(context)[0]!);
   const text = resourceFile({ name, server, home: mirrorSettingsOf(context), nodeId, ...installed });
-  if (text !== present) await files.write(path, text);
+  if (text === present) return text;
+  // Whoever wrote the other text, such as the command of an earlier release, may have applied it too.
+  appliedFilesIn(context).delete(name);
+  await files.write(path, text);
   return text;
 }
 

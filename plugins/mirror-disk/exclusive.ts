@@ -11,7 +11,7 @@
  * 2. DRBD promotes no replica that is connected to a primary (`allow-two-primaries no`). B drops the connection first,
  *    which needs nothing from A (`promote.ts`). So an A that has paused its group does not delay B, and B has every
  *    completed write.
- * 3. Without the connection, A suspends all writes (`fencing resource-and-stonith`). Only three things could end that:
+ * 3. Without the connection, A suspends all writes (`fencing resource-and-stonith`). Only four things could end that:
  *    - A majority records under e that B's replica is outdated. But every majority has a voter that has moved on to B's
  *      epoch.
  *    - The replicas meet. DRBD refuses to connect them while A is primary and B is, or has been since. But DRBD 9 also
@@ -19,9 +19,11 @@
  *      are already on A's disk. It does so only with `on-no-data-accessible io-error` or with
  *      `on-suspended-primary-outdated force-secondary` (`apply_local_state_change` in `drbd_receiver.c`), and
  *      `resource_file.ts` rules out both.
+ *    - A's disk fails, and with it goes the fencing policy. But `on-no-data-accessible suspend-io` holds the writes
+ *      until A gives up.
  *    - A gives up (`linux/demote.ts`). It kills the users of the file system, detaches its disk, and only then resumes.
- *      Every suspended write fails. DRBD 8.4 and 9.0 do complete those that had reached A's disk, but their processes
- *      are dead. There, a writer inside the kernel, such as an NFS server, must be a resource of the group.
+ *      Every suspended write fails. DRBD before 9.1.7 does complete those that had reached A's disk, but their
+ *      processes are dead. On those versions, the proof does not cover a writer inside the kernel, such as `nfsd`.
  *
  * So no process on A sees a write succeed that B lacks.
  *

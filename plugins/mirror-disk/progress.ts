@@ -42,9 +42,12 @@ export async function isConnectionRejected(context: CommandContext): Promise<boo
   return false;
 }
 
-/** Waits until writes are not suspended, or the call's deadline has passed. */
-export async function writesResume(context: CommandContext): Promise<void> {
-  while ((await readState(context))?.suspended.length) await delay(POLL_INTERVAL_MS, context.signal);
+/** Returns the state once writes are not suspended. Throws at the deadline of the call. */
+export async function writesResume(context: CommandContext): Promise<MirrorState | undefined> {
+  for (;; await delay(POLL_INTERVAL_MS, context.signal)) {
+    const state = await readState(context);
+    if (!state?.suspended.length) return state;
+  }
 }
 
 /** Calls `onState` with each polled state, until the mirror is neither resynchronizing nor verifying. */

@@ -44,7 +44,7 @@ export function resourceFile(parts: ResourceFileParts): string {
   const options = [
     ...version === 9 ? ["auto-promote no;", "quorum off;", "on-no-quorum suspend-io;"] : [],
     // `exclusive.ts` needs these two.
-    `on-no-data-accessible ${version === 9 && mode === "sync" ? "suspend-io" : "io-error"};`,
+    `on-no-data-accessible ${mode === "sync" && !parts.cannotAbandon ? "suspend-io" : "io-error"};`,
     ...parts.canDemoteItself ? ["on-suspended-primary-outdated disconnect;"] : [],
   ];
   return [

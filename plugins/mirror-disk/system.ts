@@ -30,6 +30,8 @@ export interface Installation {
   version: 8 | 9;
   /** True if DRBD has the setting `on-suspended-primary-outdated`. */
   canDemoteItself?: boolean;
+  /** True if suspended writes can neither be failed nor have their writers killed. */
+  cannotAbandon?: boolean;
   /**
    * The handler command, which DRBD runs with the name of an event, as written between the quotes in the resource file.
    */

@@ -323,7 +323,7 @@ Deno.test("mirror disk: DRBD does nothing behind the back of the voters", async 
     const show = () => one.run("drbdsetup show md");
     const before = await show();
     await one.run("dmesg -C; sed -i s/suspend-io/io-error/ /etc/drbd.d/baton-md.res && drbdadm adjust md");
-    assert.equal(await show() !== before, isVersion9);
+    assert.notEqual(await show(), before);
     await bringUp({ ...on(one), memory: new Map() });
     assert.equal(await show(), before);
     assert.doesNotMatch(await one.run("dmesg"), /conn\(/);
@@ -332,14 +332,12 @@ Deno.test("mirror disk: DRBD does nothing behind the back of the voters", async 
   await test.step("writes wait for the votes when either server changes the port", async () => {
     for (const first of [one, two]) {
       written = { ...written, port: written.port + 1 };
-      await bringUp(on(first));
-      await frozen(one);
-      await resumeWrites(on(one));
+      await Promise.all([bringUp(on(first)), frozen(one).then(() => resumeWrites(on(one)))]);
       await rejoin();
     }
   });
 
-  await test.step("writes wait for the votes when the standby's replica is created anew, or removed", async () => {
+  await test.step("the voters are asked when the standby's replica is created anew, or removed", async () => {
     await one.run("drbdadm pause-sync md; dmesg -C");
     await createReplica(on(two));
     await one.up("dmesg | grep -q fence-peer");
@@ -386,12 +384,16 @@ Deno.test("mirror disk: DRBD does nothing behind the back of the voters", async 
     assert.equal(await two.run("drbdadm --dry-run adjust md"), "");
   });
 
-  await test.step("after a failure of the active server's only disk, writes fail instead of waiting", async () => {
+  await test.step("if the active server's disk fails just after a cut, a write in flight fails", async () => {
+    // Time for both writes before DRBD notices the cut.
+    await one.run("sed -i 's/ping-timeout [0-9]*/ping-timeout 200/' /etc/drbd.d/baton-md.res && drbdadm adjust md");
+    await write(one);
+    assert.equal(await resultOn(one), 0);
+    await guests.network.cut("mirror", 1, 2);
+    await write(one);
+    await one.up("drbdsetup events2 --now --statistics md | grep -q 'upper-pending:[1-9]'");
     await failDisk(one, "write");
-    await write(one);
-    await resultOn(one);
-    await one.up("drbdsetup events2 --now md | grep -q connection:StandAlone", WAIT_MS);
-    await write(one);
+    await one.run("dd if=/dev/zero of=/dev/drbd0 bs=4k seek=1 count=1 oflag=direct >/dev/null 2>&1 &");
     assert.notEqual(await resultOn(one), 0);
     await mirrorDisk.deactivate(deactivateContext(on(one), "move"));
   });

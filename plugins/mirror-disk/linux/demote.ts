@@ -50,8 +50,8 @@ export function killUsers(mirror: Mirror): [string, ...string[]] {
 }
 
 /**
- * Returns the command that runs after a disk has failed. DRBD 9 then suspends all writes, and so does DRBD 8 if other
- * volumes are still healthy. The voters will never let this replica resume, so the service could never stop.
+ * Returns the command that runs after a disk has failed. DRBD then suspends all writes, but the voters will never let
+ * this replica resume, so the service could never stop.
  */
 export function abandonCommand(mirror: Mirror): [string, ...string[]] {
   return ["/bin/sh", "-c", SCRIPT, "baton-mirror", ...argumentsOf(mirror, "stop", "abandon")];

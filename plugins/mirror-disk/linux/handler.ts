@@ -14,7 +14,7 @@ import { DISK_FAILED_FILE, LEAVING_FILE, SPLIT_BRAIN_FILE } from "../metadata.ts
 
 /** The name of the script in the mirror's directory. */
 export const HANDLER_FILE = "handler";
-/** The name of the script from `abandonScript` in that directory, if the mirror needs it. */
+/** The name of the script from `abandonScript` in that directory. */
 export const ABANDON_FILE = "abandon";
 
 /**

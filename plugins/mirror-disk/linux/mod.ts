@@ -97,6 +97,8 @@ async function install(context: MirrorContext): Promise<Installation> {
   const { files, exec, name } = context;
   if (await files.stat("/proc/drbd") === null) await exec(["modprobe", "drbd"]);
   await ensureFile(context, HANDLER_FILE, HANDLER);
+  // Before the resource file is written, whose settings make DRBD suspend writes when a disk fails.
+  await ensureFile(context, ABANDON_FILE, abandonScript([name, context.options, mirrorSettingsOf(context)]));
   await writeRemoval(context);
   const version = /^version: (\d+)/.exec(await files.read("/proc/drbd") ?? "")?.[1];
   if (version === undefined) {
@@ -106,10 +108,6 @@ async function install(context: MirrorContext): Promise<Installation> {
     });
   }
   const isVersion9 = Number(version) >= 9;
-  // Before the resource file is written, whose settings make DRBD 9 suspend writes when a disk fails.
-  if (isVersion9 || volumesIn(context.options).length > 1) {
-    await ensureFile(context, ABANDON_FILE, abandonScript([name, context.options, mirrorSettingsOf(context)]));
-  }
   return {
     path: `${RESOURCE_DIRECTORY}/baton-${name}.res`,
     hostname: (await files.read("/proc/sys/kernel/hostname") ?? (await exec(["uname", "-n"])).stdout).trim(),

@@ -69,7 +69,7 @@ export async function unmountAndDemote(mirror: Mirror, plan: DemotionPlan): Prom
 export async function abandon(mirror: Mirror): Promise<void> {
   await mirror.exec(["drbdadm", "disconnect", "--force", mirror.name]);
   const state = await readState(mirror);
-  if (state?.role !== "Primary" || state.suspended.length === 0) return;
+  if (state?.role !== "Primary" || !state.suspended.some((why) => why === "no-data" || state.volumes)) return;
   await refuseResumeRequests(mirror);
   await failPendingWrites(mirror, minorsOf(state), DISK_CLOSE_TIMEOUT_MS);
   await Deno.remove(join(mirror.directory, LEAVING_FILE)).catch(() => {});

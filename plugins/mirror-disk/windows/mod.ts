@@ -122,11 +122,14 @@ async function install(context: MirrorContext): Promise<Installation> {
   if (isNew) await exec(helper(context, "adopt-marks"));
   await ensureFile(context, REMOVAL_BATCH, removalBatch(helper(context, "remove", path)));
   const partitions = await Promise.all(eachVolume(context).map(backingOf));
+  // The same version that can end a suspension by itself can also fail the suspended writes.
+  const isRecent = await canDemoteItself(context);
   return {
     path,
     hostname: os.hostname(),
     version: 9,
-    canDemoteItself: await canDemoteItself(context),
+    canDemoteItself: isRecent,
+    cannotAbandon: !isRecent,
     handler,
     authenticates: false,
     partitions,

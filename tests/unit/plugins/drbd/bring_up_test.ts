@@ -142,6 +142,10 @@ Deno.test("drbd: a change that interrupts the replication first drops the connec
   const cases = [
     [`drbdsetup-84 disconnect ${addresses}`, `drbdsetup disconnect ${addresses} --force`],
     [`drbdsetup disconnect md 1\ndrbdsetup del-path md 1 ${addresses}`, "drbdsetup disconnect md 1 --force"],
+    [
+      String.raw`drbdsetup-84 disconnect ipv6:\[::1\]:1 ipv6:\[::2\]:1`,
+      "drbdsetup disconnect ipv6:[::1]:1 ipv6:[::2]:1 --force",
+    ],
     ["drbdsetup detach 0", "drbdadm disconnect --force md"],
   ];
   for (const [changes, forced] of cases) {
@@ -175,4 +179,13 @@ Deno.test("drbd: reconnecting a mirror in use never attaches a disk that was jus
   server.handlers["drbdadm connect md"] = () => server.setState({ disk: "Diskless", connection: "Connecting" });
   await bringUp(server.context());
   assert.deepEqual(server.commands, ["drbdadm connect md"]);
+});
+
+Deno.test("drbd: the settings are applied again after another program has replaced the resource file", async () => {
+  const server = new FakeMirrorServer();
+  await bringUp(server.context());
+  const path = "/etc/drbd.d/baton-md.res";
+  server.files.set(path, server.files.get(path).replace("suspend-io", "io-error"));
+  await bringUp(server.context());
+  assert.deepEqual(server.commands, ["drbdadm adjust md", "drbdadm adjust md"]);
 });

@@ -40,7 +40,7 @@ Deno.test("drbd: the resource file suspends writes after a loss of the peer, and
     ) {
       assert.ok(text.includes(`${own};`), own);
     }
-    assert.ok(text.includes(`on-no-data-accessible ${version === 9 ? "suspend-io" : "io-error"};`));
+    assert.ok(text.includes("on-no-data-accessible suspend-io;"));
     for (const when of ["0pri", "1pri", "2pri"]) assert.ok(text.includes(`after-sb-${when} disconnect;`));
     assert.match(text, /on here \{[^}]*address 10\.0\.0\.1:7788;/);
     assert.match(text, /on ip-server2 \{[^}]*address ipv6 \[fd00::2\]:7788;/);

@@ -143,3 +143,12 @@ Deno.test("windrbd: as in the EXPRESSCLUSTER guide, the data partition gives its
   assert.deepEqual(server.commands.filter((line) => line.startsWith("mount")), ["mountvol.exe D: /D", "mount data D:"]);
   assert.equal(await writeFiles(context), before);
 });
+
+Deno.test("windrbd: writes wait for a lost disk only in the versions that can fail them afterwards", async () => {
+  for (const [code, policy] of [["0x090020", "io-error"], ["0x090117", "suspend-io"]]) {
+    const { server, context } = windows();
+    const stdout = `DRBD_KERNEL_VERSION_CODE=${code}\nDRBDADM_VERSION_CODE=0x091b00\nWINDRBD_VERSION=windrbd-1\n`;
+    server.handlers["drbdadm --version"] = () => ({ stdout });
+    assert.ok((await writeFiles(context)).includes(`on-no-data-accessible ${policy};`));
+  }
+});
