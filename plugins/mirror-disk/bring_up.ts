@@ -122,6 +122,12 @@ async function adjust(context: Context, before: MirrorState | undefined): Promis
     // Self-fencing ends a suspension too, and its disk must stay detached.
     if (resumed?.role === "Primary" && resumed.disk !== "UpToDate") return false;
   }
+  // A forced demotion has changed these options (`linux/demote.sh`), and may have left writes on this disk alone.
+  // DRBD 9 resynchronizes them only for a resource that was down, as after a crash.
+  if (before?.role === "Secondary" && before.disk === "Diskless" && / resource-options /.test(changes)) {
+    await dropConnection(context);
+    await exec(["drbdadm", "down", name]);
+  }
   const command: [string, ...string[]] = ["drbdadm", "adjust", name];
   const result = await exec(command);
   const state = await readState(context);

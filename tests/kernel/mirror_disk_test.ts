@@ -374,7 +374,8 @@ Deno.test("mirror disk: DRBD does nothing behind the back of the voters", async 
     await mirrorDisk.activate(activateContext(on(one), "failover", 3, two.name));
     await bringUp(on(one));
     await guests.network.heal();
-    await two.up("drbdadm cstate md | grep -qx StandAlone", WAIT_MS);
+    const states = () => Promise.all([one, two].map((guest) => guest.run("drbdadm cstate md")));
+    assert.ok(await until(WAIT_MS, async () => (await states()).includes("StandAlone\n"), POLL_INTERVAL_MS));
     await two.run("sleep 1; test ! -e /run/result");
     // DRBD 9 also fails the write of a writer that survives, as on Windows.
     if (isVersion9) await two.run("mount --bind /bin/true /usr/bin/fuser");
@@ -382,6 +383,21 @@ Deno.test("mirror disk: DRBD does nothing behind the back of the voters", async 
     assert.notEqual(await resultOn(two), 0);
     await rejoin();
     assert.equal(await two.run("drbdadm --dry-run adjust md"), "");
+  });
+
+  await test.step("a primary that gives up without a successor leaves no block that differs", async () => {
+    await write(one);
+    assert.equal(await resultOn(one), 0);
+    await one.run("touch /root/no");
+    await guests.network.cut("mirror", 1, 2);
+    await write(one);
+    await frozen(one);
+    await mirrorDisk.deactivate(deactivateContext(on(one), "emergency-stop"));
+    await guests.network.heal();
+    await rejoin();
+    const block = "dd if=/dev/ubdb bs=4k count=1 iflag=direct | md5sum";
+    assert.equal(await one.run(block), await two.run(block));
+    await mirrorDisk.activate(activateContext(on(one), "start", 4));
   });
 
   await test.step("if the active server's disk fails just after a cut, a write in flight fails", async () => {

@@ -59,7 +59,10 @@ async function meetSuccessor({ cluster, activeServer, standby }: Scene): Promise
   await cluster.network.cut("mirror", activeServer.number);
   await cluster.serves(standby);
   await cluster.network.replace(withMirrorLink);
-  await cluster.drbd(activeServer, /cs:StandAlone ro:Primary/);
+  await cluster.until(
+    "DRBD refuses to connect",
+    () => cluster.servers.some((guest) => cluster.observer.all(guest, /cs:StandAlone ro:Primary/)),
+  );
   await sleep(DETECTION_MS / 5);
 }
 

@@ -84,3 +84,12 @@ Deno.test("drbd 9: the monitor reports the peer's node id, and a write that is s
   const busy = (at) => held.replace("fencing", "no").replace(/written:\d+/, `written:${at}`);
   assert.deepEqual([0, 1_000].map((at) => stuckMs(memory, 0, busy(at), at)), [0, 0]);
 });
+
+Deno.test("drbd 9: after a forced demotion, the resource goes down before its disk is attached", async () => {
+  const server = serverIn(statesIn("disk_failure")[1]);
+  const changes = "drbdsetup resource-options md --set-defaults\ndrbdsetup attach 0 /dev/vdb /dev/vdb internal";
+  server.handlers["drbdadm --dry-run adjust md"] = () => ({ stdout: server.commands.length === 0 ? changes : "" });
+  server.handlers["drbdadm adjust md"] = () => void (server.events = statesIn("outdate")[0]);
+  await bringUp(server.context());
+  assert.deepEqual(server.commands, ["drbdadm down md", "drbdadm adjust md"]);
+});
