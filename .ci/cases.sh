@@ -42,20 +42,21 @@ fixed executable 30 build test_files tests/build/{executable,packages}_test.ts
 fixed witnesses 40 independent test_files tests/independent/{conformance,witness}_test.ts
 fixed template 20 independent test_files tests/independent/cloudformation_test.ts
 fixed databases 40 protocols test_files tests/protocols/{mariadb,postgresql}_test.ts
-fixed redis 180 protocols test_files tests/protocols/@(redis*|tcp)_test.ts
+fixed redis 150 protocols test_files tests/protocols/{redis,redis_switchovers,tcp}_test.ts
 fixed ocf-failover 20 ocf test_files tests/ocf/failover_test.ts
 fixed bgp-failover 30 bgp test_files tests/bgp/failover_test.ts
 fixed browser 30 console test_files tests/console/cluster_test.ts
 
 fixed network-faults 50 namespaces namespaces --faults 4 --seed 1
 fixed readme 100 systemd test_files tests/systemd/start_test.ts
+fixed redis-recipe 150 systemd test_files tests/systemd/redis_test.ts
 fixed unit-fence 50 systemd test_files tests/systemd/service_fence_test.ts
 fixed unit-shapes 100 shapes task lab:shapes --seed 1 --events partition,agent-kill \
   --only simple,socket,binds-to,required-daemon,su-login-script,exec
 fixed episodes 70 campaign task lab:campaign --from 1 --episodes 6
 fixed real-services 90 services task lab:services --only postgresql,container --events move,crash,cut
 fixed nginx-typos 150 typos test_files tests/typos/nginx_test.ts
-fixed mirror-faults 180 mirror task lab:mirror --only move,carrier-is-cut-off,mirror-is-cut
+fixed mirror-faults 180 mirror task lab:mirror --only move,replaced-primary-reconnects,mirror-is-cut
 fixed storage-fence 45 kernel test_files tests/kernel/storage_fence_test.ts
 fixed windows-service 70 windows test_files tests/windows/service_test.ts
 fixed windows-os 70 windows test_files tests/windows/source_test.ts
@@ -78,9 +79,9 @@ declare -A cases_of=(
   [service]="programs stops unit-fence unit-shapes episodes real-services windows-service"
   [storage]="demotion volume mirror-faults storage-fence windows-os"
   [checks]="programs databases redis"
-  [redis]="redis"
+  [redis]="redis redis-recipe"
   [ocf]="ocf-failover"
-  [recipes]="redis real-services nginx-typos mirror-faults"
+  [recipes]="redis-recipe real-services nginx-typos mirror-faults"
   [examples]="drop-ins docs"
   [docs]="docs"
   [readme]="readme"
