@@ -143,8 +143,8 @@ area_of() {
 # Prints the cost of a changed test file that no selected case runs.
 cost_of_file() {
   case $1 in
-    tests/e2e/release_scenarios_test.ts) echo 600 ;;
-    tests/typos/* | tests/kernel/mirror_disk_test.ts) echo 360 ;;
+    tests/@(e2e/release_scenarios|kernel/mirror_disk)_test.ts) echo 600 ;;
+    tests/typos/* | tests/protocols/redis_cluster_test.ts) echo 360 ;;
     tests/@(disk|kernel|systemd|windows)/*) echo 120 ;;
     tests/@(environment|integration)/*) echo 20 ;;
     *) echo 60 ;;

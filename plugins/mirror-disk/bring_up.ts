@@ -183,7 +183,7 @@ export async function writeFiles(context: Context): Promise<string> {
     nodeIdIn(present ?? "", installed.hostname) ?? await systemOf(context).nodeId(eachVolume(context)[0]!);
   const text = resourceFile({ name, server, home: mirrorSettingsOf(context), nodeId, ...installed });
   if (text === present) return text;
-  // Whoever wrote the other text, such as the command of an earlier release, may have applied it too.
+  // The command of an earlier release may have written and applied the other text.
   appliedFilesIn(context).delete(name);
   await files.write(path, text);
   return text;
