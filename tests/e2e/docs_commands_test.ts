@@ -74,6 +74,7 @@ const CHANGING: readonly (readonly [string, ...(keyof typeof NEEDS)[]])[] = [
   ["baton restart failover1", "server1 carries"],
   ["baton restart app1", "server1 carries"],
   ["baton apply new.yaml", "a new file"],
+  ["baton reload --allow-restart"],
   ["baton freeze failover1"],
   ['baton freeze failover1 --for 2h --reason "a reason"'],
   ["baton thaw failover1"],
