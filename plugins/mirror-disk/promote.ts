@@ -12,11 +12,11 @@ import type { ActivateContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { delay } from "../../core/base/deadline.ts";
 import { clearLeavingMarker, hasAllVolumes, withoutReconnecting } from "./bring_up.ts";
-import { drbdadmUntil, dropConnection, readState } from "./commands.ts";
+import { drbdadmUntil, dropConnection, procText, readState } from "./commands.ts";
 import { hasMarker } from "./mirror_directory.ts";
 import { SPLIT_BRAIN_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
-import { isResyncing, type MirrorState } from "./state.ts";
+import { isResyncing, minorsOf, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
@@ -57,6 +57,7 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
   const free = await waitForPeerDemotion(context, before);
   if (!mayForce(free, discards)) assertUsable(free, name);
   await clearLeavingMarker(context);
+  await emptyActivityLog(context, free);
   const from = await stopConnecting(context, free);
   const force = mayForce(from, discards);
   if (!force) assertUsable(from, name);
@@ -68,6 +69,30 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
     `this server is now primary for the mirror "${name}" (local replica ${up.disk}, peer replica ${up.peer.disk})`,
   );
   return up;
+}
+
+/** A size of the activity log that differs from DRBD's default, 1237. */
+const OTHER_LOG_SIZE = 1_231;
+
+/**
+ * DRBD's activity log names the regions to resynchronize after a crash. A secondary of DRBD 9 updates it only in
+ * memory, and as a primary it would not record those regions either, so a crash could leave the replicas different
+ * without a sign. Resizing the log empties it. A failure is no reason to keep clients waiting.
+ */
+async function emptyActivityLog(context: ActivateContext<MirrorDiskOptions>, state: MirrorState): Promise<void> {
+  if ((await procText(context)).startsWith("version: 8")) return;
+  for (const minor of minorsOf(state)) {
+    const { status, stderr } = await context.exec([
+      "drbdsetup",
+      "disk-options",
+      String(minor),
+      `--al-extents=${OTHER_LOG_SIZE}`,
+    ]);
+    if (status !== 0) {
+      context.log.warn(`the activity log of the mirror "${context.name}" can't be emptied: ${stderr.trim()}`);
+    }
+  }
+  await context.exec(["drbdadm", "disk-options", context.name]);
 }
 
 /**

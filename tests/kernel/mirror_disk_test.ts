@@ -206,6 +206,10 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
 
   await test.step("blocks that a verification finds different are copied from the active server", async () => {
     await one.run(`dd if=/dev/urandom of=${DISK} bs=4k seek=6000 count=2 conv=notrunc,fsync`);
+    // DRBD 9 would verify this small disk before the task has seen it begin.
+    for (const guest of [one, two]) {
+      await guest.run("sed -i 's/c-max-rate 100M/c-max-rate 10M/' /etc/drbd.d/baton-md.res && drbdadm adjust md");
+    }
     await MIRROR_TASKS.verify.run(contextOf(two));
     await two.up("drbdsetup events2 --now md | grep -q replication:Established", WAIT_MS);
     assert.equal((await readState(contextOf(two)))?.peer.differingKiB, 8);

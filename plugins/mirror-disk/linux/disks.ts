@@ -129,7 +129,11 @@ export async function mountedAt({ files, options }: VolumeContext): Promise<stri
 /** Mounts the file system, after running fsck if that is configured. */
 export async function mount(context: VolumeContext): Promise<void> {
   const { options: { device, mountPoint, fileSystem, mountOptions, fsck, volume }, exec, files, log } = context;
-  if (isRaw(context.options) || await mountedAt(context) === mountPoint) return;
+  // DRBD 9 defers a new data generation until the first request, which a mount would make (`../exclusive.ts`).
+  if (isRaw(context.options)) {
+    return void await exec(["dd", `if=${device}`, "of=/dev/null", "bs=4096", "count=1", "iflag=direct"]);
+  }
+  if (await mountedAt(context) === mountPoint) return;
   if (fsck) {
     const { status, lastLines = [] } = await exec(["fsck", "-p", "-t", fileSystem, device]);
     // Status 1 means that fsck has repaired something.

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { bringUp, outdate, readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
+import { promote } from "../../../../plugins/mirror-disk/promote.ts";
 import { stuckMs } from "../../../../plugins/mirror-disk/stuck_writes.ts";
 import { DIRECTORY, FakeMirrorServer } from "./fake_server.ts";
 
@@ -92,4 +93,17 @@ Deno.test("drbd 9: after a forced demotion, the resource goes down before its di
   server.handlers["drbdadm adjust md"] = () => void (server.events = statesIn("outdate")[0]);
   await bringUp(server.context());
   assert.deepEqual(server.commands, ["drbdadm down md", "drbdadm adjust md"]);
+});
+
+Deno.test("drbd 9: a promotion empties the activity log first, and then makes a request to a raw device", async () => {
+  const [primary] = statesIn("in_sync");
+  const server = serverIn(primary.replace("Primary", "Secondary"), { fileSystem: "none" });
+  server.handlers["drbdadm primary md"] = () => void (server.events = primary);
+  await promote(server.context());
+  assert.deepEqual(server.commands, [
+    "drbdsetup disk-options 0 --al-extents=1231",
+    "drbdadm disk-options md",
+    "drbdadm primary md",
+    "dd if=/dev/drbd0 of=/dev/null bs=4096 count=1 iflag=direct",
+  ]);
 });
