@@ -16,50 +16,50 @@ declare -A cost_of=() lab_of=() command_of=()
 # fixed NAME COST LAB COMMAND…: declares a case, which gets the tools and images of LAB. No word may contain a space.
 fixed() { cases+=("$1") cost_of[$1]=$2 lab_of[$1]=$3 command_of[$1]=${*:4}; }
 
-fixed sim-combined 30 simulator simulation sim --combined --seeds 150 --jobs 2
+fixed sim-combined 40 simulator simulation sim --combined --seeds 150 --jobs 2
 fixed sim-recovery 15 simulator simulation sim --recovery --seeds 300 --jobs 2
-fixed sim-overlap 15 simulator simulation sim --overlap --seeds 100 --jobs 2
+fixed sim-overlap 40 simulator simulation sim --overlap --seeds 100 --jobs 2
 fixed orderings 30 explorer simulation explore --budget 1 --jobs 2
 
-fixed switch 60 integration test_files tests/integration/agent/{inherited_switch,self_fencing}_test.ts \
+fixed switch 45 integration test_files tests/integration/agent/{inherited_switch,self_fencing}_test.ts \
   tests/integration/os/{dead_mans_switch,program_fence,supervisor,switch_fencing}_test.ts
 fixed aws-calls 30 integration test_files tests/integration/aws/{final_lease_check,store_client,writing}_test.ts \
   tests/integration/plugins/{aws_secondary_ip,aws_stop}_test.ts
-fixed programs 20 integration test_files tests/integration/plugins/{http,nagios,script}_test.ts
-fixed demotion 15 integration test_files tests/integration/plugins/mirror_demotion_test.ts
+fixed programs 10 integration test_files tests/integration/plugins/{http,nagios,script}_test.ts
+fixed demotion 20 integration test_files tests/integration/plugins/mirror_demotion_test.ts
 fixed every-key 20 integration test_files tests/integration/config/every_key_test.ts
 fixed what-if 20 integration test_files tests/integration/{cli/simulate,whatif/advice}_test.ts
 
-fixed stops 70 agents test_files tests/e2e/{crash,failed_stop,fence,pause}_test.ts
+fixed stops 105 agents test_files tests/e2e/{crash,failed_stop,fence,pause}_test.ts
 fixed volume 20 agents test_files tests/e2e/volume_failover_test.ts
-fixed apply 50 agents test_files tests/e2e/{apply_back,apply_two}_test.ts
-fixed reports 40 agents test_files tests/e2e/{history,notify,preflight,status}_test.ts
-fixed tools 40 agents test_files tests/e2e/{drill,init}_test.ts
-fixed drop-ins 25 agents test_files tests/e2e/{drop_in_cluster,examples}_test.ts
-fixed docs 60 agents test_files tests/e2e/{docs_commands,from_keepalived,plugin_cli}_test.ts
+fixed apply 65 agents test_files tests/e2e/{apply_back,apply_two}_test.ts
+fixed reports 60 agents test_files tests/e2e/{history,notify,preflight,status}_test.ts
+fixed tools 60 agents test_files tests/e2e/{drill,init}_test.ts
+fixed drop-ins 10 agents test_files tests/e2e/{drop_in_cluster,examples}_test.ts
+fixed docs 75 agents test_files tests/e2e/{docs_commands,from_keepalived,plugin_cli}_test.ts
 
 fixed executable 30 build test_files tests/build/{executable,packages}_test.ts
 fixed witnesses 40 independent test_files tests/independent/{conformance,witness}_test.ts
 fixed template 20 independent test_files tests/independent/cloudformation_test.ts
-fixed databases 40 protocols test_files tests/protocols/{mariadb,postgresql}_test.ts
-fixed redis 150 protocols test_files tests/protocols/{redis,redis_switchovers,tcp}_test.ts
+fixed databases 20 protocols test_files tests/protocols/{mariadb,postgresql}_test.ts
+fixed redis 100 protocols test_files tests/protocols/{redis,redis_switchovers,tcp}_test.ts
 fixed ocf-failover 20 ocf test_files tests/ocf/failover_test.ts
 fixed bgp-failover 30 bgp test_files tests/bgp/failover_test.ts
 fixed browser 30 console test_files tests/console/cluster_test.ts
 
-fixed network-faults 50 namespaces namespaces --faults 4 --seed 1
-fixed readme 100 systemd test_files tests/systemd/start_test.ts
-fixed redis-recipe 150 systemd test_files tests/systemd/redis_test.ts
-fixed unit-fence 50 systemd test_files tests/systemd/service_fence_test.ts
+fixed network-faults 30 namespaces namespaces --faults 4 --seed 1
+fixed readme 130 systemd test_files tests/systemd/start_test.ts
+fixed redis-recipe 180 systemd test_files tests/systemd/redis_test.ts
+fixed unit-fence 65 systemd test_files tests/systemd/service_fence_test.ts
 fixed unit-shapes 100 shapes task lab:shapes --seed 1 --events partition,agent-kill \
   --only simple,socket,binds-to,required-daemon,su-login-script,exec
 fixed episodes 70 campaign task lab:campaign --from 1 --episodes 6
-fixed real-services 90 services task lab:services --only postgresql,container --events move,crash,cut
-fixed nginx-typos 150 typos test_files tests/typos/nginx_test.ts
-fixed mirror-faults 180 mirror task lab:mirror --only move,replaced-primary-reconnects,mirror-is-cut
-fixed storage-fence 45 kernel test_files tests/kernel/storage_fence_test.ts
-fixed windows-service 70 windows test_files tests/windows/service_test.ts
-fixed windows-os 70 windows test_files tests/windows/source_test.ts
+fixed real-services 65 services task lab:services --only postgresql,container --events move,crash,cut
+fixed nginx-typos 210 typos test_files tests/typos/nginx_test.ts
+fixed mirror-faults 270 mirror task lab:mirror --only move,replaced-primary-reconnects,mirror-is-cut
+fixed storage-fence 50 kernel test_files tests/kernel/storage_fence_test.ts
+fixed windows-service 85 windows test_files tests/windows/service_test.ts
+fixed windows-os 80 windows test_files tests/windows/source_test.ts
 
 declare -A cases_of=(
   [engine]="sim-combined sim-recovery sim-overlap orderings stops apply network-faults unit-shapes episodes mirror-faults"
