@@ -19,6 +19,7 @@ import { REASONS } from "../../../core/explain/reasons.ts";
 import { explained, Fault } from "../../../core/base/fault.ts";
 import { StatusError } from "../../../core/http/refusal.ts";
 import { PluginError } from "../../../core/plugin/loader.ts";
+import { ErrorReply } from "../../../plugins/redis/connection.ts";
 import { sourcesBelow } from "../../unit/explain/scan_codes.ts";
 
 /** An instance of each error class that ends a command, with its expected code and exit status. */
@@ -29,6 +30,7 @@ const FATAL_ERRORS: Readonly<Record<string, [error: Error, code: number, status:
     2,
   ],
   Fault: [new Fault(6, "no answer", { remedy: "start the NAT" }), 6, 1],
+  ErrorReply: [new ErrorReply(5, "Redis: LOADING"), 5, 1],
   UsageError: [new UsageError("what?"), 311, 2],
   WorkError: [new WorkError("no"), 313, 1],
   PluginError: [new PluginError("port44", "there is no monitor type port44"), 304, 2],
