@@ -31,6 +31,8 @@ export interface ServiceFence {
   readonly startsOnDemand?: boolean;
   /** False while a start, stop or restart may make the service look unpausable for a moment. */
   readonly isSteady?: boolean;
+  /** After a stop for a restart: true if related units may still run, so that only another stop ends the service. */
+  readonly awaitsStart?: boolean;
   /** Disables this fence until the next start, because the service may be more than its known processes. */
   disable?(why: string): void;
   /** Resolves the cgroups and prepares the bar: before a start ("starting"), and after a start or an adoption. */

@@ -1,4 +1,5 @@
 /** Units that stop with a service because of `StopWhenUnneeded=`. */
+import { clusterFile, install, withJournal } from "../guests/baton.ts";
 import { startContainers } from "../guests/container.ts";
 import { awaits, does, serviceCalls } from "../guests/service_calls.ts";
 import { installFenced, isSecured } from "../guests/shared/fence.ts";
@@ -8,7 +9,6 @@ const UNITS = {
   "front.service": user("Requires=feed"),
   "outsider.service": user("Wants=feed"),
   "feed.service": "[Unit]\nStopWhenUnneeded=yes\n[Service]\nExecStart=sleep 7000\nExecReload=true",
-  "base.service": "[Service]\nExecStart=sleep infinity",
   "hasty.service": user("Wants=deaf"),
   "deaf.service": "[Unit]\nStopWhenUnneeded=yes\nRefuseManualStop=yes\n" +
     "[Service]\nExecStart=sleep 7000\nKillSignal=SIGCONT\nTimeoutStopSec=infinity\nRestart=always",
@@ -72,9 +72,35 @@ Deno.test("systemd: a supplier is fenced with its service, and never harms it", 
     ...does("switchStopWithin3s hasty", `sh ! ${RUNS}`),
   );
   await calls(
-    "it is also killed if the group leaves before the restart has reached its service",
-    ...does("activate base"),
-    ...start("hasty"),
-    ...does("stopToRestart hasty", "stopToRestart base", `sh ${RUNS}`, "stopWithin6s base", `sh ! ${RUNS}`),
+    "it can be fenced in the middle of a restart",
+    ...["kill", "switchFence"].flatMap((verb) => [
+      ...start("hasty"),
+      ...does("stopToRestart hasty", `sh ${RUNS}`, `${verb} hasty`, awaits(`! ${RUNS}`), "stop hasty"),
+    ]),
   );
+});
+
+const SLOW_MS = 120_000;
+const GROUPS = `groups:
+  main:
+    resources:
+      setup: { type: exec, start: [test, "!", -e, /run/broken], stop: ["true"] }
+      app: { type: service, service: hasty, deactivation: { timeout: 8s } }
+`;
+
+Deno.test("systemd: a supplier ends before a failover, even if a restart never reached its service", async () => {
+  await using guests = await startContainers(2);
+  const both = [guests.guest(1), guests.guest(2)] as const;
+  for (const guest of both) {
+    for (const [name, text] of Object.entries(UNITS)) await guest.write(`/etc/systemd/system/${name}`, text);
+    await install(guests, guest, clusterFile(both, GROUPS, "10s"));
+    await guest.run("systemctl start baton", SLOW_MS);
+  }
+  const [one, two] = both;
+  await withJournal(one, async () => {
+    await one.up(`${RUNS} && baton start main`, SLOW_MS);
+    await one.run(": >/run/broken; ! baton restart setup", SLOW_MS);
+    await two.up(RUNS, SLOW_MS);
+    await one.run(`! ${RUNS}`);
+  });
 });

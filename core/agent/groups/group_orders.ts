@@ -94,6 +94,8 @@ export class GroupOrders {
   readonly #stops: GroupStops;
   /** The resources that are known to be down. */
   readonly #down = new Set<string>();
+  /** The services that a restart has stopped and not yet started, and whose related units may still run. */
+  readonly #halfStopped = new Set<string>();
   /** Stops holding the switch off. The hold lasts while the group is being fenced or is fenced. */
   #endHoldOff = (): void => {};
   /** The resources whose stop command fails when nothing is running, once that has been logged. */
@@ -316,6 +318,7 @@ export class GroupOrders {
   }
 
   #setDown(resource: string, isDown: boolean): Promise<void> {
+    this.#halfStopped.delete(resource);
     if (isDown) this.#down.add(resource);
     else this.#down.delete(resource);
     return this.#switch.setResourceDown(resource, isDown);
@@ -485,7 +488,9 @@ export class GroupOrders {
     if (order.do === "deactivate" && order.confirmed) await this.#followLeaseAgain(signal);
     await elapsed(retryDelayMs(order.attempt), signal);
     if (order.do === "deactivate") {
-      const failure = await this.#takeDown(config, order, signal);
+      const refusal = await this.#awaitStoppable(order, signal).then(() => undefined, failureOf);
+      if (refusal) return { event: { type: "deactivated", group, resource, epoch, failure: refusal, untouched: true } };
+      const failure = await this.#completeStops(order, signal) ?? await this.#takeDown(config, order, signal);
       return { event: { type: "deactivated", group, resource, epoch, ...defined({ failure }) } };
     }
     const port = this.extras.readyPort?.(config);
@@ -615,6 +620,26 @@ export class GroupOrders {
     }
   }
 
+  /** Keeps a whole group serving for as long as its planned stop would fail halfway. */
+  async #awaitStoppable({ cause, resource }: Deactivation, signal: AbortSignal): Promise<void> {
+    const { resources } = this.group, { os } = this.contexts;
+    if ((cause !== "stop" && cause !== "move") || resource !== resources.at(-1)?.name || !os.awaitStoppable) return;
+    for (const one of resources.filter((one) => !one.keepsLeftovers && !one.explicitFinalAction)) {
+      const { occupies, timeoutMs } = this.#stops.planned(one);
+      if (occupies?.kind !== "service") continue;
+      await bounded(signal, timeoutMs, (within) => os.awaitStoppable!(occupies.name, within));
+    }
+  }
+
+  /** Ends what an abandoned restart has left running. The engine counts those services as down, and orders no stop. */
+  async #completeStops(order: Deactivation, signal: AbortSignal): Promise<Failure | undefined> {
+    if (order.cause === "recover") return undefined;
+    for (const name of this.#halfStopped.difference(new Set([order.resource]))) {
+      const failure = await this.#takeDown(this.#resource(name), order, signal);
+      if (failure) return failure;
+    }
+  }
+
   async #takeDown(resource: ResourceConfig, order: Deactivation, signal: AbortSignal): Promise<Failure | undefined> {
     const { cause, isKept } = order;
     try {
@@ -630,7 +655,8 @@ export class GroupOrders {
       if (!failure) recordDuration();
       else if (isTimeout(failure.cause) && !signal.aborted && this.#killHung(resource, order)) [failure] = await stop();
       if (failure) return failureOf(failure.cause);
-      await this.#setDown(resource.name, true);
+      if (this.#fences.of(resource)?.awaitsStart) this.#halfStopped.add(resource.name);
+      else await this.#setDown(resource.name, true);
       if (resource !== this.group.resources[0]) return undefined;
       // The group is released next, and a late cloud change from this server must not override one from the next active
       // server.

@@ -52,6 +52,7 @@ import { publishedState } from "./fence_file.ts";
 import { parseServiceCommand, serviceCommand } from "./service_command.ts";
 import { setRecord } from "./container_records.ts";
 import {
+  awaitIdentified,
   ContainerSearch,
   despiteSilentEngine,
   detachment,
@@ -99,8 +100,6 @@ export class Systemd implements ServiceControl {
   readonly #containers = new ContainerSearch();
   /** For each service, the units outside its family that decide which suppliers it has. */
   readonly #outsiders = new Map<string, readonly Unit[]>();
-  /** The services that were stopped for a restart, and whose suppliers may still be stopping. */
-  readonly #restarting = new Set<string>();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
   readonly #standbyBars = new StandbyBars(this.#families);
@@ -305,7 +304,6 @@ export class Systemd implements ServiceControl {
   async startService(service: string, signal: AbortSignal, listening?: ListenerWatch): Promise<void> {
     this.#healthy.delete(service);
     signal.throwIfAborted();
-    this.#restarting.delete(service);
     for (const fence of this.#fencesOf(service)) fence.reset();
     const before = await this.#recentFamily(service, signal);
     this.#recent.delete(service);
@@ -411,24 +409,25 @@ export class Systemd implements ServiceControl {
       // Systemd does not signal the processes that were adopted from outside the unit.
       send(targetsOf(stopping).map(externalCgroupOf).flatMap(processesOf), "SIGTERM");
       await Promise.all([endLeftovers(processes, signal), ...clients.map((unit) => endContainers(unit, signal))]);
-      if (isRestart) this.#restarting.add(service);
-      else await this.#endSuppliers(service, family, isShutdown, signal);
+      const suppliers = isRestart ? [] : await endSuppliers(family, isShutdown, signal);
+      await Promise.all((await withContainers(suppliers)).map((unit) => endContainers(unit, signal)));
     } else for (const { Id } of clients) setRecord(Id, undefined);
+    const leavesUnits = isRestart && family.some(({ isSupplier }) => isSupplier);
+    const rest = leavesUnits ? await this.#familyOf(service, signal) : undefined;
     // Again, because the service may have been fenced during the stop.
     const fenced = killFenced(family);
     resumeUnits(fenced);
-    for (const fence of this.#fencesOf(service)) fence.stopped();
+    await Promise.all(
+      this.#fencesOf(service).map((fence) =>
+        rest && !fence.isEngaged ? fence.update(rest, "starting") : fence.stopped()
+      ),
+    );
     // Refused starts count against the start limit.
     if (fenced.length > 0) await systemctl(commands.resetUnits(loadedNames(family)), signal);
   }
 
-  /** Includes the suppliers of the group's services that a failed restart has left down: those get no further stop. */
-  async #endSuppliers(service: string, family: Unit[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
-    const others = [...this.#restarting].filter((other) => this.#areSiblings(other, service));
-    const units = [...family, ...others.flatMap((other) => this.#families.get(other) ?? [])];
-    const suppliers = await endSuppliers(units, isShutdown, signal);
-    await Promise.all((await withContainers(suppliers)).map((unit) => endContainers(unit, signal)));
-    for (const one of [service, ...others]) this.#restarting.delete(one);
+  async awaitStoppable(service: string, signal: AbortSignal): Promise<void> {
+    for (const unit of coreOf(this.#families.get(service) ?? [])) await awaitIdentified(unit, signal);
   }
 
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {

@@ -123,6 +123,10 @@ export class UnitFence implements ServiceFence {
     return this.#state === "running" && this.#applied > 0 && this.#fenced === undefined;
   }
 
+  get awaitsStart(): boolean {
+    return this.#state === "starting";
+  }
+
   /** Whether the service is paused, or killed and not yet stopped. */
   get isEngaged(): boolean {
     return this.#fenced !== undefined && this.#state !== "stopped";
