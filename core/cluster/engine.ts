@@ -407,7 +407,7 @@ export class Engine {
       case "start-finished":
         return run.startFinished(event.resource, event.epoch, event.failure, finalActions);
       case "deactivated":
-        return run.deactivated(event.resource, event.epoch, event.failure, finalActions, event.untouched);
+        return run.deactivated(event.resource, event.epoch, event.failure, finalActions);
       case "self-fenced":
         return run.selfFenced(event.epoch);
       case "paused":

@@ -197,8 +197,7 @@ export type Event =
    */
   | { type: "activated"; group: string; resource: string; epoch: number; failure?: Failure; unfinished?: true }
   | { type: "start-finished"; group: string; resource: string; epoch: number; failure?: Failure }
-  /** With `untouched`, the stop has failed before it began, so the group still serves. */
-  | { type: "deactivated"; group: string; resource: string; epoch: number; failure?: Failure; untouched?: true }
+  | { type: "deactivated"; group: string; resource: string; epoch: number; failure?: Failure }
   /** Nothing of the group can act any more. For each `emergency-stop` it precedes `paused` or `emergency-stopped`. */
   | { type: "self-fenced"; group: string; epoch: number }
   /** The answer to `emergency-stop` with `pause`: the processes are confirmed paused, and the agent keeps them so. */

@@ -53,8 +53,6 @@ export interface ServiceControl extends Fencing {
   serviceCrashes?(service: string, signal: AbortSignal): AsyncIterable<void>;
   /** Resolves once the service runs. Only Linux supports `listening`. */
   startService(service: string, signal: AbortSignal, listening?: ListenerWatch): Promise<void>;
-  /** Waits while a stop of the service could not be confirmed, and rejects with the reason. Absent: it always can. */
-  awaitStoppable?(service: string, signal: AbortSignal): Promise<void>;
   /** Resolves once the service is stopped and its processes are gone. Succeeds when it is stopped already. */
   stopService(service: string, signal: AbortSignal, options?: StopOptions): Promise<void>;
   /** Returns the command line that does the same without the agent. */

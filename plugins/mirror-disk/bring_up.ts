@@ -126,7 +126,8 @@ async function adjust(context: Context, before: MirrorState | undefined): Promis
   // DRBD 9 resynchronizes them only for a resource that was down, as after a crash.
   if (before?.role === "Secondary" && before.disk === "Diskless" && / resource-options /.test(changes)) {
     await dropConnection(context);
-    await exec(["drbdadm", "down", name]);
+    const down = await exec(["drbdadm", "down", name]);
+    if (down.status !== 0) throw commandFault(["drbdadm", "down", name], down, before);
   }
   const command: [string, ...string[]] = ["drbdadm", "adjust", name];
   const result = await exec(command);

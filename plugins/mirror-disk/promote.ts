@@ -71,8 +71,10 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
   return up;
 }
 
-/** A size of the activity log that differs from DRBD's default, 1237. */
-const OTHER_LOG_SIZE = 1_231;
+/** Another size of the activity log, and then DRBD's default, which `drbdadm disk-options` would not restore. */
+const LOG_SIZES = [1_231, 1_237];
+/** DRBD refuses to resize the log while a request is in flight. */
+const RESIZE_ATTEMPTS = 3;
 
 /**
  * DRBD's activity log names the regions to resynchronize after a crash. A secondary of DRBD 9 updates it only in
@@ -81,18 +83,22 @@ const OTHER_LOG_SIZE = 1_231;
  */
 async function emptyActivityLog(context: ActivateContext<MirrorDiskOptions>, state: MirrorState): Promise<void> {
   if ((await procText(context)).startsWith("version: 8")) return;
-  for (const minor of minorsOf(state)) {
-    const { status, stderr } = await context.exec([
-      "drbdsetup",
-      "disk-options",
-      String(minor),
-      `--al-extents=${OTHER_LOG_SIZE}`,
-    ]);
-    if (status !== 0) {
-      context.log.warn(`the activity log of the mirror "${context.name}" can't be emptied: ${stderr.trim()}`);
+  for (const minor of minorsOf(state)) for (const size of LOG_SIZES) await resizeActivityLog(context, minor, size);
+}
+
+async function resizeActivityLog(
+  context: ActivateContext<MirrorDiskOptions>,
+  minor: number,
+  size: number,
+): Promise<void> {
+  for (let attempt = 1;; attempt++) {
+    const { status, stderr } = await context.exec(["drbdsetup", "disk-options", String(minor), `--al-extents=${size}`]);
+    if (status === 0) return;
+    if (attempt === RESIZE_ATTEMPTS) {
+      return context.log.warn(`the activity log of the mirror "${context.name}" can't be emptied: ${stderr.trim()}`);
     }
+    await delay(POLL_INTERVAL_MS, context.signal);
   }
-  await context.exec(["drbdadm", "disk-options", context.name]);
 }
 
 /**

@@ -300,13 +300,7 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Handles the result of stopping a resource. If it fails with no retry left, the group is `stuck`. */
-  deactivated(
-    resource: string,
-    epoch: number,
-    failure: Failure | undefined,
-    hooks: GroupHooks,
-    untouched = false,
-  ): void {
+  deactivated(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
     if (this.phase !== "deactivating" || epoch !== this.epoch) return;
     const spec = this.spec.resources[this.raised - 1];
     if (spec?.name !== resource) return;
@@ -322,14 +316,14 @@ export class GroupRun extends GroupFacts {
     const why: Why = { kind: "stop-failed", resource, failure };
     const facts = { kind: "deactivation-failed", group: this.name, resource, epoch, failure } as const;
     const stallAction = failure.timedOut ? spec.deactivateStallAction : undefined;
-    if (!untouched && stallAction === undefined && this.state.attempt <= spec.deactivateRetries) {
+    if (stallAction === undefined && this.state.attempt <= spec.deactivateRetries) {
       this.local.log(warning({ ...facts, again: true }));
       this.#commandStop(spec);
       return;
     }
     this.local.log(error({ ...facts, again: false }));
     this.#enterPhase("stuck", why);
-    if (untouched || (stallAction === undefined && hooks.block(this.name))) return;
+    if (stallAction === undefined && hooks.block(this.name)) return;
     hooks.resourceFailed(this.name, stallAction ?? spec.deactivateFinalAction, "deactivation", why);
   }
 

@@ -114,16 +114,6 @@ export async function detachment(unit: Unit, signal: AbortSignal): Promise<strin
     : "cut off from its container, which has no name and may still run";
 }
 
-/** Waits while a unit is cut off from a container that Baton has not identified, and so could not end. */
-export async function awaitIdentified(unit: Unit, signal: AbortSignal): Promise<void> {
-  for (; recordOf(unit.Id)?.own.length === 0; await delay(ENGINE_POLL_MS, signal)) {
-    const { state, isSilent } = await examine(unit, signal);
-    if (state !== "unknown" || (!isSilent && !isDown(unit) && await isUnchanged(unit))) return;
-    if ((remainingMs(signal) ?? Infinity) > 4 * ENGINE_POLL_MS) continue;
-    throw containerFault(`the group was left running, because Baton can't identify the container of ${unit.Id}`);
-  }
-}
-
 /** Runs the stop of units. If it waits for a silent engine until it is about to fail, kills what it waits for. */
 export async function despiteSilentEngine(
   units: readonly Unit[],
@@ -246,11 +236,7 @@ function shareOf(signal: AbortSignal, mostMs: number): number {
 }
 
 function unconfirmed({ Id }: Unit): Fault {
-  return containerFault(`${Id} has stopped, but its container may still be running`);
-}
-
-function containerFault(message: string): Fault {
-  return new Fault(FAULT_CODES.internal, message, {
+  return new Fault(FAULT_CODES.internal, `${Id} has stopped, but its container may still be running`, {
     symptom: "command-failed",
     remedy: "check that the container engine is running, and stop the container",
   });

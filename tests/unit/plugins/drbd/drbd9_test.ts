@@ -102,7 +102,7 @@ Deno.test("drbd 9: a promotion empties the activity log first, and then makes a 
   await promote(server.context());
   assert.deepEqual(server.commands, [
     "drbdsetup disk-options 0 --al-extents=1231",
-    "drbdadm disk-options md",
+    "drbdsetup disk-options 0 --al-extents=1237",
     "drbdadm primary md",
     "dd if=/dev/drbd0 of=/dev/null bs=4096 count=1 iflag=direct",
   ]);
