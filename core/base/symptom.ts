@@ -104,6 +104,7 @@ export const SYMPTOMS = [
   "not-on-server",
   "service-down",
   "service-restarts",
+  "unstoppable",
   "not-mounted",
   "mount-failed",
   "still-used",

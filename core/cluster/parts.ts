@@ -207,6 +207,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     candidateServers,
     oldConfigGuard,
     groups,
+    state.monitors,
   );
   const draining = new Draining(
     state.draining,

@@ -12,6 +12,8 @@ export const FAILED_STOP_CLAUSES: Formatters<FailedStopWhys> = {
   "unblocked": () => "the group is no longer blocked by a failed stop",
   "is-blocked": ({ group, server }) =>
     `${group} is blocked on ${server}, because a resource failed to stop there. Run baton status for the next steps.`,
+  "unstoppable": ({ group, monitor }) =>
+    `${group} keeps running, because Baton could not confirm its stop (see the warning of the monitor ${monitor})`,
   "not-blocked": ({ group }) => `${group} is not blocked.`,
   "block-unconfirmed": ({ group }) =>
     `${group} failed to stop, and is therefore blocked from starting. You can't lift the block until a majority ` +

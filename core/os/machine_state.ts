@@ -34,8 +34,11 @@ export interface ServiceHealth {
   detail: string;
   /** How often the manager has restarted it automatically since the last requested start. */
   restarts: number;
-  /** True if it counts as running only because its container may have outlived the unit's link to the engine. */
-  isDetached?: true;
+  /**
+   * Present if it counts as running only because its container may have outlived the unit's link to the engine. Baton
+   * can't end a container that is `unknown`.
+   */
+  detached?: "known" | "unknown";
   /** A running unit that is part of the service. */
   runningPart?: string;
   /**

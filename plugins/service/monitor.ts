@@ -54,7 +54,8 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
       const log = health.work === undefined && await os.serviceLog?.(health.unit ?? options.service, signal);
       return unhealthy("error", "service-down", withLogQuote(text, log || ""));
     }
-    if (health.isDetached) {
+    if (health.detached === "unknown") return unhealthy("warning", "unstoppable", text);
+    if (health.detached) {
       return { status: "warning", code: FAULT_CODES.internal, symptom: "command-failed", message: text };
     }
     if (restarts > options.restarts) {

@@ -186,7 +186,7 @@ Deno.test("systemd: a group serves on without its engine, and leaves without a p
 Deno.test("systemd: a move that can't identify the container leaves the group serving", async () => {
   await using guests = await startContainers(2);
   const both = [guests.guest(1), guests.guest(2)] as const;
-  const groups = GROUPS.replace("service: post", "service: twinned, deactivation: { timeout: 6s }");
+  const groups = GROUPS.replace("service: post", "service: twinned");
   for (const guest of both) {
     await guest.write("/usr/local/bin/docker", ENGINE, "755");
     await guest.write("/etc/systemd/system/twinned.service", `[Service]\n${UNITS.twinned}`);
@@ -199,9 +199,10 @@ Deno.test("systemd: a move that can't identify the container leaves the group se
     await one.up(`${serves} && grep -q '"local"' /run/baton-fencing/containers/twinned.service`, SLOW_MS);
     await one.run(": >/run/engine/down");
     await one.up("baton status --json | grep -q 'cut off from its container engine'", SLOW_MS);
-    assert.match(await one.run(`! baton move main ${two.name} 2>&1`, SLOW_MS), /can't\s+identify/);
-    await one.run(`${serves} && ! baton health`);
-    await one.run(`pkill -9 -xf "sleep 700[02]"; baton move main ${two.name}`, SLOW_MS);
+    assert.match(await one.run(`! baton move main ${two.name} 2>&1`, SLOW_MS), /keeps\s+running/);
+    await one.run(`! baton stop main --timeout 3s && ${serves}`, SLOW_MS);
+    await one.run('pkill -9 -xf "sleep 700[02]"');
+    await one.run(`baton stop main && baton move main ${two.name}`, SLOW_MS);
     await two.run(serves);
     assert.doesNotMatch(await one.run("journalctl -u baton"), /final (?:recovery )?action/i);
   });

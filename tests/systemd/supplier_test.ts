@@ -84,7 +84,7 @@ const SLOW_MS = 120_000;
 const GROUPS = `groups:
   main:
     resources:
-      setup: { type: exec, start: [test, "!", -e, /run/broken], stop: ["true"] }
+      setup: { type: script, start: [test, "!", -e, /run/broken], stop: ["true"] }
       app: { type: service, service: hasty, deactivation: { timeout: 8s } }
 `;
 

@@ -488,8 +488,6 @@ export class GroupOrders {
     if (order.do === "deactivate" && order.confirmed) await this.#followLeaseAgain(signal);
     await elapsed(retryDelayMs(order.attempt), signal);
     if (order.do === "deactivate") {
-      const refusal = await this.#awaitStoppable(order, signal).then(() => undefined, failureOf);
-      if (refusal) return { event: { type: "deactivated", group, resource, epoch, failure: refusal, untouched: true } };
       const failure = await this.#completeStops(order, signal) ?? await this.#takeDown(config, order, signal);
       return { event: { type: "deactivated", group, resource, epoch, ...defined({ failure }) } };
     }
@@ -617,17 +615,6 @@ export class GroupOrders {
       return undefined;
     } catch (error) {
       return failureOf(error);
-    }
-  }
-
-  /** Keeps a whole group serving for as long as its planned stop would fail halfway. */
-  async #awaitStoppable({ cause, resource }: Deactivation, signal: AbortSignal): Promise<void> {
-    const { resources } = this.group, { os } = this.contexts;
-    if ((cause !== "stop" && cause !== "move") || resource !== resources.at(-1)?.name || !os.awaitStoppable) return;
-    for (const one of resources.filter((one) => !one.keepsLeftovers && !one.explicitFinalAction)) {
-      const { occupies, timeoutMs } = this.#stops.planned(one);
-      if (occupies?.kind !== "service") continue;
-      await bounded(signal, timeoutMs, (within) => os.awaitStoppable!(occupies.name, within));
     }
   }
 

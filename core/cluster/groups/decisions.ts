@@ -230,7 +230,7 @@ export class Decisions {
 
   /** Stops a group whose stop was requested. Other groups may have to stop first. */
   #stop(run: GroupRun, by: Requester): void {
-    const wait = this.dependencies.stopWait(run, "group");
+    const wait = this.dependencies.whyUnstoppable(run) ?? this.dependencies.stopWait(run, "group");
     if (wait === undefined) run.stop("stop", { kind: "stopped", by });
     else this.state.waitsFor.set(run.name, wait);
   }

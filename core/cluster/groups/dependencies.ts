@@ -13,6 +13,8 @@ import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Requester, Why } from "../reasons/why.ts";
+import { groupOf } from "../recovery/grace.ts";
+import type { MonitorState } from "../recovery/monitor_run.ts";
 import type { StartAfter, StopOccasion } from "../spec.ts";
 
 /** Waits that are in progress or have timed out. */
@@ -43,6 +45,7 @@ export class Dependencies {
     private readonly candidateServers: CandidateServers,
     private readonly oldConfigGuard: OldConfigGuard,
     private readonly groups: readonly GroupRun[],
+    private readonly monitors: readonly MonitorState[],
   ) {}
 
   /**
@@ -73,14 +76,23 @@ export class Dependencies {
   }
 
   /**
-   * Returns what would keep the group from starting on any server now; undefined if nothing would. A running group is
-   * not moved meanwhile.
+   * Returns what would keep the group from stopping here or starting on any server now; undefined if nothing would. A
+   * running group is not moved meanwhile.
    */
   whyMoveMustWait(run: GroupRun): Why | undefined {
     const missing = run.spec.startAfter?.filter(({ sameServer }) => !sameServer).map((after) =>
       this.#unmetDependency(after)
     );
-    return this.oldConfigGuard.waitsFor(run.name) ?? missing?.find((why) => why !== undefined);
+    return this.oldConfigGuard.waitsFor(run.name) ?? missing?.find((why) => why !== undefined) ??
+      this.whyUnstoppable(run);
+  }
+
+  /** Returns why a planned stop would fail halfway. A group that serves is better left running. */
+  whyUnstoppable({ name: group }: GroupRun): Why | undefined {
+    const monitor = this.monitors.find(({ running, symptom }, index) =>
+      running && symptom === "unstoppable" && groupOf(this.local.spec.monitors[index]!) === group
+    );
+    return monitor && { kind: "unstoppable", group, monitor: monitor.name };
   }
 
   /**

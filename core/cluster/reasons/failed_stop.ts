@@ -36,6 +36,7 @@ export interface FailedStopWhys {
   "blocked": { group: string; server: string };
   "unblocked": Record<never, never>;
   "is-blocked": { group: string; server: string };
+  "unstoppable": { group: string; monitor: string };
   "not-blocked": { group: string };
   "block-unconfirmed": { group: string };
 }

@@ -26,6 +26,12 @@ export const SERVICE: CodeEntry = {
       remedy: "fix the service or, if it exits by design, increase its monitor's `restarts` option (the number of " +
         "restarts tolerated within 5 minutes)",
     },
+    {
+      what: "A container has outlived its unit, and Baton can't identify it, so the group can't be stopped or moved.",
+      symptoms: ["unstoppable"],
+      check: "the container engine is down, or lists a container that the unit has left",
+      remedy: "start the engine, stop the container, and give it a name in the unit",
+    },
   ],
   commands: ["baton status", "baton why"],
   guide: [],

@@ -50,9 +50,8 @@ import { externalCgroupOf, extraCgroupsOf, predictedObstacle, processesOfUnits, 
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { publishedState } from "./fence_file.ts";
 import { parseServiceCommand, serviceCommand } from "./service_command.ts";
-import { setRecord } from "./container_records.ts";
+import { recordOf, setRecord } from "./container_records.ts";
 import {
-  awaitIdentified,
   ContainerSearch,
   despiteSilentEngine,
   detachment,
@@ -227,7 +226,7 @@ export class Systemd implements ServiceControl {
         ? 0
         : Math.min(DURING_JOB.mostMs, DURING_JOB.times * (performance.now() - queriedMs));
       this.#unhealthy.set(service, { health, family, untilMs: performance.now() + Math.max(RECENT_CACHE_MS, reuseMs) });
-    } else if (health.state !== "changing" && !health.isDetached) {
+    } else if (health.state !== "changing" && !health.detached) {
       this.#healthy.set(service, {
         health,
         vital: vitalUnits(family),
@@ -426,10 +425,6 @@ export class Systemd implements ServiceControl {
     if (fenced.length > 0) await systemctl(commands.resetUnits(loadedNames(family)), signal);
   }
 
-  async awaitStoppable(service: string, signal: AbortSignal): Promise<void> {
-    for (const unit of coreOf(this.#families.get(service) ?? [])) await awaitIdentified(unit, signal);
-  }
-
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {
     return serviceCommand(keepsLeftovers ? "keep" : "stop", service);
   }
@@ -599,7 +594,8 @@ async function healthWithContainers(family: readonly Unit[], signal: AbortSignal
   const detached = lasting.filter((_, at) => details[at] !== undefined);
   const health = healthOf(family.map((unit) => detached.includes(unit) ? { ...unit, ActiveState: "active" } : unit));
   if (detached[0] === undefined || health.state !== "running") return health;
-  return { ...health, unit: detached[0].Id, detail: details.find(Boolean)!, isDetached: true };
+  const isKnown = detached.every(({ Id }) => recordOf(Id)?.own.length);
+  return { ...health, unit: detached[0].Id, detail: details.find(Boolean)!, detached: isKnown ? "known" : "unknown" };
 }
 
 function startFault(service: string, unit: string, reason: string, log: string): Fault {
