@@ -185,7 +185,13 @@ export type Event =
    * The agent has checked whether a frozen group that an earlier agent left is still running. `failure`: a resource is
    * missing; `swept` then follows.
    */
-  | { type: "adopted"; group: string; failure?: Failure }
+  | {
+    type: "adopted";
+    group: string;
+    failure?: Failure;
+    /** The first resource that is missing, if the rest is left running. After the thaw, it is reported again. */
+    missing?: string;
+  }
   /**
    * The previous agent has left the group running, and its dead man's switch has not fired. Sent instead of `swept`.
    */

@@ -50,7 +50,7 @@ import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../replicas/data_record.ts";
 import type { StateDisk } from "./state_disk.ts";
 import type { Command, Event, WitnessOutcome, WitnessRecord } from "../events.ts";
-import { mergePins } from "../freeze/pin.ts";
+import { isFreeze, mergePins, NO_PIN } from "../freeze/pin.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { LocalContext } from "../local_context.ts";
 import type { GroupWaits } from "../protocol/group_waits.ts";
@@ -324,7 +324,7 @@ export class Witness {
   }
 
   /** Returns the witness's vote record; undefined if this server does not know the current one. */
-  voteRecord(group: string): VoteRecord | undefined {
+  voteRecord(group: string): WitnessRecord | undefined {
     return this.knowsRecord(group) ? this.state.pages.get(group)!.record! : undefined;
   }
 
@@ -461,6 +461,10 @@ export class Witness {
     // A claim must not be published before it is on this server's own disk.
     if (isHolder && !isPromisedTo(this.stateDisk.voteRecord(run.name), me, lease.epoch)) return undefined;
     if (!isHolder) {
+      // A thaw waits until the end of its pin is stored, also if no claim follows.
+      const pin = record?.pins?.[me] ?? NO_PIN;
+      const lacksThaw = isFreeze(pin) && pin.number < (this.stateDisk.pins(run.name)[me]?.number ?? 0);
+      if (lacksThaw && record?.holder === me && record.released) return record;
       // Release the record once the group is down here. A server without stored state must not: it may be a new
       // machine, and the holder an old one with the same name that is still active.
       const shouldRelease = namesThisServer && run.phase === "offline" && this.voter.awaitedServers().length === 0;

@@ -43,6 +43,23 @@ export class WriteQuorum {
     private readonly witness: Witness,
   ) {}
 
+  /**
+   * Returns the votes that are reachable now and whose persisted pins satisfy `matches`, under any vote record. `holder`
+   * is the server that their vote record names.
+   */
+  reachableVotesWith(group: string, matches: (pins: GroupPins, holder: string | null) => boolean): string[] {
+    const isOnDisk = matches(this.stateDisk.pins(group), this.stateDisk.voteRecord(group).holder);
+    const votes = new Set(isOnDisk ? this.stateDisk.votes(this.voteTransfer.votes) : []);
+    for (const server of this.local.others.filter((other) => this.peers.isMutuallyReachable(other))) {
+      const report = this.peers.groupReport(server, group);
+      if (!report || !matches(report.pins ?? {}, effectiveVoteRecord(report).holder)) continue;
+      for (const vote of this.peers.heartbeat(server)!.votes) votes.add(vote);
+    }
+    const record = this.witness.voteRecord(group);
+    if (record && matches(record.pins ?? {}, record.holder)) votes.add(WITNESS_VOTE);
+    return [...votes];
+  }
+
   /** Returns the votes whose persisted records satisfy `matches`. */
   votesWith(
     { name, epoch }: Pick<GroupRun, "name" | "epoch">,
