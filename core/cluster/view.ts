@@ -7,6 +7,7 @@
  * @module
  */
 import type { Failure } from "./events.ts";
+import { isThawStored } from "./freeze/thaw_votes.ts";
 import type { GroupRun } from "./groups/group.ts";
 import type { Parts } from "./parts.ts";
 import type { VersionView } from "./protocol/cluster_version.ts";
@@ -214,6 +215,8 @@ export interface GroupView {
   voteRecord: VoteRecord;
   /** Present if the group is frozen, or a freeze has been requested. */
   frozen?: FrozenView;
+  /** True if an earlier freeze has ended here, but no reachable majority of the votes has stored that. */
+  thawUnconfirmed?: true;
   /**
    * The server on which a new resource has failed to stop. `settled`: that is the viewing server, and nothing else of the
    * group is left there. Left out: the group is not blocked.
@@ -554,6 +557,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     waiting,
     voteRecord: voter.voteRecord(run.name),
     ...(frozen ? { frozen } : {}),
+    ...(!frozen && !isThawStored(parts, run.name) && { thawUnconfirmed: true }),
     ...(blockedOn && { blocked: { server: blockedOn, settled: run.blocked && parts.blocks.mayRedefine(run) } }),
     ...(restarting && { restarting }),
     ...pauseOf(parts, run),
