@@ -128,6 +128,8 @@ export class AckLatency {
   #lostAgain({ wonMs }: Lease): boolean {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
     if (wonMs === null || nowMs - wonMs >= SHORT_LEASE_DETECTION_TIMES * detectionMs) return false;
+    // A lease that was won before the previous loss belongs to another group, and is part of that same loss.
+    if (wonMs < this.state.shortMs) return this.state.lost && this.state.again;
     const again = wonMs - this.state.shortMs < SHORT_LEASE_DETECTION_TIMES * detectionMs;
     this.state.shortMs = nowMs;
     return again;
