@@ -73,7 +73,7 @@ fi
 ## Lines from the agent, from its successor, from the supervisor, and from `ip`
 
 agent_programs=' ' excused=' ' removed=' ' silence='' deadline='' fires_at='' hurried='' fenced='' settled=''
-supervisor='' taken='' killed='' ended='' draft=''
+supervisor='' patience='' killed='' ended='' draft=''
 follow_line() {
   word=${line%% *} value=${line#* }
   value=${value%% *}
@@ -94,7 +94,7 @@ follow_line() {
     ended) without "$agent_programs" "$value" && agent_programs=$rest ;;
     to) command exec 6>"/proc/$value/fd/4" && supervisor=$value ;;
 
-    taken) taken=1 ;;
+    taken) supervisor=$value patience=1000 ;;
     killed) killed=1 ;;
     why) draft=$draft${line#* }$newline ;;
     because) reason=$draft draft='' ;;
@@ -168,11 +168,18 @@ write_reason() {
 
 order() { echo "fire $$ $deadline ${hurried:-0} ${fenced:-0} ${settled:-0}$excused"; }
 
-# Succeeds if the supervisor is running, and has responded or still has time to.
+# Succeeds if the supervisor is running, and has responded lately or still has time to. One that has fallen silent is
+# killed, because it holds the lock. Patience counts rounds, so that a slow machine gets more time: at least 5 s, and
+# ten times that while the supervisor waits for the processor or the disk.
 is_supervised() {
-  [ -n "$taken" ] || [ "$now" -lt "$answer_by" ] || return 1
+  [ -n "$patience" ] || [ "$now" -lt "$answer_by" ] || return 1
   read -r line <"/proc/${supervisor:-0}/stat" || return 1
-  case ${line##*) } in [ZX]*) return 1 ;; esac
+  case ${line##*) } in [ZX]*) return 1 ;; [RD]*) count=1 ;; *) count=10 ;; esac
+  [ -n "$patience" ] || return 0
+  patience=$((patience - count))
+  [ "$patience" -le 0 ] || return 0
+  kill -s KILL "$supervisor"
+  return 1
 }
 
 # Starts a supervisor for this group alone. It needs its own session, to kill its commands if this switch is killed.
@@ -180,7 +187,7 @@ own_supervisor() {
   { printf 'plan %s %s\n' $$ "$plan" && order; } 3>&- 6>&- | {
     if command -v setsid; then eval "exec setsid $start_supervisor"; else eval "exec $start_supervisor"; fi
   } 3>&- 4<&- 5>&- 6>&- 7<&- &
-  supervisor=$! taken=1 killed='' starts=$((starts + 1))
+  supervisor=$! patience=6000 killed='' starts=$((starts + 1))
 }
 
 ## Watching the agent

@@ -8,7 +8,7 @@
  *     from a switch    fire PID DEADLINE HURRIED FENCED SETTLED DOWN...
  *                                       the switch has fired: its deadline in ticks, three flags (0 or 1, see
  *                                       `switch_lines.ts`), and the resources that are known to be down
- *     to a switch      taken            the supervisor has begun the stop
+ *     to a switch      taken PID        this supervisor has begun the stop; repeated as a sign of life
  *                      killed           it has tried its first kill
  *                      why TEXT         one line of the reason for a power action
  *                      because          the reason is complete, and replaces the previous one

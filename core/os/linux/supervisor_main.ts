@@ -24,6 +24,8 @@ import { SupervisorMachine } from "./supervisor_machine.ts";
 
 /** The interval at which a stop checks that its switch is still alive. */
 const SWITCH_POLL_MS = 10;
+/** The interval at which a stop tells its switch that it is alive. */
+const PULSE_MS = 500;
 const NEVER = new AbortController().signal;
 
 /** The plans by the process ids of their switches. */
@@ -124,9 +126,12 @@ async function stopGroup(plan: SwitchPlan, state: SwitchState): Promise<void> {
     events.write(text);
   };
   const stopping = new SwitchRun(plan, state, new SupervisorMachine(report), ended.signal).fire();
-  events.write("taken\n");
-  const poll = every("the check of a switch", SWITCH_POLL_MS, () => isAlive(pid) || ended.abort());
-  await stopping.finally(() => clearInterval(poll));
+  const pulse = (): void => events.write(`taken ${Deno.pid}\n`);
+  pulse();
+  using timers = new DisposableStack();
+  timers.adopt(every("the supervisor's pulse", PULSE_MS, pulse), clearInterval);
+  timers.adopt(every("the check of a switch", SWITCH_POLL_MS, () => isAlive(pid) || ended.abort()), clearInterval);
+  await stopping;
   if (plan.mark !== undefined && !ended.signal.aborted) await removeEmptyCgroups(plan.mark);
   events.write("done\n");
 }

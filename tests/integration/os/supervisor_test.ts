@@ -143,6 +143,16 @@ Deno.test("a switch does not wait for a supervisor that hangs", () =>
     assert.equal(await log(), "stopped\n");
   }));
 
+Deno.test("a supervisor that hangs during a stop is replaced, and one that waits for a slow stop is not", () =>
+  withSupervisor(async ({ arm, log }) => {
+    const armed = await arm("echo stop >>log; if mkdir once; then sleep 0.6; kill -STOP $PPID; else sleep 7; fi");
+    const pid = await supervisorOf(armed.pid);
+    armed.alive(1);
+    await eventually("its end", () => !runs(pid), 120_000);
+    await endOf(armed);
+    assert.equal(await log(), "stop\nstop\n");
+  }));
+
 Deno.test("a supervisor that wakes up does not repeat the stop of its replacement", () =>
   withSupervisor(async ({ arm, log, dir }) => {
     const slow = await arm("echo slow >>log; until [ -e go ]; do sleep 0.02; done");
