@@ -21,6 +21,10 @@ Deno.test("script syntax: the interpreter's parser decides, and the script does 
     assert.equal(await errorOf(["/usr/bin/env", "bash"], "shopt -s extglob\nls !(a)\n"), undefined);
     assert.match(await errorOf(["/usr/bin/env", "bash"], "echo 'open\n"), /script: line \d/);
     assert.equal(await errorOf([join(dir, "missing/sh")], "if\n"), undefined);
+    for (const end of [`"exec" "python3" "$0" "$@"`, `':' //; exec node "\${0}"`, "tail -n +3 $0 | python3\nexit"]) {
+      assert.equal(await errorOf(["sh"], `${end}\nprint("fine")\n`), undefined, end);
+      assert.match(await errorOf(["sh"], `if true; then\n${end}\n`), /yntax error/, end);
+    }
     assert.equal(await errorOf(["perl"], "if\n"), undefined);
   } finally {
     await Deno.remove(dir, { recursive: true });
