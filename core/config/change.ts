@@ -253,6 +253,15 @@ export function isSameResource(former: ResourceConfig | undefined, resource: Res
   return before === after;
 }
 
+/** Returns whether a change affects at most how Baton manages a resource, and not what the resource runs. */
+export function runsTheSame(former: ResourceConfig | undefined, resource: ResourceConfig, server: string): boolean {
+  if (former?.type !== resource.type) return false;
+  const { type, options, written } = resource;
+  // The other options of a service never reach it.
+  if (type === "service") return former.options.get(server)?.service === options.get(server)?.service;
+  return isSameResource(former, { ...former, name: resource.name, options, written }, server);
+}
+
 /** Returns how many leading resources of a group a change leaves unchanged on a server. */
 export function unchangedCount(before: GroupConfig, after: GroupConfig, server: string): number {
   const index = after.resources.findIndex((one, at) => !isSameResource(before.resources[at], one, server));

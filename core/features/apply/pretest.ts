@@ -19,7 +19,7 @@ import { isRefusal } from "../../cluster/recovery/evidence.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { View } from "../../cluster/view.ts";
-import { isSameCheck, isSameResource, unchangedCount } from "../../config/change.ts";
+import { isSameCheck, isSameResource, runsTheSame, unchangedCount } from "../../config/change.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "../../config/config.ts";
 import { DropInsOnDemand } from "../../drop_ins/drop_ins_on_demand.ts";
 import type { Os } from "../../os/os.ts";
@@ -199,12 +199,13 @@ class Pretest {
     return failure;
   }
 
-  /** Returns whether the resource of a check, and those before it, stay as they are. */
+  /** Returns whether the resource of a check, and those before it, will answer as they do now. */
   #isUnchangedFor(group: GroupConfig, { checks, recovery: { target } }: MonitorConfig): boolean {
     const former = this.#formerOf(group);
     const resource = checks?.resource ?? ("resource" in target ? target.resource : group.resources.at(-1)?.name);
     const index = group.resources.findIndex(({ name }) => name === resource);
-    return former !== undefined && unchangedCount(former, group, this.host.server) > index;
+    return former !== undefined &&
+      group.resources.slice(0, index + 1).every((one, at) => runsTheSame(former.resources[at], one, this.host.server));
   }
 
   #formerOf(group: GroupConfig): GroupConfig | undefined {

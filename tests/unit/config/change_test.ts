@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { builtIns } from "../../../plugins/mod.ts";
-import { changeOf, keyChangeLine, keyChanges } from "../../../core/config/change.ts";
+import { changeOf, keyChangeLine, keyChanges, runsTheSame } from "../../../core/config/change.ts";
 import { readCluster } from "../../../core/config/cluster.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
@@ -169,4 +169,20 @@ Deno.test("change: new permissions of a type affect the agents that run it", asy
   // No agent runs the type, or the permissions are unchanged.
   assert.equal((await allowed("other: { allow: { net: none } }")).reach, "live");
   assert.equal((await allowed("aws-az: { allow: { net: all, run: none }, memory: 256 }")).reach, "live");
+});
+
+Deno.test("change: timeouts and waits leave what a resource runs as it is", async () => {
+  const resourceOf = async (keys) =>
+    (await read(`cluster: c\nservers: { a: 10.0.0.1 }\ngroups: { g: { resources: { r: { ${keys} } } } }`)).groups[0]
+      .resources[0];
+  const [unit, script] = ["type: service, service: web", "type: script, start: [web], stop: [end]"];
+  for (
+    const [before, after, isSame] of [
+      [unit, `${unit}, maintenanceWait: 90s`, true],
+      [script, `${script}, activation: { timeout: 9s }`, true],
+      [unit, unit.replace("web", "proxy"), false],
+      [script, script.replace("web", "proxy"), false],
+      [unit, script, false],
+    ]
+  ) assert.equal(runsTheSame(await resourceOf(before), await resourceOf(after), "a"), isSame, after);
 });
