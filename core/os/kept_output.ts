@@ -9,7 +9,9 @@
  * @module
  */
 import { later } from "../base/callbacks.ts";
+import { atMost } from "../base/deadline.ts";
 import { commonEnvironment } from "./environment.ts";
+import { moveOut } from "./linux/own_cgroups.ts";
 import { startInSession } from "./session.ts";
 
 /** The directory with the open files of this process. */
@@ -21,15 +23,14 @@ const READ_ONLY = 0;
 const ACCESS_MODE_MASK = 0o3;
 
 /**
- * Opens the agent's pipes, reports that, and reads them until no writer is left. Runs in the background without a
+ * Opens the agent's pipes, reports its process ids, and reads them until no writer is left. Runs in the background without a
  * parent, so that it survives a kill of the agent's process tree.
  */
 const READER = `exec 3<"$1" || exit 1
 if [ -n "$2" ]; then exec 4<"$2" || exit 1; fi
-echo reads
-exec >/dev/null 2>&1
-if [ -n "$2" ]; then cat <&4 3<&- & fi
-cat <&3 4<&- &
+if [ -n "$2" ]; then cat <&4 3<&- >/dev/null 2>&1 & second=$!; else second=; fi
+cat <&3 4<&- >/dev/null 2>&1 &
+echo reads $! $second
 `;
 
 /** Finds the pipes of one program among all open ones. Created right before the program starts. */
@@ -90,7 +91,12 @@ async function startReader(files: readonly string[]): Promise<boolean> {
   const reader = child.stdout.getReader();
   try {
     const { value } = await reader.read();
-    return new TextDecoder().decode(value).startsWith("reads");
+    const [word, ...pids] = new TextDecoder().decode(value).trim().split(" ");
+    if (word !== "reads") return false;
+    clearTimeout(timer);
+    // Otherwise `systemctl kill baton` would end the readers, and with them the daemon.
+    await atMost(START_TIMEOUT_MS, Promise.allSettled(pids.map((pid) => moveOut(Number(pid)))));
+    return true;
   } finally {
     clearTimeout(timer);
     await reader.cancel().catch(() => {});

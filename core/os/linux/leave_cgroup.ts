@@ -9,18 +9,12 @@
  * @module
  */
 import type { ExecResult } from "../exec_result.ts";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { delay } from "../../base/deadline.ts";
 import { exec } from "../exec.ts";
 import { SWITCH_NAME } from "../switch_lines.ts";
-import {
-  cgroupIn,
-  type CgroupMount,
-  cgroupMounts,
-  HIERARCHIES,
-  type Hierarchy,
-  systemdCgroup,
-} from "./process_cgroups.ts";
+import { isWithin, moveOut, ownCgroups, ownLocations } from "./own_cgroups.ts";
+import { systemdCgroup } from "./process_cgroups.ts";
 
 /** The timeout for systemd. */
 const SYSTEMD_TIMEOUT_MS = 2_000;
@@ -44,17 +38,6 @@ export interface CgroupParts {
   run?(command: readonly [string, ...string[]]): Promise<Pick<ExecResult, "status" | "stderr">>;
 }
 
-/** A cgroup in one of the hierarchies that service managers use. */
-interface CgroupLocation {
-  hierarchy: Hierarchy;
-  /** The mount point of the hierarchy. */
-  mount: string;
-  /** The cgroup as a path below the mount. */
-  path: string;
-  /** The cgroup as `/proc/PID/cgroup` names it. */
-  name: string;
-}
-
 /**
  * Takes `pid` out of the cgroup of this process, and protects it from being killed when memory runs out. Returns
  * undefined when the process is out or has ended, or when it is in no cgroup that a service manager could kill;
@@ -64,23 +47,9 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
   if (Deno.build.os !== "linux") return undefined;
   const { proc = "/proc", systemd = "/run/systemd/system" } = parts;
   // Only root may set this. For other accounts the kernel decides by size, and a shell is small.
-  await write(join(proc, String(pid), "oom_score_adj"), "-1000");
-  const failures: string[] = [];
-  const left = await Promise.all(
-    (await ownLocations(proc)).map(async (location) => {
-      const hasLeft = async () => !await isWithin(proc, pid, location);
-      for (const target of [location.mount, join(location.mount, dirname(location.path), SWITCH_NAME)]) {
-        if (target !== location.mount) await Deno.mkdir(target).catch(() => {});
-        const failure = await write(join(target, "cgroup.procs"), String(pid));
-        if (failure === undefined && await hasLeft()) return true;
-        failures.push(
-          `moving the helper to the cgroup ${target} ${failure === undefined ? "had no effect" : `failed: ${failure}`}`,
-        );
-      }
-      return false;
-    }),
-  );
-  if (!left.includes(false) || await hasEnded(proc, pid)) return undefined;
+  await Deno.writeTextFile(join(proc, String(pid), "oom_score_adj"), "-1000", { create: false }).catch(() => {});
+  const failures = await moveOut(pid, proc);
+  if (failures.length === 0 || await hasEnded(proc, pid)) return undefined;
   if ((parts.uid ?? Deno.uid()) !== 0) {
     failures.push("asking systemd to move the helper requires root");
   } else if (await Deno.stat(systemd).then(() => true, () => false)) {
@@ -110,38 +79,6 @@ export async function unitOf(proc = "/proc"): Promise<string | undefined> {
   return systemdCgroup(rows, mounts)?.split("/").findLast((part) => part.endsWith(".service"));
 }
 
-async function ownCgroups(proc: string): Promise<{ rows: string; mounts: CgroupMount[] }> {
-  const read = (name: string): Promise<string> => Deno.readTextFile(join(proc, "self", name)).catch(() => "");
-  const [rows, mountinfo] = await Promise.all([read("cgroup"), read("mountinfo")]);
-  return { rows, mounts: cgroupMounts(mountinfo) };
-}
-
-/** Returns the cgroups of this process, except those that are the root of the visible hierarchy. */
-async function ownLocations(proc: string): Promise<CgroupLocation[]> {
-  const { rows, mounts } = await ownCgroups(proc);
-  return HIERARCHIES.flatMap((hierarchy) => {
-    const name = cgroupIn(rows, hierarchy);
-    if (name === undefined) return [];
-    const found = mounts.find((one) =>
-      one.hierarchy === hierarchy && (one.root === "/" || isAtOrBelow(name, one.root))
-    );
-    if (found === undefined) return [];
-    const path = found.root === "/" ? name : name.slice(found.root.length);
-    // A container sees only its own root cgroup; killing that stops the whole container anyway.
-    return path === "" || path === "/" || path.startsWith("/..") ? [] : [{ hierarchy, mount: found.mount, path, name }];
-  });
-}
-
-/** Returns true when `pid` is in this cgroup, or below it. */
-async function isWithin(proc: string, pid: number, { hierarchy, name }: CgroupLocation): Promise<boolean> {
-  const path = cgroupIn(await Deno.readTextFile(join(proc, String(pid), "cgroup")).catch(() => ""), hierarchy);
-  return path !== undefined && isAtOrBelow(path, name);
-}
-
-function isAtOrBelow(path: string, cgroup: string): boolean {
-  return path === cgroup || path.startsWith(`${cgroup}/`);
-}
-
 /**
  * Returns true if `pid` has exited. For a zombie, the kernel still shows its last cgroup, and accepts moves without
  * performing them.
@@ -149,16 +86,6 @@ function isAtOrBelow(path: string, cgroup: string): boolean {
 async function hasEnded(proc: string, pid: number): Promise<boolean> {
   const stat = await Deno.readTextFile(join(proc, String(pid), "stat")).catch(() => "");
   return stat === "" || /^[ZX]/.test(stat.slice(stat.lastIndexOf(")") + 2));
-}
-
-/** Writes a file. Returns the reason when that failed. */
-async function write(path: string, text: string): Promise<string | undefined> {
-  try {
-    await Deno.writeTextFile(path, text, { create: false });
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message.replace(/: writefile.*$/, "") : String(error);
-  }
 }
 
 /** Asks systemd to put `pid` into a scope, which it stops after the agent at a shutdown of the machine. */
