@@ -7,6 +7,7 @@
  */
 import { getLogger } from "@logtape/logtape";
 import { Agent, type AgentExit, type AgentView } from "../agent/agent.ts";
+import { CrashLoop } from "../agent/crash_loop.ts";
 import { isGracefulExit } from "../agent/exit.ts";
 import type { AgentParts } from "../agent/extension.ts";
 import { identify } from "../agent/identity.ts";
@@ -14,10 +15,13 @@ import type { JournalLine } from "../agent/journal.ts";
 import { readKeys } from "../agent/keys/key.ts";
 import { KeyRing } from "../agent/keys/key_ring.ts";
 import { StatusAges } from "../agent/status_ages.ts";
+import { elapsed } from "../base/deadline.ts";
+import { duration } from "../base/durations.ts";
 import { isLoopback } from "../base/ip_address.ts";
 import { warning } from "../cluster/reasons.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
 import { withAddressesOf } from "../config/servers.ts";
+import { toSpec } from "../config/spec.ts";
 import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
 import { keepOwnProgram, releaseOwnProgram } from "../os/own_program.ts";
 import type { Attempt } from "../features/feature.ts";
@@ -199,6 +203,11 @@ async function runAgent(
     await dropIns.close();
     return { status: 0, reason: "it has joined", again: true, path: config.path };
   }
+  const crashLoop = await CrashLoop.read(config.stateDir);
+  if (!await sitOut(crashLoop.waitMs(toSpec(config)), stop)) {
+    await dropIns.close();
+    return { status: 0, reason: "it was stopped before it started", path: config.path };
+  }
   const joined = Promise.withResolvers<void>();
   let endpoint: { status: StatusServer; ages: StatusAges<AgentView> } | undefined;
   const parts: AgentParts = {
@@ -221,14 +230,17 @@ async function runAgent(
       const ages = new StatusAges(agent);
       const at = statusOption(options) ?? config.status;
       endpoint = { ages, status: await openStatus(at, parts, agent, ages, joined.promise) };
+      await crashLoop.count();
     },
     ...more,
   };
   const agent = await Agent.start(parts).catch(async (thrown) => {
-    await endpoint?.status.close();
+    if (endpoint) await Promise.all([endpoint.status.close(), crashLoop.clear()]);
     throw thrown;
   });
   const { status, ages } = endpoint!;
+  const exited = new AbortController();
+  crashLoop.watch(server, () => agent.view().view.groups, exited.signal).catch(agent.reportUncaught);
   const copyFailure = await keepOwnProgram(config.stateDir);
   if (copyFailure !== undefined) printMessage(`warning: ${copyFailureMessage(copyFailure)}`);
   if (await stop.manager?.isUnitUnknown?.()) agent.journal.record([warning({ kind: "own-unit-unknown" })]);
@@ -242,12 +254,21 @@ async function runAgent(
   const settled = started?.(agent.ended);
   const ended = await agent.ended;
   ages.close();
+  exited.abort();
   await settled;
   stop.agent = null;
   // If a resource may still be active, don't delay the exit: the dead man's switch (a separate process that stops
   // groups when the agent dies) acts only once this process is gone.
-  if (isGracefulExit(ended)) await status.close();
+  if (isGracefulExit(ended)) await Promise.all([status.close(), crashLoop.clear()]);
   return { ...ended, path: config.path };
+}
+
+/** Delays the start of an agent in a crash loop. Returns false if it was stopped meanwhile. */
+async function sitOut(waitMs: number, stop: StopController): Promise<boolean> {
+  if (waitMs === 0) return true;
+  printMessage(`warning: the agent keeps crashing; it waits ${duration(waitMs)}, so that a standby can take over`);
+  stop.manager?.ready();
+  return await elapsed(waitMs, stop.signal);
 }
 
 function copyFailureMessage(why: string): string {
