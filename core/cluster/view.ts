@@ -257,6 +257,8 @@ export interface GroupView {
   byHand: boolean;
   /** Each entry is a group that must be online before this group starts. */
   startAfter: string[];
+  /** Each entry is a group in `startAfter` for which this group waits on any server. Absent if there is none. */
+  needs?: string[];
   /** Each entry is a group that must be down before this group stops. */
   stopAfter?: readonly string[];
   /** The group's resources on this server. `failure` is that of the latest start or stop; null if it succeeded. */
@@ -567,6 +569,8 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     intent: reminders.intent(run.name),
     byHand: run.spec.failover === "manual",
     startAfter: (run.spec.startAfter ?? []).map(({ group }) => group),
+    ...run.spec.startAfter?.some(({ sameServer }) => !sameServer) &&
+      { needs: run.spec.startAfter.flatMap(({ group, sameServer }) => sameServer ? [] : [group]) },
     ...(run.spec.stopAfter && { stopAfter: run.spec.stopAfter.groups }),
     resources: run.spec.resources.map(({ name, activateFinalAction }, index) => ({
       name,

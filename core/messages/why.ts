@@ -156,6 +156,8 @@ const CLAUSES: Formatters<Whys> = {
   "comes-before-soon": ({ server }) => `${server} is preferred for the group, and may be ready shortly`,
   "starts-after": ({ group, on }) =>
     `the group is configured to start only after the group ${group}, which ${comingText(on)}`,
+  "needs-group": ({ group, lostWith }) =>
+    `it starts only after ${group}, which ${lostWith === null ? "is down" : `would not fail over from ${lostWith}`}`,
   "awaits-monitors": ({ monitors }) =>
     `the group has started, but is not online until the ${monitors.length === 1 ? "monitor" : "monitors"} ` +
     `${list(monitors.map((name) => `"${name}"`))} ${monitors.length === 1 ? "reports" : "report"} success`,

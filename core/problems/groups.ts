@@ -97,7 +97,7 @@ function exclusionProblems(observed: ObservedState, group: GroupView, subject: S
       servers.some(({ name, status }) => name === server && status === "online")
     );
     if (here.length === 0 || groups.indexOf(here.at(-1)!) > groups.indexOf(group)) continue;
-    const free = eligibleStandbysOf(observed, group, server).find((name) =>
+    const free = eligibleStandbysOf({ ...observed, isSwitchover: true }, group, server).find((name) =>
       apart.every(({ carrier: activeServer }) =>
         activeServer !== name
       )

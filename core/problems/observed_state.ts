@@ -15,6 +15,8 @@ import type { Instance } from "./problem.ts";
 /** The cluster as one server sees it. */
 export interface ObservedState {
   view: View;
+  /** True to judge the standbys for a planned move, which the active server survives. */
+  isSwitchover?: true;
   /** Faults of groups that only one server can observe: this server's, and those that the others report. */
   troubles?: readonly (Trouble & { server: string })[];
   /** The paths of the interconnect to the other servers. `down`: nothing has arrived for many heartbeats. */

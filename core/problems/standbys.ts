@@ -4,7 +4,9 @@
  * its own in its heartbeats.
  */
 import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
+import type { Why } from "../cluster/reasons/why.ts";
 import type { GroupView, View } from "../cluster/view.ts";
+import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { offlineServer } from "./offline.ts";
 import type { UnreadyServer } from "./problem.ts";
 import type { ObservedState } from "./observed_state.ts";
@@ -17,10 +19,49 @@ export interface MoveTarget {
 
 /** Returns the servers besides `activeServer` that could take over the group. */
 export function eligibleStandbysOf(observed: ObservedState, group: GroupView, activeServer: string): string[] {
+  if (whyNoFailover(observed, group) !== undefined) return [];
   return group.servers.filter(({ name, ready, status }) =>
     name !== activeServer && ready && !isStopping(status) && !obstacleOf(observed.view, group, name) &&
     legacyFinding(observed, group, name) === null
   ).map(({ name }) => name);
+}
+
+/** Returns what would keep the group from starting on any standby if its active server lost power now. */
+function whyNoFailover(observed: ObservedState, group: GroupView): Why | undefined {
+  const { view, isSwitchover } = observed, { carrier: activeServer } = group;
+  if (activeServer === null) return undefined;
+  const { total, majority: needed } = view.votes;
+  // A standby that can't use the external vote reports that as an obstacle.
+  const votes = [
+    ...votesWithout(view, activeServer),
+    ...view.witness ? [WITNESS_VOTE] : view.tieBreaker ? [TIE_BREAKER_VOTE] : [],
+  ];
+  if (!isSwitchover && !fenceDecides(view) && votes.length < needed) {
+    return { kind: "too-few-agree", votes, total, needed, third: [] };
+  }
+  const lost = awaitedGroup(observed, group, activeServer);
+  return lost &&
+    { kind: "needs-group", group: lost.name, lostWith: lost.carrier === activeServer ? activeServer : null };
+}
+
+/** Returns a group in `startAfter` for which `group` would wait in vain after the loss of `server`. */
+function awaitedGroup(observed: ObservedState, group: GroupView, server: string): GroupView | undefined {
+  if (group.startAfter.length === 0) return undefined;
+  return observed.view.groups.find((one) => {
+    if (group.needs?.includes(one.name)) return !outlives(observed, one, server);
+    // With `sameServer`, the group waits only for one that is due on a standby, but does not start.
+    return group.startAfter.includes(one.name) && !observed.isSwitchover && one.intent.run &&
+      (one.carrier ?? server) === server && one.servers.some(({ name, ready }) => ready && name !== server) &&
+      (one.byHand || awaitedGroup(observed, one, server) !== undefined);
+  });
+}
+
+/** Returns whether a group is online after the loss of `server`, for `startAfter`. A frozen one always counts. */
+function outlives(observed: ObservedState, group: GroupView, server: string): boolean {
+  if (group.frozen?.server) return true;
+  if (!group.intent.run || group.carrier === null) return false;
+  if (group.carrier !== server || observed.isSwitchover) return true;
+  return !group.byHand && eligibleStandbysOf(observed, group, server).length > 0;
 }
 
 /** Returns what would make a failover of the group to `server` fail; undefined if nothing is known. */
@@ -47,16 +88,18 @@ export function withoutVoteObstacles(observed: ObservedState): ObservedState {
   const servers = observed.view.servers.map((server) =>
     server.obstacles ? { ...server, obstacles: server.obstacles.filter((one) => !isAboutVotes(one)) } : server
   );
-  return { ...observed, view: { ...observed.view, servers } };
+  return { ...observed, isSwitchover: true, view: { ...observed.view, servers } };
 }
 
 /** Returns why each of these servers could not take over the group. */
 export function unreadyServers(observed: ObservedState, group: GroupView, servers: readonly string[]): UnreadyServer[] {
+  const wait = whyNoFailover(observed, group);
+  const heldBack = wait ? { kind: "held-back", why: wait } as const : null;
   return group.servers.filter(({ name }) => servers.includes(name)).map(({ name, ready, why, status, errors }) => {
     const obstacle = ready ? obstacleOf(observed.view, group, name) : undefined;
     return {
       server: name,
-      is: obstacle ? { kind: "unfit", obstacle } : !ready ? why : isStopping(status) ? { kind: "not-ready" } : null,
+      is: obstacle ? { kind: "unfit", obstacle } : !ready ? why : isStopping(status) ? { kind: "not-ready" } : heldBack,
       found: ready ? legacyFinding(observed, group, name) : null,
       failed: errors > 0 || status.endsWith("failure"),
       failure: obstacle
@@ -81,10 +124,18 @@ function isAboutVotes({ kind }: Obstacle): boolean {
   return kind !== "start" && kind !== "preflight";
 }
 
-/** Returns whether the standbys have no quorum by themselves. A fence makes up for a missing vote. */
-function needsExternalVote({ servers, votes, fence }: View, { carrier: activeServer }: GroupView): boolean {
-  const left = servers.filter(({ name, status }) => name !== activeServer && status === "online");
-  return fence === null && left.flatMap((server) => server.votes).length < votes.majority;
+/** Returns whether the standbys have no quorum by themselves. */
+function needsExternalVote(view: View, { carrier: activeServer }: GroupView): boolean {
+  return !fenceDecides(view) && votesWithout(view, activeServer).length < view.votes.majority;
+}
+
+/** Returns whether a fence makes up for the active server's vote, as it does only between two servers on their own. */
+export function fenceDecides({ fence, votes }: View): boolean {
+  return fence !== null && votes.total === 2;
+}
+
+function votesWithout({ servers }: View, lost: string | null): string[] {
+  return servers.filter(({ name, status }) => name !== lost && status === "online").flatMap(({ votes }) => votes);
 }
 
 function failureOf({ resources }: GroupView): UnreadyServer["failure"] {

@@ -83,7 +83,7 @@ export function planOf(seed: number, filter: HistoryFilter = {}): Plan {
   const plan = filter.overlap
     ? { ...faultsOf(seed, { ...filter, services: true }), overlap: true }
     : faultsOf(seed, filter);
-  return hasMistakes(plan) ? withMistakes(plan) : plan;
+  return { ...hasMistakes(plan) ? withMistakes(plan) : plan, blackout: true };
 }
 
 function faultsOf(

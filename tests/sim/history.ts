@@ -14,6 +14,7 @@ import { runGreyFailures } from "./grey_failures.ts";
 import { maintain } from "./maintenance.ts";
 import { withPauses } from "./pause_faults.ts";
 import { tryPause } from "./pause_trials.ts";
+import { losePower } from "./power_loss.ts";
 import { endFaults, settle } from "./liveness.ts";
 import { Administration, withAdministration } from "./administration.ts";
 import { RecoveryStories, withRecovery } from "./recovery.ts";
@@ -101,6 +102,7 @@ export function play(
         epilogue(world);
         settle(world);
       }
+      if (plan.blackout) losePower(world);
     }
   } catch (thrown) {
     // This includes failed assertions in the engine.

@@ -57,6 +57,8 @@ export interface Plan {
   pauses?: boolean;
   /** True if a guarantee about pauses is checked at the end (`pause_trials.ts`). */
   outage?: boolean;
+  /** True if an active server loses power at the end (`power_loss.ts`). */
+  blackout?: boolean;
   /** True if the history consists of stories about the recovery policy, which follow from the seed. */
   recovery?: boolean;
   /** True if routes change while services start, and start jobs outlast them. It needs `services`. */
@@ -82,6 +84,7 @@ const FLAGS = [
   "changes",
   "pauses",
   "outage",
+  "blackout",
   "recovery",
   "overlap",
   "admin",

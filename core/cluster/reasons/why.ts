@@ -234,6 +234,8 @@ interface WaitWhys {
   "preexisting-elsewhere": { server: string };
   /** `on`: the server that `group` is on its way to; null if it is online nowhere. */
   "starts-after": { group: string; on: string | null };
+  /** A failover would wait for `group`, which is down, or would be after the loss of the server `lostWith`. */
+  "needs-group": { group: string; lostWith: string | null };
   "stops-after": { groups: readonly string[] };
   /** The group has started here, and these monitors have not passed yet. */
   "awaits-monitors": { monitors: readonly string[] };

@@ -10,7 +10,7 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
-import { eligibleStandbysOf, withoutVoteObstacles } from "../../problems/standbys.ts";
+import { eligibleStandbysOf, fenceDecides, withoutVoteObstacles } from "../../problems/standbys.ts";
 import type { ObservedState } from "../../problems/observed_state.ts";
 import { describeProblem } from "../../messages/problems/describe.ts";
 import { clause } from "../../messages/why.ts";
@@ -71,7 +71,8 @@ export function planDrill(all: ObservedState, name: string, how: DrillMethod): D
   const activeServer = onlineOn(group);
   // A drill that takes a server down affects all its groups.
   const lost = how === "move" ? [group] : groups.filter((each) => each === group || onlineOn(each) === activeServer);
-  const problem = problemsOf(seen).find(({ kind, severity, subject }) =>
+  // Missing votes have a refusal of their own.
+  const problem = problemsOf({ ...seen, isSwitchover: true }).find(({ kind, severity, subject }) =>
     severity === "critical" || MAINTENANCE_PROBLEMS.includes(kind) ||
     (how !== "move" && SERVER_LOSS_PROBLEMS.includes(kind)) ||
     (GROUP_PROBLEMS.includes(kind) && lost.some((each) => each.name === subject.name))
@@ -88,14 +89,14 @@ export function planDrill(all: ObservedState, name: string, how: DrillMethod): D
     : { carrier: activeServer, standbys };
 }
 
-/** Returns a refusal if too few votes are left without the active server. Fencing makes up for a missing vote. */
+/** Returns a refusal if too few votes are left without the active server. */
 function votesWithout(
-  { view: { votes, servers, fence } }: ObservedState,
+  { view, view: { votes, servers } }: ObservedState,
   activeServer: string,
 ): DrillRefusal | undefined {
   const lost = servers.find(({ name }) => name === activeServer)?.votes ?? [];
   const left = votes.visible.filter((vote) => !lost.includes(vote));
-  if (fence !== null || left.length >= votes.majority) return undefined;
+  if (fenceDecides(view) || left.length >= votes.majority) return undefined;
   return { kind: "votes", carrier: activeServer, left, needed: votes.majority, total: votes.total };
 }
 

@@ -99,7 +99,7 @@ export const GROUP_TEXTS: ProblemFormatters<Kinds> = {
   "no-reserve": ({ carrier: activeServer, servers }, { name }) => ({
     what: `${name} has no eligible standby`,
     why: `If ${activeServer} fails, no other server can take over ${name}. ${servers.map(unreadyText).join("; ")}.`,
-    todo: servers.map((one) => makeReadyStep(one, name, activeServer)),
+    todo: [...new Set(servers.map((one) => makeReadyStep(one, name, activeServer)))],
   }),
   "resource-down": ({ server, failure, optional }, { name, group = "its group" }) => ({
     what: `${group} is online, but its resource "${name}" is not running`,

@@ -92,6 +92,15 @@ export function makeReadyStep(unready: UnreadyServer, group: string, me: string)
   if (away !== null) return bringBackStep(away, me);
   if (unready.is?.kind === "unfit") return obstacleRemedy(unready.is.obstacle, server);
   if (unready.is?.kind === "drained") return undrainStep(server);
+  const wait = unready.is?.kind === "held-back" ? unready.is.why : undefined;
+  if (wait?.kind === "too-few-agree") {
+    return wait.total > 2 ? "bring back the servers that are offline" : "add a third vote: a witness or another server";
+  }
+  if (wait?.kind === "needs-group") {
+    return wait.lostWith === null
+      ? `bring the group ${wait.group} online`
+      : `give ${wait.group} a standby and automatic failover, or run the two groups on different servers`;
+  }
   if (unready.is && isDiskless(unready.is)) {
     return `check that the disk of ${server} is healthy; if it is, run there: baton mirror recover ${group} --yes`;
   }
