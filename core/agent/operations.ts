@@ -77,6 +77,13 @@ const tookRpc = {
   answered: z.object({ startMs: z.nullable(clockMs), stopMs: z.nullable(clockMs) }),
 } satisfies AnyRpc;
 
+/** Queries the running units that would stop along with a group's services. */
+const dependentsRpc = {
+  name: "dependents",
+  asked: z.object({ group: name }),
+  answered: z.array(z.string()),
+} satisfies AnyRpc;
+
 /** Makes a server repeat its preflight. The response says whether it could run the group. */
 const recheckRpc = {
   name: "recheck",
@@ -93,6 +100,8 @@ export interface DryRunResult {
   refused?: Why;
   /** The start and stop times of the request's group on its active server; absent if it concerns no group. */
   took?: Took;
+  /** The dependent units that the request would stop; absent if none is known. */
+  dependents?: string[];
 }
 
 /** The operations of one agent. */
@@ -114,12 +123,14 @@ export class Operations {
     status: () => AgentStatus,
     private readonly clock: Pick<Clock, "nowMs">,
     private readonly readiness: Pick<Readiness, "recheck">,
+    private readonly dependentsOf: (group: string) => Promise<string[]> = () => Promise.resolve([]),
   ) {
     this.statuses = new StatusCollector(server, () => engine.view().servers.map(({ name }) => name), status, ask);
     this.handlers = [
       handler(operateRpc, async (request) => this.handleLocally(await this.#rechecked(request)) ?? null),
       handler(recheckRpc, ({ group }) => this.#recheckReadiness(group)),
       handler(tookRpc, ({ group }) => this.#took(group)),
+      handler(dependentsRpc, ({ group }) => this.dependentsOf(group)),
       this.statuses.handler,
     ];
   }
@@ -164,13 +175,32 @@ export class Operations {
   async dryRun(asked: ForwardableRequest): Promise<DryRunResult> {
     const request = await this.#rechecked(asked);
     const { refused } = this.engine.fork().step({ type: "operator", request }, this.clock.nowMs());
-    if (!("group" in request)) return refused === undefined ? {} : { refused };
+    const outcome = refused === undefined ? this.#stoppedBy(request) : { refused };
+    if (!("group" in request)) return await outcome;
     const activeServer = this.engine.view().groups.find(({ name }) => name === request.group)?.carrier ?? this.server;
     const took = activeServer === this.server
       ? this.#took(request.group)
       : await this.ask(activeServer, tookRpc, { group: request.group }, AbortSignal.timeout(RPC_TIMEOUT_MS))
         .catch(() => this.#took(request.group));
-    return refused === undefined ? { took } : { refused, took };
+    return { ...await outcome, took };
+  }
+
+  /** Never rejects. A server of an earlier release names no dependents. */
+  async #stoppedBy(request: ForwardableRequest): Promise<Pick<DryRunResult, "dependents">> {
+    const found = await Promise.all(
+      this.engine.view().groups.map(async ({ name: group, carrier }) => {
+        const leaves = request.op === "drain"
+          ? request.server === carrier
+          : (request.op === "stop" || (request.op === "move" && request.to !== carrier)) && request.group === group;
+        if (!leaves || carrier === null) return [];
+        const query = carrier === this.server
+          ? this.dependentsOf(group)
+          : this.ask(carrier, dependentsRpc, { group }, AbortSignal.timeout(RPC_TIMEOUT_MS));
+        return await query.catch(() => []);
+      }),
+    );
+    const dependents = [...new Set(found.flat())];
+    return dependents.length === 0 ? {} : { dependents };
   }
 
   /**

@@ -52,6 +52,8 @@ export interface OperationAnswer {
   on?: string;
   /** For a dry run: how long the group's latest start and stop took. */
   took?: Took;
+  /** For a dry run: the dependent units that would be stopped. */
+  dependents?: string[];
 }
 
 /** A client for the HTTP API of one agent. */

@@ -10,7 +10,7 @@ import type { SelfStarts, ServiceHealth, ServiceState } from "./machine_state.ts
 export interface StopOptions {
   /** True: processes that outlive the stop are meant to stay. Absent: the stop lasts until they are gone. */
   keepsLeftovers?: boolean;
-  /** True if a start on this server follows, so that the units that only supply the service need not be down. */
+  /** True if a start on this server follows, so that the dependent units need not be down. A repeat ends them. */
   isRestart?: boolean;
 }
 
@@ -43,6 +43,8 @@ export interface ServiceControl extends Fencing {
   isServiceMasked?(service: string): Promise<boolean>;
   /** Returns the other units that are paused, killed and stopped with a service. Linux only. */
   relatedUnits?(service: string, signal: AbortSignal): Promise<string[]>;
+  /** Returns the running units that are not a part of a service, but end when its group leaves. Linux only. */
+  runningDependents?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Returns when the manager starts a service automatically. Absent if it never does. */
   selfStarts?(service: string, signal: AbortSignal): Promise<SelfStarts>;
   /** Returns the services that a stop of this one stops too, and that its start does not start. Windows only. */

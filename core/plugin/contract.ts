@@ -220,6 +220,8 @@ export interface ResourceTraits extends StopTraits {
   monitorsItself?: true;
   /** True if the service manager may start the resource's service on a standby. */
   startsOnStandby?: true;
+  /** True if the service's own clean-up commands must not run once another server may be active. */
+  skipsLateCleanup?: true;
   /** True if the next resources may start as soon as the resource's check passes, before its start has ended. */
   readyOnCheck?: true;
 }

@@ -10,6 +10,7 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 export interface ServiceOptions {
   service: string;
   startOnStandby?: boolean;
+  lateCleanup?: boolean;
   readyOn?: "start" | "check";
 }
 

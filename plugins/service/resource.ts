@@ -35,6 +35,11 @@ const service: ResourcePlugin<ServiceOptions> = {
         "resource's check passes. check: on Linux, as soon as the check passes, even if systemd is still starting " +
         "the unit; don't use it if clients must wait for ExecStartPost=",
     },
+    lateCleanup: {
+      type: "boolean",
+      description: "whether ExecStopPost= may run after a loss of quorum has killed the unit, when another server " +
+        "may already be active; by default it may, unless it could reach shared storage",
+    },
     startOnStandby: {
       type: "boolean",
       description: "let systemd start the unit on a server where the group is not active; by default, such a start " +
@@ -82,10 +87,11 @@ const service: ResourcePlugin<ServiceOptions> = {
   standbyFault: async ({ options: { service }, os }) =>
     await os.isServiceMasked?.(service) ? maskedText(service) : undefined,
 
-  stopTraits: ({ service, startOnStandby, readyOn }) => ({
+  stopTraits: ({ service, startOnStandby, readyOn, lateCleanup }) => ({
     fencedBy: "processes",
     occupies: { kind: "service", name: service },
     ...startOnStandby && { startsOnStandby: true },
+    ...lateCleanup === false && { skipsLateCleanup: true },
     ...readyOn === "check" && { readyOnCheck: true },
   }),
 

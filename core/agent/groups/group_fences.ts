@@ -50,10 +50,10 @@ export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?:
  * Returns whether the service manager may still run a killed service's own cleanup commands after the lease has
  * expired. They must not access storage that another server may be using by then. So all storage of the group must
  * admit only one writer by itself, and no resource that starts earlier may run a user's program, which could have
- * mounted other storage.
+ * mounted other storage. Only the user knows of other shared state, such as a DNS record, and can opt out.
  */
 export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig, server: string): boolean {
-  return resources.every((one, index) => {
+  return !traitsOf(resource, server).skipsLateCleanup && resources.every((one, index) => {
     const { storage, fencedBy, programs } = traitsOf(one, server, resources);
     return storage ? fencedBy === "exclusive-storage" : !programs || index >= resources.indexOf(resource);
   });

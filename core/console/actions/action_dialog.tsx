@@ -13,7 +13,13 @@ import { type Action, actionsFor, type Subject } from "./actions.ts";
 const AUTHOR_KEY = "baton-author";
 
 /** The response fields that the dialog reads. */
-type Answer = { took?: Took; to?: string; text?: string; readiness?: PreflightState["readiness"] };
+type Answer = {
+  took?: Took;
+  dependents?: string[];
+  to?: string;
+  text?: string;
+  readiness?: PreflightState["readiness"];
+};
 
 interface ActionDialogProps {
   subject: Subject;
@@ -92,7 +98,7 @@ function Confirmation({ action, onAccepted }: { action: Action; onAccepted(answe
 }
 
 /** Describes the result of a dry run. */
-function dryRunText(operation: string, { took, to, text }: Answer): string {
+function dryRunText(operation: string, { took, dependents, to, text }: Answer): string {
   if (text !== undefined) return text;
   const times = [["stop", took?.stopMs], ["start", took?.startMs]] as const;
   const known = times.flatMap(([what, ms]) =>
@@ -100,6 +106,7 @@ function dryRunText(operation: string, { took, to, text }: Answer): string {
       ? [`The group's last ${what} took ${measured(ms)}.`]
       : []
   );
+  if (dependents) known.push(`These dependent units would be stopped: ${dependents.join(", ")}.`);
   return ["The dry run succeeded.", ...to === undefined ? [] : [`The target server is ${to}.`], ...known].join(" ");
 }
 

@@ -23,7 +23,8 @@ export async function dryMove(options: Options): Promise<number> {
   const [group = "", to = ""] = options.args;
   const client = await AgentClient.find(options);
   const force = options.boolean("force") || undefined;
-  const { took = { startMs: null, stopMs: null } } = await client.operate("move", { group, to, force, dryRun: true });
+  const answer = await client.operate("move", { group, to, force, dryRun: true });
+  const { took = { startMs: null, stopMs: null }, dependents } = answer;
   const { view } = await client.status();
   const config = await openConfig(options.string("config"));
   const spec = toSpec(config);
@@ -50,11 +51,15 @@ export async function dryMove(options: Options): Promise<number> {
     outage,
     outageMs: moved?.outageMs ?? null,
     took,
+    ...dependents && { dependents },
     trace: traceData(course),
   };
   printResult(options, data, () =>
     folded([
       `${group} can move ${activeServer === null ? "" : `from ${activeServer} `}to ${to} now. Nothing was done.`,
+      ...dependents
+        ? [`These dependent units would be stopped, and killed if they are slow: ${dependents.join(", ")}`]
+        : [],
       "",
       "Expected sequence of events:",
       ...traceText(course, false),

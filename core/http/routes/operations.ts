@@ -21,6 +21,9 @@ const MAX_NAME = 256;
 const ACCEPTED = z.object({
   accepted: z.boolean().check(z.describe("false for a dry run")),
   on: z.optional(text("the server that performs the operation")),
+  dependents: z.optional(
+    z.array(z.string()).check(z.describe("for a dry run: the dependent systemd units that would be stopped, if any")),
+  ),
   took: z.optional(
     z.object({
       startMs: z.nullable(
@@ -69,8 +72,8 @@ export const OPERATION_ROUTES: readonly Route[] = Object.entries(OPERATIONS).map
       const { on, reason = "" } = body as { on?: string; reason?: string };
       const operatorRequest = request({ ...body as Values, reason: plainText(reason).trim() || undefined }, by);
       if (body.dryRun === true) {
-        const { refused, took } = await agent.operations.dryRun(operatorRequest);
-        return replyUnlessRefused(refused, { accepted: false, ...defined({ took }) });
+        const { refused, took, dependents } = await agent.operations.dryRun(operatorRequest);
+        return replyUnlessRefused(refused, { accepted: false, ...defined({ took, dependents }) });
       }
       const operated = await agent.operations.execute(operatorRequest, on).catch((thrown: Error) => {
         throw new Refused(409, thrown.message);

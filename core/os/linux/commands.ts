@@ -70,9 +70,19 @@ export function startUnits(units: readonly string[]): CommandLine {
   return ["systemctl", "start", "--", ...units];
 }
 
-/** Queues the start of units, and does not wait. */
-export function queueStart(units: readonly string[]): CommandLine {
-  return ["systemctl", "--no-block", ...startUnits(units).slice(1)];
+/** Queues a job for these units and no others, and does not wait. */
+export function queueAlone(verb: "start" | "stop" | "restart", units: readonly string[]): CommandLine {
+  return ["systemctl", "--no-block", verb, "--job-mode=ignore-requirements", "--", ...units];
+}
+
+/** Makes the queued starts of units wait for no other job. */
+export function queueUnorderedStart(units: readonly string[]): CommandLine {
+  return ["systemctl", "--no-block", "start", "--job-mode=ignore-dependencies", "--", ...units];
+}
+
+/** Lists the jobs, each as `ID UNIT TYPE STATE`. */
+export function listJobs(): CommandLine {
+  return ["systemctl", "list-jobs", "--no-legend", "--full"];
 }
 
 /** Stops units and waits for them. With `ignoresDependencies`, they neither wait for nor stop other units. */

@@ -1,6 +1,6 @@
 /**
  * Starts, stops and monitors systemd services. A service comprises the *family* of its unit: the unit, its parts and
- * triggers (the *core*), and the units that stop with it (`unit_family.ts`). It counts as stopped only when none of
+ * triggers, and the units that stop with it (`unit_family.ts`). It counts as stopped only when none of
  * their processes is left: with `KillMode=process` or `none`, or in a login session, processes outlive their unit.
  * So do containers (`unit_containers.ts`).
  *
@@ -27,6 +27,7 @@ import { unitOf } from "./leave_cgroup.ts";
 import {
   cachedUnitQuery,
   coreOf,
+  dependentsOf,
   describeProcesses,
   familyFrom,
   healthOf,
@@ -36,6 +37,7 @@ import {
   isUnchanged,
   loadedNames,
   mainProcessOf,
+  partsOf,
   type Unit,
   vitalUnits,
   workingUnits,
@@ -46,7 +48,7 @@ import { systemctl, systemctlOutput, unitQuery } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, resumeUnits, send, UnitFence, type UnitFenceState } from "./unit_fence.ts";
-import { externalCgroupOf, extraCgroupsOf, predictedObstacle, processesOfUnits, targetsOf } from "./unit_reach.ts";
+import { extraCgroupsOf, predictedObstacle, processesOfUnits, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { publishedState } from "./fence_file.ts";
 import { parseServiceCommand, serviceCommand } from "./service_command.ts";
@@ -59,11 +61,11 @@ import {
   expectContainers,
   withContainers,
 } from "./unit_containers.ts";
-import { endSuppliers } from "./unit_suppliers.ts";
+import { overtakeDependents, RestartMemory, restoreUnits, stopWithDependents } from "./unit_dependents.ts";
 import { killFamily } from "./unit_kill.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { endedUnits, UnitStarts } from "./unit_starts.ts";
-import { ExternalProcesses } from "./unit_external.ts";
+import { ExternalProcesses, stopAdopted } from "./unit_external.ts";
 import { hasCrashed, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The intervals for polling the kernel and for polling systemd. */
@@ -87,7 +89,7 @@ const LOG_MAX_AGE_MS = 60_000;
 const LISTENER_POLL = { share: 0.05, leastMs: 10, mostMs: 500 };
 /** The timeout for finding out whether the end of a unit was a crash, in milliseconds. */
 const CRASH_QUERY_MS = 5_000;
-/** A stop that other jobs keep canceling fails after this many attempts. */
+/** A stop that systemd refuses fails after this many attempts. */
 const STOP_ATTEMPTS = 3;
 
 /** The service manager of Linux. */
@@ -122,6 +124,9 @@ export class Systemd implements ServiceControl {
    * For each unit, the latest invocation that a stop job is known to have ended. The journal may be too slow next time.
    */
   readonly #stoppedRuns = new Map<string, string>();
+  readonly #memories = new Map<string, RestartMemory>();
+  /** The latest change of a hold. Two at once would both try to create its unit. */
+  #holding: Promise<unknown> = Promise.resolve();
   /** The fences by service and mark. */
   readonly #fences = new Map<string, Map<string, UnitFence>>();
   /** The units whose drop-ins a reload has not loaded. Another reload would not either. */
@@ -151,7 +156,8 @@ export class Systemd implements ServiceControl {
     const fences = this.#fences.get(service) ?? new Map<string, UnitFence>();
     const fence = fences.get(mark) ?? new UnitFence(service, mark, {
       show: (names, signal) => unitQuery(signal)(names),
-      start: (names, signal) => systemctl(commands.queueStart(names), signal),
+      stop: (names, signal) => systemctl(commands.queueAlone("stop", names), signal),
+      restore: restoreUnits,
       family: async (signal) => {
         const family = await this.#withDropIns(service, await this.#recentFamily(service, signal), signal);
         // A service that an earlier agent has left paused must not be adopted as running.
@@ -191,9 +197,10 @@ export class Systemd implements ServiceControl {
     if (unhealthy && isReusable && queriedMs < unhealthy.untilMs) return unhealthy.health;
     const known = fresh ? undefined : this.#healthy.get(service);
     const starts = await this.#starts.count((name) => this.#isManaged(name));
+    const dependents = dependentsOf(this.#families.get(service) ?? []).filter(({ Id }) => Id.endsWith(".service"));
     if (
       known?.starts === starts && performance.now() < known.untilMs &&
-      !(await Promise.all([...known.vital, ...this.#supplyOf(service)].map(isUnchanged))).includes(false)
+      !(await Promise.all([...known.vital, ...dependents, ...this.#supplyOf(service)].map(isUnchanged))).includes(false)
     ) {
       await this.#external.recordListeners(targetsOf(known.vital), signal);
       this.#containers.advance(this.#families.get(service) ?? known.vital);
@@ -227,6 +234,7 @@ export class Systemd implements ServiceControl {
         : Math.min(DURING_JOB.mostMs, DURING_JOB.times * (performance.now() - queriedMs));
       this.#unhealthy.set(service, { health, family, untilMs: performance.now() + Math.max(RECENT_CACHE_MS, reuseMs) });
     } else if (health.state !== "changing" && !health.detached) {
+      this.#memoryOf(service).observe(family);
       this.#healthy.set(service, {
         health,
         vital: vitalUnits(family),
@@ -262,8 +270,12 @@ export class Systemd implements ServiceControl {
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
     const core = coreOf(await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal));
     const extras = extraCgroupsOf(targetsOf(core));
-    const own = await Promise.all(workingUnits(core).map((unit) => processesOfUnits([unit], extras)));
-    return own.some((pids) => pids.length === 0) ? [] : await describeProcesses(await processesOfUnits(core, extras));
+    for (const unit of workingUnits(core)) {
+      if ((await processesOfUnits([unit], extras)).length > 0) continue;
+      // A helper may have finished since the query.
+      if (unit === core[0] || unit.RemainAfterExit === "yes" || await mainProcessOf(unit) !== "ended") return [];
+    }
+    return await describeProcesses(await processesOfUnits(core, extras));
   }
 
   async isServiceMasked(service: string): Promise<boolean> {
@@ -274,6 +286,10 @@ export class Systemd implements ServiceControl {
 
   async relatedUnits(service: string, signal: AbortSignal): Promise<string[]> {
     return loadedNames((await this.#recentFamily(service, signal)).slice(1));
+  }
+
+  async runningDependents(service: string, signal: AbortSignal): Promise<string[]> {
+    return loadedNames(dependentsOf(await this.#familyOf(service, signal)).filter((unit) => !isDown(unit)));
   }
 
   /** Returns why a service can't be paused, or probably can't be once it runs. */
@@ -289,6 +305,12 @@ export class Systemd implements ServiceControl {
   }
 
   async holdAtShutdown(service: string, signal: AbortSignal): Promise<void> {
+    const work = until(this.#holding, signal).then(() => this.#replaceHold(service, signal));
+    this.#holding = Promise.allSettled([this.#holding, work]).then(() => {});
+    await work;
+  }
+
+  async #replaceHold(service: string, signal: AbortSignal): Promise<void> {
     const agent = await unitOf();
     // A unit of a per-user manager can't be ordered against system units.
     if (agent === undefined || agent.startsWith("user@") || Deno.uid() !== 0) return;
@@ -304,6 +326,7 @@ export class Systemd implements ServiceControl {
     this.#healthy.delete(service);
     signal.throwIfAborted();
     for (const fence of this.#fencesOf(service)) fence.reset();
+    this.#memoryOf(service).hasSpared = false;
     const before = await this.#recentFamily(service, signal);
     this.#recent.delete(service);
     await expectContainers(coreOf(before));
@@ -334,7 +357,7 @@ export class Systemd implements ServiceControl {
     }).finally(() => jobEnded.abort());
     // If the search fails, the start only takes as long as its job.
     const search = listening && this.#awaitListener(service, before, listening, jobEnded.signal).catch(() => {});
-    const [result] = await Promise.all([job, search]);
+    const [result] = await Promise.all([job, search, overtakeDependents(before, jobEnded.signal).catch(() => {})]);
     if (result.status !== 0) {
       const unit = before[0]?.Id ?? service;
       const log = await lastLog(unit, performance.now() - beganMs, signal);
@@ -344,7 +367,7 @@ export class Systemd implements ServiceControl {
     }
     let first: number | undefined;
     for (;; await delay(SYSTEMD_POLL_MS, signal)) {
-      const family = await this.#familyOf(service, signal);
+      let family = await this.#familyOf(service, signal);
       const { state, unit = service, detail, restarts } = healthOf(family);
       first ??= restarts;
       this.#restartsBefore.set(service, restarts);
@@ -353,6 +376,7 @@ export class Systemd implements ServiceControl {
         throw startFault(service, unit, `${unit} is ${detail}`, log);
       }
       if (state === "changing" || !await awaitExec(vitalUnits(family), signal)) continue;
+      if (await this.#memoryOf(service).restore(signal)) family = await this.#familyOf(service, signal);
       await this.#updateFences(service, family, signal, "running");
       this.#containers.advance(family);
       // This service may need what was the supplier of another one.
@@ -377,23 +401,29 @@ export class Systemd implements ServiceControl {
   async stopService(
     service: string,
     signal: AbortSignal,
-    { keepsLeftovers, isRestart }: StopOptions = {},
+    { keepsLeftovers = false, isRestart }: StopOptions = {},
   ): Promise<void> {
     this.#healthy.delete(service);
     this.#unhealthy.delete(service);
     this.#recent.delete(service);
+    await Promise.all(this.#fencesOf(service).map((fence) => fence.cancelRestore()));
     const [{ family, isShutdown }, manager] = await Promise.all([
       this.#familyToStop(service, signal),
       runningPackageManager(),
     ]);
-    const stopping = family.filter((unit) => !unit.isSupplier && (!unit.isDependent || !isDown(unit)));
-    const names = loadedNames(inStopOrder(stopping));
+    const memory = this.#memoryOf(service);
+    if (!isRestart) this.#memories.delete(service);
+    else if (!memory.hasSpared) memory.stopping(family, healthOf(family).state !== "running");
+    const spared = isRestart && !memory.hasSpared && !this.#isFenced(service) ? dependentsOf(family) : [];
+    const cleaning = this.#fencesOf(service).flatMap((fence) => fence.cleaning);
+    // A clean-up has its own time limit.
+    const parts = family.filter(({ Id, isDependent }) => !isDependent || cleaning.includes(Id));
+    const stopping = parts.filter((unit) => !unit.isLoose || !isDown(unit));
     if (!keepsLeftovers) await this.#external.adopt(targetsOf(coreOf(family)), signal);
     // A login session without a tag (`process_tags.ts`) is recognized only while its leader runs.
     const extras = extraCgroupsOf(targetsOf(stopping));
     const processes = (): Promise<number[]> =>
       processesOfUnits(stopping, [...extras, ...extraCgroupsOf(targetsOf(stopping))]);
-    const cleaning = this.#fencesOf(service).flatMap((fence) => fence.cleaning);
     // The stop would resume a paused unit, and wait for stop commands that have nothing left to stop.
     using _killing = keepKilling(killFenced(family.filter(({ Id }) => !cleaning.includes(Id))));
     // A process that got SIGSTOP can't react to the stop command, and systemd continues it only after that has timed
@@ -401,18 +431,26 @@ export class Systemd implements ServiceControl {
     send(await processes().catch(() => []), "SIGCONT");
     // A full /run must not keep the service up.
     if (manager) await setPackageBars(coreOf(family), manager.pid).catch(() => {});
-    const clients = await withContainers(family.filter(({ isSupplier }) => !isSupplier));
-    await despiteSilentEngine(keepsLeftovers ? [] : clients, signal, () => stopUnits(names, isShutdown, signal));
-    this.#healthy.delete(service);
-    if (!keepsLeftovers) {
-      // Systemd does not signal the processes that were adopted from outside the unit.
-      send(targetsOf(stopping).map(externalCgroupOf).flatMap(processesOf), "SIGTERM");
+    const clients = await withContainers(parts);
+    // A part that refuses a stop of its own needs that of the service to spread.
+    const isAlone = isShutdown || (spared.some((unit) => !unit.isSupplier && !isDown(unit)) &&
+      stopping.every(({ RefuseManualStop }) => RefuseManualStop !== "yes"));
+    const stopParts = async (): Promise<void> => {
+      const names = loadedNames(inStopOrder(stopping));
+      await despiteSilentEngine(keepsLeftovers ? [] : clients, signal, () => stopUnits(names, isAlone, signal));
+      this.#healthy.delete(service);
+      if (keepsLeftovers) return;
+      await Promise.all(targetsOf(stopping).map((unit) => stopAdopted(unit, signal)));
       await Promise.all([endLeftovers(processes, signal), ...clients.map((unit) => endContainers(unit, signal))]);
-      const suppliers = isRestart ? [] : await endSuppliers(family, isShutdown, signal);
-      await Promise.all((await withContainers(suppliers)).map((unit) => endContainers(unit, signal)));
-    } else for (const { Id } of clients) setRecord(Id, undefined);
-    const leavesUnits = isRestart && family.some(({ isSupplier }) => isSupplier);
-    const rest = leavesUnits ? await this.#familyOf(service, signal) : undefined;
+    };
+    const ending = family.filter((unit) => !unit.isDependent || !parts.includes(unit));
+    if (spared.length > 0) await stopParts();
+    else await stopWithDependents(ending, stopParts, { isShutdown, keepsLeftovers }, signal);
+    if (keepsLeftovers) {
+      for (const unit of family) if (!spared.includes(unit) && recordOf(unit.Id)) setRecord(unit.Id, undefined);
+    }
+    const rest = spared.length > 0 ? await this.#familyOf(service, signal) : undefined;
+    memory.hasSpared = spared.length > 0;
     // Again, because the service may have been fenced during the stop.
     const fenced = killFenced(family);
     resumeUnits(fenced);
@@ -459,6 +497,11 @@ export class Systemd implements ServiceControl {
     };
   }
 
+  #memoryOf(service: string): RestartMemory {
+    if (!this.#memories.has(service)) this.#memories.set(service, new RestartMemory());
+    return this.#memories.get(service)!;
+  }
+
   #manage(service: string): void {
     if (!this.#families.has(service)) this.#families.set(service, []);
   }
@@ -469,7 +512,7 @@ export class Systemd implements ServiceControl {
     return this.#families.entries().some(([service, family]) =>
       service !== except &&
       (name === service || name === `${service}.service` ||
-        family.some((unit) => unit.Id === name && !unit.isDependent))
+        family.some((unit) => unit.Id === name && !unit.isDependent && !unit.isLoose))
     );
   }
 
@@ -615,16 +658,16 @@ async function awaitExec(units: readonly Unit[], signal: AbortSignal): Promise<b
   }
 }
 
-/** Stops units, and waits until systemd reports them down. */
-async function stopUnits(names: readonly string[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
+/** Stops units, and waits until systemd reports them down. With `isAlone`, no other unit is stopped or awaited. */
+async function stopUnits(names: readonly string[], isAlone: boolean, signal: AbortSignal): Promise<void> {
   const show = unitQuery(signal);
-  for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
-    const command = commands.stopUnits(step, isShutdown);
-    // A stop replaces other pending jobs, but a later job replaces the stop.
-    for (let attempt = 1;; attempt++) {
+  for (const step of isAlone || names.length === 0 ? names.map((name) => [name]) : [names]) {
+    const command = commands.stopUnits(step, isAlone);
+    // A stop replaces other pending jobs, but a later job replaces the stop, as each start of a dependent does.
+    for (let failures = 0;;) {
       const result = await systemctl(command, signal);
       if (result.status === 0 || (await show(step)).every((unit) => isDown(unit) && unit.Job === "")) break;
-      if (attempt === STOP_ATTEMPTS) throw commandFault(command, result);
+      if (!/ canceled\.$/m.test(result.stderr) && ++failures === STOP_ATTEMPTS) throw commandFault(command, result);
     }
   }
 }

@@ -58,11 +58,26 @@ function barDropIns(unit: Unit): (typeof START)[] {
   return [START, PACKAGE, ...restartsItself(unit) ? [RESTART] : []];
 }
 
-/** Returns the drop-ins that systemd has yet to load. A transient dependent is not worth a reload. */
+/** Returns whether a unit is a transient dependent that runs only once, and so is not worth a reload. */
+export function needsNoBar(unit: Unit): boolean {
+  return unit.isDependent === true && unit.Transient === "yes" && !restartsItself(unit);
+}
+
+/**
+ * Returns the unit or template that gets a unit's drop-ins. Jobs and accepted connections have ever new instance names,
+ * and each would cost a reload.
+ */
+function dropInOwnerOf({ Id, isDependent, TriggeredBy }: Unit): string {
+  const isConnection = /@\d+-/.test(Id) && TriggeredBy.some((name) => name.endsWith(".socket"));
+  return isDependent || isConnection ? Id.replace(/@.*\.service$/, "@.service") : Id;
+}
+
+/** Returns the drop-ins that systemd has yet to load. */
 export function missingDropIns(unit: Unit): (typeof START)[] {
-  if (unit.isDependent && unit.Transient === "yes") return [];
-  // A unit that sets its own timer slack keeps it.
-  const tag = Number(unit.TimerSlackNSec) === DEFAULT_SLACK_NS ? tagOf(unit.Id) : undefined;
+  if (needsNoBar(unit)) return [];
+  // A unit that sets its own timer slack keeps it. A template's tag would also mark unrelated instances.
+  const isTaggable = Number(unit.TimerSlackNSec) === DEFAULT_SLACK_NS && dropInOwnerOf(unit) === unit.Id;
+  const tag = isTaggable ? tagOf(unit.Id) : undefined;
   const tagging = tag === undefined ? [] : [{ name: TAG_NAME, text: `[Service]\nTimerSlackNSec=${tag}\n` }];
   return [...barDropIns(unit), STANDBY, ...tagging].filter((dropIn) => !isLoaded(unit, dropIn));
 }
@@ -85,7 +100,7 @@ export async function writeDropIns(services: readonly Unit[]): Promise<boolean> 
     for (const dropIn of missingDropIns(unit)) {
       // Under another root directory, the check might not find `test`, and would then refuse every start.
       if (dropIn === RESTART && unit.RootDirectory + unit.RootImage !== "") continue;
-      const path = join(RUNTIME_UNITS, `${unit.Id}.d`, dropIn.name);
+      const path = join(RUNTIME_UNITS, `${dropInOwnerOf(unit)}.d`, dropIn.name);
       await Deno.mkdir(dirname(path), { recursive: true });
       await Deno.writeTextFile(path, HEADER + dropIn.text, { mode: 0o644 });
       hasWritten = true;
@@ -111,16 +126,20 @@ export function barOf({ Id }: Unit): string {
   return join(BARS_DIR, Id);
 }
 
+function hasLinkedBar({ isDependent, isLoose }: Unit): boolean {
+  return isDependent === true || isLoose === true;
+}
+
 /** Creates the flag of a unit, if it has the drop-ins. */
 export function setBar(unit: Unit): void {
-  if (canBar(unit) && !unit.isDependent) Deno.writeTextFileSync(barOf(unit), "");
+  if (canBar(unit) && !hasLinkedBar(unit)) Deno.writeTextFileSync(barOf(unit), "");
 }
 
 /** Links the flags of the dependents to that of their service. */
 export function linkBars(units: readonly Unit[]): void {
-  const service = units.find((unit) => canBar(unit) && !unit.isDependent);
+  const service = units.find((unit) => canBar(unit) && !hasLinkedBar(unit));
   for (const unit of units) {
-    const wanted = service && unit.isDependent ? barOf(service) : undefined;
+    const wanted = service && hasLinkedBar(unit) ? barOf(service) : undefined;
     const now = unlessGone(() => Deno.lstatSync(barOf(unit)));
     if (now?.isSymlink) Deno.removeSync(barOf(unit));
     if (wanted !== undefined && !now?.isFile) Deno.symlinkSync(wanted, barOf(unit));
@@ -129,7 +148,7 @@ export function linkBars(units: readonly Unit[]): void {
 
 /** Removes the links that {@linkcode linkBars} has made. */
 export function unlinkBars(units: readonly Unit[]): void {
-  linkBars(units.filter(({ isDependent }) => isDependent));
+  linkBars(units.filter(hasLinkedBar));
 }
 
 /** Returns whether the flag of a unit exists. */
@@ -139,7 +158,7 @@ export function isBarred(unit: Unit): boolean {
 
 /** Removes the flag of a unit. */
 export function liftBar(unit: Unit): void {
-  if (!unit.isDependent && isBarred(unit)) unlessGone(() => Deno.removeSync(barOf(unit)));
+  if (!hasLinkedBar(unit) && isBarred(unit)) unlessGone(() => Deno.removeSync(barOf(unit)));
 }
 
 /** Makes systemd skip the starts of these units for as long as the process `pid` lives. */

@@ -9,7 +9,8 @@
  * command that it starts in a frozen cgroup is killed.
  *
  * Another server may be active by then, and Baton can't know which files the command changes. So it does not run where
- * a shared file system is mounted, or in a group whose storage allows a second writer (`group_fences.ts`).
+ * a shared file system is mounted, in a group whose storage allows a second writer, or with `lateCleanup: false`
+ * (`group_fences.ts`).
  *
  * @module
  */

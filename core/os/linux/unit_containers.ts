@@ -21,6 +21,8 @@ const [QUERY_MS, BACKGROUND_QUERY_MS] = [5_000, 30_000];
 const [FIRST_SEARCH_MS, LAST_SEARCH_MS] = [250, 30_000];
 /** Once the interval has grown to this, the unit has had the time to create its container. */
 const SETTLED_SEARCH_MS = 4_000;
+/** A unit whose search is overdue by this much no longer runs. */
+const FORGET_MS = 3_600_000;
 const [KILL_POLL_MS, ENGINE_POLL_MS] = [50, 500];
 /** The time for a graceful end: through the engine, and after Baton's own SIGTERM. */
 const [ENGINE_STOP_MS, TERM_MS] = [60_000, 10_000];
@@ -57,6 +59,8 @@ export class ContainerSearch {
 
   /** Begins the searches that are due. It is cheap to call often. */
   advance(units: readonly Unit[]): void {
+    // The instances of a template come and go.
+    for (const [name, { dueMs }] of this.#runs) if (performance.now() > dueMs + FORGET_MS) this.#runs.delete(name);
     for (const unit of units.filter(({ Id, ActiveState }) => ActiveState === "active" && Id.endsWith(".service"))) {
       const { Id, InvocationID: run } = unit;
       if (this.#runs.get(Id)?.run !== run) this.#runs.set(Id, { run, intervalMs: FIRST_SEARCH_MS, dueMs: 0 });

@@ -5,19 +5,24 @@
  * Baton will then kill a process that it did not start, so the evidence must identify the service itself; a passing
  * health check is not enough. One of these must hold:
  *
- * - The unit's PID file names the process, and was written after the process began, by its user or by root.
+ * - The unit's PID file names the process, and was written after the process began, by its user or by root. The
+ *   process is in no other service, which may simply use the same default path.
  * - The process runs the unit's program, and listens on a TCP address that this agent saw the unit listen on.
  *
  * @module
  */
+import { constants } from "node:os";
 import { join } from "node:path";
+import { remainingMs } from "../../base/deadline.ts";
+import { awaitExit } from "../end_processes.ts";
 import { entryNames } from "../machine_files.ts";
 import { GROUPS_CGROUP } from "./cgroups.ts";
-import { ignoreGone } from "./freezer.ts";
+import { ignoreGone, processesOf } from "./freezer.ts";
 import { firstOpenFiles, listeningSockets } from "./listeners.ts";
 import { cgroupIn } from "./process_cgroups.ts";
 import { isDown } from "./unit_family.ts";
-import { externalCgroupOf, extraCgroupsOf, processesWith, type Target } from "./unit_reach.ts";
+import { send } from "./unit_fence.ts";
+import { externalCgroupOf, extraCgroupsOf, parentOf, processesWith, type Target } from "./unit_reach.ts";
 
 /** The longest interval between two attempts to find the listeners of a unit that has none yet. */
 const MAX_RETRY_MS = 300_000;
@@ -25,6 +30,10 @@ const MAX_RETRY_MS = 300_000;
 const CLOCK_ERROR_MS = 2_000;
 /** The unit of the times in proc_pid_stat(5). */
 const TICK_MS = 10;
+/** The share of a stop's time after which a process is killed at the latest, and that time if there is no deadline. */
+const STOP = { share: 0.95, defaultMs: 20_000 };
+/** The units of systemd.time(7) that are shorter than a day. */
+const SPAN_MS: Readonly<Record<string, number>> = { us: 0.001, ms: 1, s: 1_000, min: 60_000, h: 3_600_000 };
 
 /** The main process of a unit, as it was last seen. */
 interface Listening {
@@ -73,11 +82,9 @@ export class ExternalProcesses {
 
   /** Returns whether a process belongs to these units or to another resource. */
   async #hasResource(pid: number, units: readonly Target[]): Promise<boolean> {
-    const cgroup = cgroupIn(await Deno.readTextFile(`/proc/${pid}/cgroup`).catch(() => ""), "unified") ?? "";
+    const names = await cgroupNamesOf(pid);
     const extras = extraCgroupsOf(units);
-    return cgroup.split("/").some((name) =>
-      name === GROUPS_CGROUP || (name.endsWith(".service") && this.isManaged(name))
-    ) ||
+    return names.some((name) => name === GROUPS_CGROUP || (name.endsWith(".service") && this.isManaged(name))) ||
       units.some((unit) => processesWith(unit, extras).includes(pid));
   }
 
@@ -92,6 +99,26 @@ export class ExternalProcesses {
     }
     return found;
   }
+}
+
+/** Ends the adopted processes of a unit as its `KillSignal=`, `KillMode=` and `TimeoutStopSec=` say. */
+export async function stopAdopted(unit: Target, signal: AbortSignal): Promise<void> {
+  const list = () => processesOf(externalCgroupOf(unit));
+  const all = list();
+  if (all.length === 0) return;
+  const asked = unit.KillMode === "control-group" ? all : all.filter((pid) => !all.includes(parentOf(pid)));
+  const [name = "SIGTERM"] = Object.entries(constants.signals).find(([, number]) => number === +unit.KillSignal) ?? [];
+  send(asked, name as Deno.Signal);
+  const ownMs = unit.TimeoutStopUSec.split(" ")
+    .reduce((sum, word) => sum + parseFloat(word) * (SPAN_MS[word.replace(/^[\d.]+/, "")] ?? Infinity), 0);
+  const timeoutMs = Math.min(ownMs || Infinity, STOP.share * (remainingMs(signal) ?? STOP.defaultMs));
+  const late = await awaitExit(() => Promise.resolve(list().filter((pid) => asked.includes(pid))), timeoutMs, signal);
+  send(list(), late.length > 0 || unit.KillMode === "mixed" ? "SIGKILL" : "SIGTERM");
+}
+
+/** Returns the names on the path of a process's cgroup. */
+async function cgroupNamesOf(pid: number): Promise<string[]> {
+  return (cgroupIn(await Deno.readTextFile(`/proc/${pid}/cgroup`).catch(() => ""), "unified") ?? "").split("/");
 }
 
 /** Returns the address of each listening TCP socket, by its link target in `/proc/PID/fd`. */
@@ -115,6 +142,8 @@ async function namedInPidFile({ PIDFile: path }: Target): Promise<number[]> {
   const pid = file?.isFile ? /^\s*(\d+)/.exec(await Deno.readTextFile(path).catch(() => ""))?.[1] : undefined;
   const stat = pid === undefined ? undefined : await statOf(pid);
   if (!file || !stat) return [];
+  // A user's manager is a service too, but holds that user's terminals.
+  if ((await cgroupNamesOf(Number(pid))).some((name) => /^(?!user@).*\.service$/.test(name))) return [];
   const user = /^Uid:\t(\d+)/m.exec(await Deno.readTextFile(`/proc/${pid}/status`).catch(() => ""))?.[1];
   const uptimeMs = 1_000 * parseFloat(await Deno.readTextFile("/proc/uptime"));
   const startedMs = Date.now() - uptimeMs + stat.startedMs;

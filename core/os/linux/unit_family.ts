@@ -1,20 +1,23 @@
 /**
  * The family of a systemd unit: all units that belong to its resource.
  *
- * - Its **core** is the unit, the units that it consists of, and the sockets, timers and paths that start any of them.
- *   Debian's `postgresql` has no process: the database is a part of it, which starts and stops in a job of its own.
- * - Its **dependents** are the other units that systemd stops with the core. They are fenced and stopped with it, but
- *   say nothing about its health unless it requires them.
+ * - Its **parts** are the service: the unit, the units that it pulls in and that stop with it, and their sockets, timers
+ *   and paths. Debian's `postgresql` has no process: the database is a part, which has jobs of its own.
+ * - Its **dependents** are the other units that systemd stops with it. They are fenced with it, but never make it fail
+ *   (`unit_dependents.ts`).
  * - Its **suppliers** are the dependents that stop only because nothing needs them any more.
+ *
+ * The kind of tie matters only for fencing. The **core** is tied by `PartOf=` or as a trigger, and the service can be
+ * paused only if all of it can. Any other unit is **loose**, and is stopped if it can't be paused.
  *
  * These are all the settings of systemd.unit(5) that stop a unit B when a unit A stops:
  *
  * | setting                                               | how A shows B               | B is        |
  * | ----------------------------------------------------- | --------------------------- | ----------- |
  * | `PartOf=` in B                                        | `ConsistsOf`                | core        |
- * | `Requires=`, `RequiresMountsFor=` in B                | `RequiredBy`                | a dependent |
- * | `Requisite=`, `BindsTo=` in B                         | `RequisiteOf`, `BoundBy`    | a dependent |
- * | `StopPropagatedFrom=` in B, `PropagatesStopTo=` in A  | `PropagatesStopTo`          | a dependent |
+ * | `Requires=`, `RequiresMountsFor=` in B                | `RequiredBy`                | loose       |
+ * | `Requisite=`, `BindsTo=` in B                         | `RequisiteOf`, `BoundBy`    | loose       |
+ * | `StopPropagatedFrom=` in B, `PropagatesStopTo=` in A  | `PropagatesStopTo`          | loose       |
  * | `StopWhenUnneeded=` in B                              | see {@linkcode neededBy}    | a supplier  |
  *
  * `Conflicts=` and an isolating `OnFailure=` or `OnSuccess=` stop B because of a start, so they make it no member.
@@ -30,6 +33,7 @@ import { CLIENT, type ClientLines } from "./container_commands.ts";
 const LISTS = [
   ...["ConsistsOf", "TriggeredBy", "Triggers", "Wants", "Requires", "BindsTo", "Requisite"],
   ...["WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "Before", "Upholds", "RequisiteOf", "PropagatesStopTo"],
+  "After",
 ] as const;
 const SCALARS = [
   ...["Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "Job", "Type", "Restart", "NRestarts", "Result"],
@@ -45,6 +49,7 @@ const SCALARS = [
   ],
   ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
   ...["Transient", "TimerSlackNSec", "PIDFile", "ControlPID", "User", "StopWhenUnneeded", "RefuseManualStop"],
+  ...["KillSignal", "KillMode", "TimeoutStopUSec", "TasksCurrent"],
 ] as const;
 
 /** The properties that are queried. */
@@ -55,6 +60,7 @@ export type Unit = Readonly<
   Record<(typeof SCALARS)[number], string> & Record<(typeof LISTS)[number], string[]> & {
     isDependent?: true;
     isSupplier?: true;
+    isLoose?: true;
     /** Absent if no command calls a container engine. */
     clientLines?: ClientLines;
   }
@@ -140,9 +146,31 @@ export async function familyFrom(
   const core = await reachableUnits(first, coreNeighboursOf, show);
   const next = (unit: Unit): string[] =>
     stoppedWith(unit).filter((name) => !NEVER_DEPENDENT.test(name) && !isForeign(name));
-  const dependents = (await reachableUnits(core, next, show)).slice(core.length);
-  const members = [...core, ...dependents.map((unit): Unit => ({ ...unit, isDependent: true }))];
+  const all = await reachableUnits(core, next, show);
+  const parts = partsAmong(all, isForeign);
+  const members = all.map((unit): Unit => ({
+    ...unit,
+    ...!core.includes(unit) && { isLoose: true },
+    ...!parts.has(unit) && { isDependent: true },
+  }));
   return [...members, ...await suppliersOf(members, show, isForeign, isSibling)];
+}
+
+/** Returns the first of the units that stop together, and its parts. Another resource is never a mere dependent. */
+function partsAmong(units: readonly Unit[], isForeign: (name: string) => boolean): Set<Unit> {
+  const parts = new Set(units.filter(({ Id }, at) => at === 0 || isForeign(Id)));
+  for (const part of parts) {
+    const pulled = [...part.Wants, ...part.Requires, ...part.BindsTo, ...part.Upholds];
+    // A wrapper that pulls in none of its units starts them with a command.
+    const wrapped = isWrapper(part) && !units.some(({ Id }) => pulled.includes(Id)) ? part.ConsistsOf : [];
+    const names = [...pulled, ...wrapped, ...part.TriggeredBy, ...part.Triggers];
+    for (const unit of units) if (names.includes(unit.Id)) parts.add(unit);
+  }
+  return parts;
+}
+
+function isWrapper({ Id, Type }: Unit): boolean {
+  return Type === "oneshot" || Id.endsWith(".target");
 }
 
 /**
@@ -171,7 +199,7 @@ export async function suppliersOf(
       tied.includes(unit.Id) || !usersOf(unit).some((name) => busy.includes(name))
     );
     if (found.length === 0) return all.slice(members.length);
-    all.push(...found.map((unit): Unit => ({ ...unit, isDependent: true, isSupplier: true })));
+    all.push(...found.map((unit): Unit => ({ ...unit, isDependent: true, isSupplier: true, isLoose: true })));
   }
 }
 
@@ -187,8 +215,18 @@ function stoppedWith({ ConsistsOf, BoundBy, RequiredBy, RequisiteOf, PropagatesS
   return [...ConsistsOf, ...BoundBy, ...RequiredBy, ...RequisiteOf, ...PropagatesStopTo];
 }
 
-/** Returns a family without its dependents. */
+/** Returns a family without its loose units. */
 export function coreOf<One extends Unit>(family: readonly One[]): One[] {
+  return family.filter(({ isLoose }) => !isLoose);
+}
+
+/** Returns the dependents of a family, including its suppliers. */
+export function dependentsOf(family: readonly Unit[]): Unit[] {
+  return family.filter(({ isDependent }) => isDependent);
+}
+
+/** Returns a family without its dependents. */
+export function partsOf<One extends Unit>(family: readonly One[]): One[] {
   return family.filter(({ isDependent }) => !isDependent);
 }
 
@@ -200,6 +238,16 @@ export function isTrigger({ Triggers }: Unit): boolean {
 /** Returns true when systemd has nothing running for a unit. Processes may be left all the same. */
 export function isDown({ ActiveState }: Unit): boolean {
   return ActiveState === "inactive" || ActiveState === "failed";
+}
+
+/** Returns true for a unit that runs or is starting. */
+export function isUp(unit: Unit): boolean {
+  return !isDown(unit) && unit.ActiveState !== "deactivating";
+}
+
+/** Returns true for a unit that is up, or that systemd is only recycling. */
+export function isMeantToRun(unit: Unit): boolean {
+  return isUp(unit) || (!isDown(unit) && unit.Job === "" && !["", "no"].includes(unit.Restart));
 }
 
 /** Returns the names of the units that systemd accepts in a command. */
@@ -228,10 +276,8 @@ export function inStopOrder(family: readonly Unit[]): Unit[] {
 export function vitalUnits(family: readonly Unit[]): Unit[] {
   const vital = new Set(family.slice(0, 1));
   for (const unit of vital) {
-    const { Id, Type, ConsistsOf, Wants, Requires, BindsTo } = unit;
-    const wanted = Type === "oneshot" || Id.endsWith(".target")
-      ? Wants.filter((name) => ConsistsOf.includes(name))
-      : [];
+    const { ConsistsOf, Wants, Requires, BindsTo } = unit;
+    const wanted = isWrapper(unit) ? Wants.filter((name) => ConsistsOf.includes(name)) : [];
     const pulled = [...wanted, ...[...Requires, ...BindsTo].filter((name) => stoppedWith(unit).includes(name))];
     for (const part of family) if (pulled.includes(part.Id) && !isSkipped(part)) vital.add(part);
   }
@@ -246,7 +292,14 @@ export function workingUnits(family: readonly Unit[]): Unit[] {
 /** Returns the health of a family's main (first) unit. */
 export function healthOf(family: readonly Unit[]): ServiceHealth {
   const vital = vitalUnits(family);
-  const all = vital.map((unit) => ({ unit: unit.Id, ...unitHealth(unit, family) }));
+  const isAlive = partsOf(family).some((unit) =>
+    isUp(unit) && (unit.SubState === "running" || unit.ActiveState !== "active" || Number(unit.TasksCurrent) > 0 ||
+      isTrigger(unit))
+  );
+  const all = vital.filter((unit, at) => at === 0 || !isAlive || !hasFinished(unit)).map((unit) => ({
+    unit: unit.Id,
+    ...unitHealth(unit, family),
+  }));
   const worst = (["down", "changing", "running", "idle"] as const)
     .map((wanted) => all.find(({ state }) => state === wanted)).find((one) => one !== undefined);
   const part = vital.slice(1).find(({ SubState }) => SubState === "running")?.Id;
@@ -255,6 +308,15 @@ export function healthOf(family: readonly Unit[]): ServiceHealth {
     restarts: vital.reduce((sum, { NRestarts }) => sum + Number(NRestarts), 0),
     ...part === undefined ? {} : { runningPart: part },
   };
+}
+
+/** Returns whether a unit is a helper that has run and exited successfully. One with a PID file is a daemon. */
+function hasFinished(unit: Unit): boolean {
+  const { Id, Job, Result, PIDFile, ExecStart, ExecMainCode, ExecMainStatus, RemainAfterExit } = unit;
+  if (!Id.endsWith(".service") || isUp(unit) || Job + PIDFile !== "" || RemainAfterExit === "yes") return false;
+  // With `ExecStart=-...`, systemd calls even a crash a success. The codes above 1 stand for signals.
+  return Result === "success" && Number(unit.ConditionTimestampMonotonic) > 0 && Number(ExecMainCode) <= 1 &&
+    (Number(ExecMainStatus) === 0 || !ExecStart.includes("ignore_errors=yes"));
 }
 
 function unitHealth(unit: Unit, family: readonly Unit[]): Pick<ServiceHealth, "state" | "detail"> {

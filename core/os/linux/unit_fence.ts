@@ -19,7 +19,7 @@
  * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop. A
  * unit whose `ExecStopPost=` is allowed to run is thawed instead, for a limited time (`unit_cleanup.ts`).
  *
- * A supplier never ends a pause. If it can't stay paused, it alone is killed, and it is restarted after the pause.
+ * A dependent never ends a pause. If it can't stay paused, it alone is killed, and it is restarted after the pause.
  *
  * The child of a paused process does not end the pause. It comes from a `fork` that began before the pause, so systemd
  * does not wait for it. The kernel creates it frozen, in its parent's cgroup. If the parent has not been moved to the
@@ -30,13 +30,25 @@
 import { every, later, soon } from "../../base/callbacks.ts";
 import { delay, withDeadline } from "../../base/deadline.ts";
 import type { ServiceFence } from "../fencing.ts";
+import { recordOf } from "./container_records.ts";
 import { fenceFileOf, publishFence } from "./fence_file.ts";
 import * as freezer from "./freezer.ts";
 import { networkLockOf } from "./network_locks.ts";
 import { tagOf } from "./process_tags.ts";
-import { barOf, BARS_DIR, canBar, isBarred, isTagged, liftBar, linkBars, setBar, unlinkBars } from "./unit_bar.ts";
+import {
+  barOf,
+  BARS_DIR,
+  canBar,
+  isBarred,
+  isTagged,
+  liftBar,
+  linkBars,
+  restartsItself,
+  setBar,
+  unlinkBars,
+} from "./unit_bar.ts";
 import { mayCleanUp, UNIT_CLEANUP_TIMEOUT_MS } from "./unit_cleanup.ts";
-import { coreOf, isTrigger, parseUnits, type Unit } from "./unit_family.ts";
+import { coreOf, isMeantToRun, isTrigger, parseUnits, partsOf, type Unit, vitalUnits } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
 import {
   blocksSystemd,
@@ -45,6 +57,7 @@ import {
   kernelHas,
   lateDelegation,
   parentOf,
+  statusOf,
   type Target,
   targetsOf,
   whyUnfenceable,
@@ -59,8 +72,10 @@ export interface UnitSource {
   /** Returns the family of the service, with its drop-ins installed if possible. */
   family(signal: AbortSignal): Promise<Unit[]>;
   show(names: readonly string[], signal: AbortSignal): Promise<Unit[]>;
-  /** Queues a start of units. */
-  start(names: readonly string[], signal: AbortSignal): Promise<unknown>;
+  /** Queues a stop of these units alone. */
+  stop(names: readonly string[], signal: AbortSignal): Promise<unknown>;
+  /** Starts those of the units `ran` that have ended, and restarts the units `stale`. */
+  restore(ran: readonly string[], stale: readonly string[], signal: AbortSignal): Promise<unknown>;
 }
 
 /**
@@ -96,7 +111,12 @@ export class UnitFence implements ServiceFence {
   #version = 0;
   #applied = 0;
   #killing: Disposable | undefined;
-  /** The suppliers that have not survived the current pause. */
+  /** The units without which the service can resume. */
+  #expendable: readonly Unit[] = [];
+  /** Those of them that ran when the current pause began. */
+  #ran: readonly string[] = [];
+  #restoring: { abort: AbortController; done: Promise<unknown> } | undefined;
+  /** The units that have not survived the current pause. */
   readonly #lost = new Set<string>();
 
   /** Without a `source`, it can only kill, and publishes nothing. */
@@ -150,6 +170,8 @@ export class UnitFence implements ServiceFence {
     [this.#targets, this.#obstacle] = [targets, obstacle];
     this.isSteady = coreOf(family).every(({ ActiveState, Job }) => ActiveState === "active" && Job === "");
     this.#family = family.map(({ Id }) => Id);
+    const vital = vitalUnits(family);
+    this.#expendable = family.filter((unit) => unit.isDependent || (unit.isLoose && !vital.includes(unit)));
     this.startsOnDemand = family[0] !== undefined && isTrigger(family[0]);
     // Reserves the tags again (`process_tags.ts`): an uninstall removes the reservation even if a running unit has the
     // tag.
@@ -201,10 +223,18 @@ export class UnitFence implements ServiceFence {
     this.#targets.forEach(setBar);
     for (const { cgroup } of this.#all) freezer.freeze(cgroup);
     for (const { cgroup } of this.#findExtras()) freezer.freeze(cgroup);
+    this.#restoring?.abort.abort();
+    // A job may have finished since the last query.
+    const hasEnded = (unit: Unit) => Number(unit.MainPID) > 0 && !restartsItself(unit) && !statusOf(+unit.MainPID);
+    this.#ran = this.#expendable.filter((unit) => isMeantToRun(unit) && !hasEnded(unit)).map(({ Id }) => Id);
   }
 
   async confirm(signal: AbortSignal): Promise<void> {
-    for (const { cgroup } of this.#all) await freezer.confirmFrozen(cgroup, signal);
+    for (const unit of this.#all) {
+      await freezer.confirmFrozen(unit.cgroup, signal).catch((error) => {
+        if (signal.aborted || !this.#killAlone(unit)) throw error;
+      });
+    }
     if (this.#fenced !== "paused") throw new Error("the service is not paused");
   }
 
@@ -227,8 +257,15 @@ export class UnitFence implements ServiceFence {
     if (this.#fenced === undefined) return;
     resumeUnits(this.#all);
     this.#fenced = undefined;
-    if (this.#lost.size === 0) return;
-    this.source?.start([...this.#lost], AbortSignal.timeout(SYSTEMD_TIMEOUT_MS)).catch(() => {});
+    const abort = new AbortController();
+    const restore = async (within: AbortSignal) => await this.source?.restore(this.#ran, [...this.#lost], within);
+    this.#restoring = { abort, done: withDeadline(abort.signal, SYSTEMD_TIMEOUT_MS, restore).catch(() => {}) };
+  }
+
+  /** Ends the starts that follow a pause, so that none comes after a stop. */
+  async cancelRestore(): Promise<void> {
+    this.#restoring?.abort.abort();
+    await this.#restoring?.done;
   }
 
   kill({ cleansUp = false } = {}): boolean {
@@ -282,21 +319,25 @@ export class UnitFence implements ServiceFence {
   async #watchKernel(signal: AbortSignal): Promise<string> {
     if (this.#fenced !== "paused") return "the service is not paused";
     const watched = this.#all.map((unit) => ({ ...unit, paused: new Set(freezer.processesOf(unit.cgroup)) }));
-    for (const { cgroup } of watched) await freezer.moveToFrozenChild(cgroup, signal);
+    for (const unit of watched) {
+      await freezer.moveToFrozenChild(unit.cgroup, signal).catch((error) => {
+        if (signal.aborted || !this.#killAlone(unit)) throw error;
+      });
+    }
     for (;; await delay(KERNEL_POLL_MS, signal)) {
       signal.throwIfAborted();
-      const login = this.#findExtras().find((unit) => !this.#killIfSupplier(unit));
+      const login = this.#findExtras().find((unit) => !this.#killAlone(unit));
       if (login) return `${login.Id} opened a login session while it was paused`;
       for (const unit of watched) {
         const reason = disturbanceOf(unit, unit.paused);
-        if (reason !== undefined && !this.#killIfSupplier(unit)) return reason;
+        if (reason !== undefined && !this.#killAlone(unit)) return reason;
       }
     }
   }
 
   /** Returns whether the unit was killed. */
-  #killIfSupplier({ Id, isSupplier }: Target): boolean {
-    if (!isSupplier || this.#fenced !== "paused") return false;
+  #killAlone({ Id }: Target): boolean {
+    if (!this.#expendable.some((unit) => unit.Id === Id) || this.#fenced !== "paused") return false;
     for (const unit of this.#all) if (unit.Id === Id) freezer.kill(unit.cgroup);
     this.#lost.add(Id);
     return true;
@@ -307,16 +348,26 @@ export class UnitFence implements ServiceFence {
     for (;; await delay(SYSTEMD_POLL_MS, signal)) {
       for (const unit of this.#all) {
         const path = await networkLockOf(freezer.processesOf(unit.cgroup));
-        if (path !== undefined && !this.#killIfSupplier(unit)) {
+        if (path !== undefined && !this.#killAlone(unit)) {
           return `${unit.Id} holds a network file lock on ${path}, which would block a failover`;
         }
       }
     }
   }
 
-  /** Safety does not depend on these queries. They only keep a stop from waiting for paused processes. */
+  /** Stops the running units that the freezer does not reach, such as a dependent's container. */
+  async #stopUnreached(signal: AbortSignal): Promise<void> {
+    const names = targetsOf(this.#expendable).filter(({ Id, cgroup }) =>
+      !this.#targets.some((one) => one.Id === Id) && (freezer.isPopulated(cgroup) || recordOf(Id))
+    ).map(({ Id }) => Id);
+    for (const name of names) this.#lost.add(name);
+    if (names.length > 0) await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source!.stop(names, within));
+  }
+
+  /** Safety does not depend on the queries. They only keep a stop from waiting for paused processes. */
   async #watchSystemd(signal: AbortSignal): Promise<string> {
-    const names = [...coreOf(this.#targets).map(({ Id }) => Id), SHUTDOWN];
+    await this.#stopUnreached(signal).catch(() => {});
+    const names = [...partsOf(coreOf(this.#targets)).map(({ Id }) => Id), SHUTDOWN];
     for (;;) {
       await delay(SYSTEMD_POLL_MS, signal);
       const units = await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source!.show(names, within))
@@ -354,14 +405,10 @@ export class UnitFence implements ServiceFence {
 }
 
 /** Returns why a unit can't stay paused. `paused` holds its processes, and gains their children. */
-function disturbanceOf(
-  { Id, MainPID, isDependent, isSupplier, cgroup }: Target,
-  paused: Set<number>,
-): string | undefined {
+function disturbanceOf({ Id, MainPID, cgroup }: Target, paused: Set<number>): string | undefined {
   const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
-  const mayExit = isDependent && !isSupplier;
-  if (now.length === 0 && (paused.size === 0 || mayExit)) return undefined;
-  if (!mayExit && (now.length === 0 || (paused.has(main) && !now.includes(main)))) {
+  if (now.length === 0 && paused.size === 0) return undefined;
+  if (now.length === 0 || (paused.has(main) && !now.includes(main))) {
     return `the main process of ${Id} has exited, so the service can no longer be resumed`;
   }
   if (!freezer.isFrozen(cgroup) || !freezer.hasFrozenChild(cgroup)) {

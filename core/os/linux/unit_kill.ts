@@ -42,8 +42,8 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
     if (reach !== "all") unreached.push(unit);
   }
   const busy = family.filter((unit) => !isDown(unit) || unit.Job !== "");
-  // Systemd stops such a supplier by itself.
-  const queued = busy.filter((unit) => !unit.isSupplier || unit.RefuseManualStop !== "yes");
+  // Systemd stops such a unit by itself, along with the service.
+  const queued = busy.filter((unit) => unit.RefuseManualStop !== "yes" || (unit === family[0] && !unit.isDependent));
   if (queued.length > 0) {
     await systemctlOutput(commands.queueStop(loadedNames(inStopOrder(queued)), isShutdown), signal);
   }

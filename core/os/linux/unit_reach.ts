@@ -2,7 +2,7 @@
  * Decides whether pausing or killing the cgroups of a service's units (its *family*, see `unit_family.ts`) fences the
  * service. It does if all of the work is done by processes in these cgroups and in their login sessions, and systemd
  * starts no new ones. If in doubt, the answer is no, and only a completed stop counts as fencing. The reason is called
- * an *obstacle* here. A dependent unit that can't be fenced in this way is just stopped, and does not make the service
+ * an *obstacle* here. A loose unit that can't be fenced in this way is just stopped, and does not make the service
  * unfenceable.
  *
  * @module
@@ -16,7 +16,7 @@ import { ignoreGone, isPopulated, processesOf, unlessGone } from "./freezer.ts";
 import { type Login, readLogins } from "./logins.ts";
 import { cgroupIn } from "./process_cgroups.ts";
 import { ownerOfProcess } from "./process_tags.ts";
-import { canBar, isTagged, restartsItself } from "./unit_bar.ts";
+import { canBar, isTagged, needsNoBar, restartsItself } from "./unit_bar.ts";
 import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, processesInUnitCgroups, type Unit } from "./unit_family.ts";
 
 /** PAM may move the child of these programs into a login's cgroup. */
@@ -157,7 +157,7 @@ async function firstObstacle(
 export async function fenceable(family: readonly Unit[], isStarting: boolean): Promise<Target[]> {
   const targets: Target[] = [];
   for (const unit of targetsOf(family)) {
-    if (!unit.isDependent || await obstacleOf(unit, isStarting).catch(String) === undefined) targets.push(unit);
+    if (!unit.isLoose || await obstacleOf(unit, isStarting).catch(String) === undefined) targets.push(unit);
   }
   return targets;
 }
@@ -166,7 +166,7 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
   const mayStart = isStarting || unit.Job !== "" || unit.TriggeredBy.length + unit.UpheldBy.length > 0;
   if (recordOf(unit.Id)) return clientObstacleOf(unit) ?? RUNS_CONTAINER;
   if (isDown(unit) && !mayStart) return undefined;
-  if (!canBar(unit) && (mayStart || restartsItself(unit))) {
+  if (!canBar(unit) && !needsNoBar(unit) && (mayStart || restartsItself(unit))) {
     return "might be restarted by systemd and then run without quorum";
   }
   return await reachObstacleOf(unit);

@@ -86,6 +86,7 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   },
   kill: (name) => Promise.resolve(fenceOf(name).kill()),
   killAndCleanUp: (name) => Promise.resolve(fenceOf(name).kill({ cleansUp: true })),
+  holdTwice: async (name, signal) => void await Promise.all([1, 2].map(() => systemd.holdAtShutdown(name, signal))),
   removeBars,
   sh: (script, signal) => run(["sh", "-c", script], signal),
 };

@@ -35,7 +35,8 @@ async function service(properties: string, program: string) {
   const fence = new UnitFence(name, ":test:", {
     family: () => Promise.resolve(family),
     show: () => Promise.resolve([]),
-    start: () => Promise.resolve(),
+    stop: () => Promise.resolve(),
+    restore: () => Promise.resolve(),
   });
   await fence.refresh("running", signal);
   return {

@@ -90,11 +90,32 @@ Deno.test("units: a family has what systemd stops with it, but no boot target an
   assert.equal(ids(family.filter(({ isDependent }) => isDependent)), "worker backup upload");
 });
 
-Deno.test("units: the exit of a dependent is a crash only if the service requires it", () => {
+Deno.test("units: the exit of a tied unit is a crash only if the service requires it", () => {
   const crashed = { ...unit("a", "ActiveState=failed; Result=signal"), isDependent: true };
   assert.equal(healthText(unit("x", `${RUNS}; BoundBy=a; Requires=a`), crashed), "down: a failed (signal)");
   assert.match(healthText(unit("x", `${RUNS}; BoundBy=a; Wants=a`), crashed), /^running/);
   assert.match(healthText(unit("x", `${RUNS}; RequiredBy=a`), crashed), /^running/);
+});
+
+Deno.test("units: a tied unit is a part only if the service pulls it in", async () => {
+  const dependents = async (lines: string) =>
+    ids((await familyFrom([unit("x", lines)], showing(), () => false)).filter(({ isDependent }) => isDependent));
+  assert.equal(await dependents("ConsistsOf=a b; BoundBy=c d; Wants=a c; TriggeredBy=x.socket"), "b d");
+  assert.equal(await dependents("Type=oneshot; ConsistsOf=a; RequiredBy=b"), "b");
+});
+
+Deno.test("units: a helper's success is no crash, unless nothing else is left", () => {
+  const state = (main: string, helper: string) =>
+    healthOf([
+      unit("x", `${main}; ConsistsOf=a.service; Requires=a.service`),
+      unit("a.service", `${helper}; ActiveState=inactive; ConditionTimestampMonotonic=5; ExecMainCode=1`),
+    ]).state;
+  for (const helper of ["ExecMainStatus=0", "ActiveState=deactivating"]) assert.equal(state(RUNS, helper), "running");
+  assert.equal(state("ActiveState=active; SubState=exited", "ExecMainStatus=0"), "down");
+  const failures = ["Result=exit-code", "ExecMainCode=2", "ExecStart=ignore_errors=yes; ExecMainStatus=1"];
+  for (const helper of [...failures, "PIDFile=/run/a", "ConditionTimestampMonotonic=0"]) {
+    assert.equal(state(RUNS, helper), "down", helper);
+  }
 });
 
 Deno.test("units: triggers stop first, then what started last", () => {
