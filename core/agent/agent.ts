@@ -47,6 +47,7 @@ import {
   POWER_ACTION_WAIT_MS,
 } from "./exit.ts";
 import type { AgentApi, AgentParts, Extension, ExtensionHost } from "./extension.ts";
+import { runningDependents } from "./groups/dependents.ts";
 import { FrozenDefinitions } from "./groups/frozen_definitions.ts";
 import { Groups } from "./groups/groups.ts";
 import { markOf } from "./groups/leftover_processes.ts";
@@ -354,6 +355,7 @@ export class Agent {
       status,
       clock,
       this.#readiness,
+      (group) => runningDependents(parts, group),
     );
   }
 

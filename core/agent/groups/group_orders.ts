@@ -620,7 +620,8 @@ export class GroupOrders {
 
   /** Ends what an abandoned restart has left running. The engine counts those services as down, and orders no stop. */
   async #completeStops(order: Deactivation, signal: AbortSignal): Promise<Failure | undefined> {
-    if (order.cause === "recover") return undefined;
+    // A restart spares the dependent units, unless it takes their storage away.
+    if (order.cause === "recover" && !this.#stops.planned(this.#resource(order.resource)).storage) return undefined;
     for (const name of this.#halfStopped.difference(new Set([order.resource]))) {
       const failure = await this.#takeDown(this.#resource(name), order, signal);
       if (failure) return failure;
