@@ -53,6 +53,14 @@ Deno.test("readyOn: a job that fails after the check has passed fails the start"
     assert.doesNotMatch(await guest.run("journalctl -u baton"), /main is online/);
   }));
 
+Deno.test("readyOn: a crash fails the start, although its job goes on", () =>
+  onServer("readyOn: check, activation: { timeout: 10m },", async (guest) => {
+    await guest.run("systemctl start baton", SLOW_MS);
+    await guest.up(HAS_ADDRESS, SLOW_MS);
+    await guest.run("kill -9 $(systemctl show -P MainPID app)");
+    await guest.up(`! ${HAS_ADDRESS} && journalctl -u baton | grep -q 'app.service has crashed'`, SLOW_MS);
+  }));
+
 Deno.test("readyOn: a service that answers is not stopped when its job outlasts the start timeout", () =>
   onServer("readyOn: check, activation: { timeout: 15s },", async (guest) => {
     await guest.run("systemctl start baton", SLOW_MS);

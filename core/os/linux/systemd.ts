@@ -356,7 +356,9 @@ export class Systemd implements ServiceControl {
       return unit?.Job === "" && unit.InvocationID !== before[0]?.InvocationID;
     }).finally(() => jobEnded.abort());
     // If the search fails, the start only takes as long as its job.
-    const search = listening && this.#awaitListener(service, before, listening, jobEnded.signal).catch(() => {});
+    const search = listening && this.#followListener(service, before, listening, jobEnded.signal).then((crashed) => {
+      if (crashed) throw startFault(service, crashed.Id, `${crashed.Id} has crashed (${crashed.Result})`, "");
+    }, () => {});
     const [result] = await Promise.all([job, search, overtakeDependents(before, jobEnded.signal).catch(() => {})]);
     if (result.status !== 0) {
       const unit = before[0]?.Id ?? service;
@@ -387,14 +389,29 @@ export class Systemd implements ServiceControl {
     }
   }
 
-  async #awaitListener(service: string, family: Unit[], watch: ListenerWatch, signal: AbortSignal): Promise<void> {
+  /**
+   * Reports when a starting service listens. Returns a unit that crashes afterwards: systemd would let its
+   * `ExecStartPost=` run to the end first, while clients already depend on it.
+   */
+  async #followListener(
+    service: string,
+    family: Unit[],
+    watch: ListenerWatch,
+    signal: AbortSignal,
+  ): Promise<Unit | undefined> {
     const [units, beganMs] = [targetsOf(coreOf(family)), performance.now()];
     const { share, leastMs, mostMs } = LISTENER_POLL;
-    while (await elapsed(Math.min(mostMs, Math.max(leastMs, share * (performance.now() - beganMs))), signal)) {
-      if (!await ownsPort(units.flatMap(({ cgroup }) => processesOf(cgroup)), watch.port, signal)) continue;
-      const fences = this.#fencesOf(service);
-      if (fences.length > 0 && fences.every(({ unpausable }) => unpausable === undefined)) watch.notify();
-      return;
+    const listens = () => ownsPort(units.flatMap(({ cgroup }) => processesOf(cgroup)), watch.port, signal);
+    do await delay(Math.min(mostMs, Math.max(leastMs, share * (performance.now() - beganMs))), signal); while (
+      !await listens()
+    );
+    const fences = this.#fencesOf(service);
+    if (fences.length > 0 && fences.every(({ unpausable }) => unpausable === undefined)) watch.notify();
+    while (await elapsed(mostMs, signal)) {
+      if (await listens()) continue;
+      const shown = await unitQuery(signal)(units.map(({ Id }) => Id));
+      const crashed = shown.find(({ SubState, Result }) => SubState === "start-post" && Result !== "success");
+      if (crashed) return crashed;
     }
   }
 
