@@ -19,6 +19,7 @@ import { type ConfigRevisionsState, newRevisions } from "./reconfiguration/revis
 import { type MachineReplacementsState, newMachineReplacements } from "./reconfiguration/machine_replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayStillRunFrozen, newFreeze } from "./freeze/freeze.ts";
+import { isLeftToOperator } from "./freeze/unmanaged.ts";
 import { type AdoptionState, newAdoption, type Preexisting } from "./groups/adoption.ts";
 import { type BlockedGroupsState, newBlockedGroups } from "./groups/blocked_groups.ts";
 import { type ClaimsState, newClaims } from "./groups/claims.ts";
@@ -183,7 +184,10 @@ export function newState(start: EngineStart): EngineState {
     blocks: newBlockedGroups(),
     restarts: newAgentRestarts(),
     copies: newReplicas(),
-    groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayStillRunFrozen(local, name))),
+    groups: spec.groups.map(({ name }) => ({
+      ...newGroup(name, start.nowMs, mayStillRunFrozen(local, name)),
+      ...local.remembers && isLeftToOperator(local, name) && { phase: "offline", isUnmanaged: true } as const,
+    })),
     intents: newIntents(),
     adoption: newAdoption(local, start.preexisting),
     standing: newStanding(local),

@@ -355,7 +355,11 @@ const MESSAGES: Formatters<JournalEvents> = {
   "freeze-refused": ({ group, why }) => `The group ${group} can't be frozen: ${clause(why)}.`,
   "frozen": ({ group, me }) =>
     `${group} is frozen on ${me}: recovery and failover are disabled, and you can safely stop the agent.`,
-  "adopted": ({ group }) => `The agent has started and found ${group} running and frozen, so it leaves the group up.`,
+  "adopted": ({ group, failure }) =>
+    failure
+      ? `The agent has started and found the frozen group ${group} only partly running. ${quoted(failure)} ` +
+        "Baton leaves the rest up, and starts what is missing after the thaw."
+      : `The agent has started and found ${group} running and frozen, so it leaves the group up.`,
   "adoption-waits": ({ group, resource, failure }) =>
     `${group} is frozen and is left untouched, but the agent can't determine whether ` +
     `the resource "${resource}" is running. ` +

@@ -8,4 +8,8 @@ export const REPAIR_MESSAGES: Formatters<RepairJournalEvents> = {
   "repair-failed": ({ resource, monitor, failure }) =>
     `${resource} could not be repaired in place (${failure.message}). ` +
     `Baton continues with the normal recovery of monitor ${monitor}.`,
+  "address-restored": ({ group, resource }) =>
+    `The address ${resource} of the frozen group ${group} was removed from this server, and Baton has restored it.`,
+  "address-not-restored": ({ group, resource, failure }) =>
+    `The address ${resource} of the frozen group ${group} can't be restored (${failure.message}). Baton keeps trying.`,
 };

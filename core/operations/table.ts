@@ -195,7 +195,8 @@ votes must record the freeze first.`,
     command: {
       summary: "end a freeze and re-enable recovery and failover",
       help: `Ends a freeze: Baton resumes monitoring, recovery and failover of the group. The
-agent must be running on the server on which the group is frozen.
+agent must be running on the server on which the group is frozen. The command
+succeeds once a majority of the votes has stored the end of the freeze.
 
 If that agent does not start within two minutes and fencing is configured, Baton
 fences the server and a standby takes over the group. Without fencing, make sure

@@ -51,6 +51,8 @@ export class Invariants {
   readonly #frozenOn = new Map<string, string>();
   /** Groups whose freeze only the witness still remembers. The witness has the pin, but not the operator's request. */
   readonly #freezesOnlyInWitness = new Set<string>();
+  /** "server group" for each frozen group that an operator may have started by hand since its last cleanup. */
+  readonly #startedByHand = new Set<string>();
   /** Group -> the machine that last activated one of its resources. */
   readonly #lastActivatedOn = new Map<string, Server>();
   /** Address -> the machine that last activated it. */
@@ -266,10 +268,14 @@ export class Invariants {
       if (reason.kind === "final-action" && reason.why.kind === "sweep-failed") {
         this.#checkFinalAction(machine, reason.why.group);
       }
+      if (reason.kind === "swept") this.#startedByHand.delete(`${machine.name} ${reason.group}`);
       if (reason.kind === "thawed") this.#checkThaw(machine, reason.group);
       if (reason.kind === "operator-thaws" || reason.kind === "thawed" || reason.kind === "pin-ended") {
         this.#frozenOn.delete(reason.group);
       }
+    }
+    for (const { name, isUnmanaged } of machine.engine?.state().groups ?? []) {
+      if (isUnmanaged) this.#startedByHand.add(`${machine.name} ${name}`);
     }
   }
 
@@ -297,6 +303,7 @@ export class Invariants {
   #checkThaw(machine: Server, group: string): void {
     const { engine, name } = machine;
     if (machine.active(group) && !machine.guarded(group)) this.#violate(`${name} thaws ${group} without its switch`);
+    if (this.#startedByHand.has(`${name} ${group}`)) this.#violate(`${name} thaws ${group}, which may run by hand`);
     const wanted = engine?.queries.intent(group)?.frozen !== undefined;
     if (wanted && !this.#serverWithLostDisk && this.#frozenOn.get(group) === name) {
       this.#violate(`${name} thaws ${group} by itself`);

@@ -53,6 +53,8 @@ export interface OperationsWorld extends ReleaseWorld, TerminationWorld {
 
 /** The duration of inspecting a frozen group, and of arming or disarming a dead man's switch. */
 const SHORT_TASK_MS: readonly [number, number] = [1, 60];
+/** The interval at which an agent checks whether an incomplete group has been thawed. */
+const THAW_POLL_MS = 500;
 /** The duration of a script of a monitor's recovery. */
 const SCRIPT_MS: readonly [number, number] = [10, 90];
 /** The delay before a failed startup cleanup is retried. */
@@ -149,7 +151,7 @@ export class ResourceOperations {
   /** Removes what an earlier process may have left, apart from frozen groups that still run. */
   startUp(): void {
     for (const { name } of this.machine.spec.groups) {
-      if (this.machine.preexisting.has(name)) continue;
+      if (this.machine.preexisting.has(name) || this.#isUnmanaged(name)) continue;
       if (this.machine.engine?.queries.adopts(name)) this.adopt(name);
       else if (!this.#inherit(name)) this.startupCleanup(name);
     }
@@ -202,7 +204,7 @@ export class ResourceOperations {
     }
   }
 
-  /** Checks whether a frozen group that an earlier agent left is still running. If not, cleans up what is left. */
+  /** Checks whether a frozen group that an earlier agent left is still running, at least in part. */
   adopt(group: string): void {
     const { runId } = this.machine;
     const inspect = (): void => {
@@ -210,11 +212,34 @@ export class ResourceOperations {
       const missing = this.#firstMissingResource(group);
       if (missing === undefined) return void this.machine.deliver({ type: "adopted", group });
       const failure = { code: 5, message: `${missing} is not there` };
+      if (this.machine.active(group) && !this.machine.isPrevious) {
+        this.machine.deliver({ type: "adopted", group, failure, missing });
+        return this.#completeAfterThaw(group, failure);
+      }
       this.machine.deliver({ type: "adopted", group, failure });
       this.startupCleanup(group);
     };
     // An agent that died before the freeze took effect has left an armed switch.
     this.#hostedGroup(group).guard.whenIdle(() => this.machine.after(this.random.between(...SHORT_TASK_MS), inspect));
+  }
+
+  /** Reports what is still missing after the thaw, unless another command has come first. */
+  #completeAfterThaw(group: string, failure: Failure): void {
+    const { machine } = this, { runId } = machine;
+    machine.after(THAW_POLL_MS, () => {
+      const missing = this.#firstMissingResource(group);
+      if (runId !== machine.runId || !machine.engine || missing === undefined || this.#latestCommands.has(group)) {
+        return;
+      }
+      if (!machine.stalled && !machine.engine.queries.frozen(group)) {
+        machine.deliver({ type: "adopted", group, failure, missing });
+      }
+      this.#completeAfterThaw(group, failure);
+    });
+  }
+
+  #isUnmanaged(group: string): boolean {
+    return this.machine.engine?.state().groups.some(({ name, isUnmanaged }) => name === group && isUnmanaged) ?? false;
   }
 
   #firstMissingResource(group: string): string | undefined {

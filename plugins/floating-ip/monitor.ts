@@ -28,7 +28,7 @@ const floatingIp: MonitorPlugin<FloatingIpMonitorOptions> = {
   },
   // The check is local, so it can run often, and finds an unplugged cable within seconds.
   defaults: { intervalMs: 5_000, timeoutMs: 10_000, retries: 1, startDelayMs: 0, timing: "active" },
-  events: addressLosses,
+  events: (context) => addressLosses(context, { inSubnet: true }),
   check: (context) => localAddress(context, { link: context.options.link }),
 };
 

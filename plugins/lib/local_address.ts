@@ -57,21 +57,35 @@ export async function localAddress(
 }
 
 /**
- * Yields when the address has been removed and could be added again. A network manager that reconfigures the interface
- * gets time to finish, because a restart of the address would fail until then.
+ * Yields when the address has been removed and could be added again, also if that happened before this call, as during
+ * a restart of the agent. A network manager that reconfigures the interface gets time to finish, because a restart of
+ * the address would fail until then. `inSubnet`: the address needs an interface in its subnet.
  */
 export async function* addressLosses(
-  { options: { ip }, os, signal }: Pick<PluginContext<AddressOptions>, "options" | "os" | "signal">,
+  { options: { ip, nic }, os, signal }: Pick<PluginContext<AddressOptions>, "options" | "os" | "signal">,
+  { inSubnet = false } = {},
 ): AsyncGenerator<void> {
   const isSameFamilyRoutable = (other: string): boolean =>
-    other.includes(":") === ip.includes(":") && !/^fe80:/i.test(other);
-  for await (const name of os.addressRemovals?.(ip, signal) ?? []) {
+    other.includes(":") === ip.includes(":") && !/^(fe80:|127\.|::1$)/i.test(other);
+  /** Resolves with whether the address is missing once the interface `name` (default: any) is configured. */
+  const isLost = async (name: string | undefined): Promise<boolean> => {
     for (let attempt = 0; attempt < SETTLE_ATTEMPTS && await elapsed(SETTLE_INTERVAL_MS, signal); attempt++) {
-      const nic = (await os.nics(signal).catch(() => [])).find((one) => one.name === name);
-      if (nic?.link === false || !nic?.addresses.some((address) => isSameFamilyRoutable(address.ip))) continue;
-      yield;
-      break;
+      const nics = (await os.nics(signal).catch(() => [])).filter((one) => one.name === (name ?? one.name));
+      if (nics.some(({ addresses }) => addresses.some((address) => address.ip === ip))) return false;
+      const configured = nics.filter(({ link, addresses }) =>
+        link !== false && addresses.some((address) => isSameFamilyRoutable(address.ip))
+      );
+      if (inSubnet && name === undefined ? nicOfSubnet(configured, ip) : configured[0]) return true;
     }
+    return false;
+  };
+  const removals = os.addressRemovals?.(ip, signal)[Symbol.asyncIterator]();
+  if (!removals) return;
+  // Subscribe before the first check, so that no removal falls between the two.
+  let next = removals.next();
+  if (await isLost(nic)) yield;
+  for (let removal; !(removal = await next).done; next = removals.next()) {
+    if (await isLost(removal.value)) yield;
   }
 }
 

@@ -4,7 +4,7 @@
  * versions, in messages for people, and in the age of events that are too old to matter. Equivalent states must behave
  * the same; `fingerprint_test.ts` checks that on random pairs.
  */
-import type { GroupPins } from "../../core/cluster/freeze/pin.ts";
+import { type GroupPins, UNMANAGED_BOOT } from "../../core/cluster/freeze/pin.ts";
 import type { EngineState } from "../../core/cluster/state.ts";
 import { BOOT_GRACE_MS } from "../../core/cluster/stopping/fencing.ts";
 import { groupTiming } from "../../core/cluster/timing.ts";
@@ -91,6 +91,7 @@ export class Fingerprints {
     for (const { name, runId, boots } of world.servers) {
       this.#latestNumbers.set(name, runId);
       this.#latestNumbers.set(bootsOf(name), boots);
+      this.#latestNumbers.set(UNMANAGED_BOOT + bootsOf(name), boots);
       if (world.mirror) this.#latestNumbers.set(volumesOf(name), world.mirror.replicas[name]!.volume);
     }
     this.#latestNumbers.set(PAGE, world.page.version);

@@ -314,6 +314,9 @@ export class SmallWorld implements MirrorWorld {
         if (command.armed) this.#queue.push([server, { type: "guarded", group: GROUP }]);
         else this.freezes.recordFreeze(server);
         return;
+      case "sweep":
+        // This follows the thaw of a group that is down here.
+        return void this.#queue.push([server, { type: "swept", group: GROUP }]);
       case "fence":
         return this.#fence(server, command);
       case "resume-writes":

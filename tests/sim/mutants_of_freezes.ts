@@ -70,6 +70,13 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     to: "this.#endOwnPin(run);",
   },
   {
+    name: "a thaw leaves what an operator has started by hand",
+    within: 1_000,
+    file: "freeze/unmanaged.ts",
+    from: "if (!isLeftToOperator(local, run.name)) run.repeatStartupCleanup();",
+    to: "",
+  },
+  {
     name: "a server that thaws a group ends the pin of a server that is away",
     within: 1_000,
     file: "groups/takeover_checks.ts",

@@ -311,6 +311,33 @@ export class GroupOrders {
     return true;
   }
 
+  /** Puts an address of the frozen group back on its interface; `frozen_addresses.ts` has the proof. */
+  async restoreAddress(resource: ResourceConfig, epoch: number, signal: AbortSignal): Promise<void> {
+    const { name, plugin, activateTimeoutMs } = resource;
+    await bounded(signal, activateTimeoutMs, async (within) => {
+      await this.#inFlightStarts.ended(name, within);
+      const context = this.#context(resource, within);
+      if (this.#stops.planned(resource).fencedBy === "address" && await plugin.preactivate?.(context) === false) {
+        throw new Error("its network interface has no link, or another machine uses the address");
+      }
+      within.throwIfAborted();
+      const own: ActivateContext = { ...activateContext(context, "recover", epoch), isKept: true };
+      const work = activatingFor(this.extras.mark, async () => await plugin.activate(own));
+      this.#inFlightStarts.track(name, work);
+      await work;
+    });
+  }
+
+  /** Lets the service manager start the group's services, until Baton next stops them. */
+  allowStarts(): void {
+    this.#policies.allow();
+  }
+
+  /** True once this agent has been ordered to start or stop anything of the group. */
+  get hasHadOrder(): boolean {
+    return this.#ticket > 0;
+  }
+
   #cameUp(): void {
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
     this.#cameUpUnderLease = isLeased && this.#inFlightStarts.isEmpty && !this.#switch.hasFired;
@@ -437,7 +464,7 @@ export class GroupOrders {
     // The old switch guards the group meanwhile.
     while (failure && await elapsed(REPLACE_RETRY_DELAY_MS, current)) failure = await this.renew(signal);
     // If an order has been issued since the agent started, the group may no longer be up.
-    if (this.#ticket > 0) return;
+    if (this.hasHadOrder) return;
     this.#isUp = true;
     this.#cameUp();
   }

@@ -2,8 +2,8 @@
  * Prepares a group when an agent starts:
  *
  * 1. Waits for the previous agent's dead man's switch, the separate process that stops the group when its agent dies.
- * 2. Adopts a frozen group (in maintenance mode, by `baton freeze`) that is still running. Otherwise runs the startup
- *    cleanup, which stops whatever the previous agent may have left running.
+ * 2. Adopts a frozen group (in maintenance mode, by `baton freeze`) even if a part is missing. Otherwise runs the
+ *    startup cleanup, which stops whatever the previous agent may have left running.
  * 3. Preloads what the resources need for a fast start.
  *
  * @module
@@ -16,7 +16,7 @@ import { replaceSynced } from "../../base/synced_files.ts";
 import type { Event, Failure } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/journal_events.ts";
 import { deadlineMs, inheritedDeadlineMs, overtimeMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
-import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
+import type { ClusterConfig, ResourceConfig } from "../../config/config.ts";
 import { monitorsOfResource } from "../../config/observability.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { sanitizeVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
@@ -59,8 +59,14 @@ export interface GroupStartupParts {
   handle(event: Event): void;
   /** Absent: the group was not frozen here. */
   frozen?: {
-    /** Checks whether the group is still running. */
-    inspect(): Promise<Failure | undefined>;
+    /** Returns which of these resources (default: all) are not running. */
+    inspect(resources?: readonly ResourceConfig[]): Promise<MissingResource[]>;
+    /** Begins to restore the group's addresses. */
+    keepAddresses(): void;
+    /** Returns whether an operator has requested the thaw. */
+    thawed(): boolean;
+    /** Returns whether the adopted group is still frozen. */
+    isInForce(): boolean;
     /** Returns whether the engine still waits for the result. */
     isResultAwaited(): boolean;
   };
@@ -72,8 +78,8 @@ export interface GroupStartupParts {
 export async function startUpGroup(group: string, orders: GroupOrders, parts: GroupStartupParts): Promise<void> {
   const { signal } = parts;
   const [isDown, booted] = await Promise.all([waitForPreviousSwitch(group, parts), parts.booted]);
-  const adopted = parts.frozen !== undefined && await adopt(group, parts.frozen, parts);
-  while (!signal.aborted && !adopted) {
+  const missing = parts.frozen && await adopt(group, isDown, parts.frozen, parts);
+  while (!signal.aborted && missing === undefined) {
     const cleanupFailure = await orders.startupCleanup(
       signal,
       (parts.holds() || parts.frozen !== undefined) && !booted && !isDown,
@@ -84,7 +90,10 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
     if (!cleanupFailure || parts.isCleanupCancelled?.()) break;
     if (!await elapsed(CLEANUP_RETRY_DELAY_MS, signal)) return;
   }
-  await orders.prepare(signal, (failed) => parts.reportUnprepared(group, failed));
+  await Promise.all([
+    orders.prepare(signal, (failed) => parts.reportUnprepared(group, failed)),
+    missing?.length && completeAfterThaw(group, missing, orders, parts),
+  ]);
 }
 
 /**
@@ -125,18 +134,38 @@ async function waitForPreviousSwitch(group: string, parts: GroupStartupParts): P
   return isDown;
 }
 
-/** Returns true if no cleanup is needed: the group is running and adopted, or the engine is already stopping it. */
+/**
+ * Adopts a frozen group, and returns the resources that it needs but lacks. Returns undefined if a cleanup must follow
+ * instead: the group is incomplete, and either the previous agent's switch has stopped it (`isDown`) or it is thawed.
+ */
 async function adopt(
   group: string,
-  { inspect, isResultAwaited }: NonNullable<GroupStartupParts["frozen"]>,
+  isDown: boolean,
+  frozen: NonNullable<GroupStartupParts["frozen"]>,
   { signal, handle }: GroupStartupParts,
-): Promise<boolean> {
-  const failure = await inspect().catch((thrown) => {
-    if (!signal.aborted) throw thrown;
-  });
-  if (signal.aborted || !isResultAwaited()) return true;
-  handle({ type: "adopted", group, ...(failure ? { failure } : {}) });
-  return !failure;
+): Promise<ResourceConfig[] | undefined> {
+  if (!isDown) frozen.keepAddresses();
+  const missing = await frozen.inspect(), [first] = missing;
+  // The engine may be stopping the group already.
+  if (signal.aborted || !frozen.isResultAwaited()) return [];
+  if (first && (isDown || frozen.thawed())) return void handle({ type: "adopted", group, failure: first.failure });
+  handle({ type: "adopted", group, ...first && { failure: first.failure, missing: first.resource.name } });
+  return missing.map(({ resource }) => resource).filter((one) => one.activateFinalAction !== "continue");
+}
+
+/** Reports what is still missing after the thaw, unless a recovery or another order has come first. */
+async function completeAfterThaw(
+  group: string,
+  resources: readonly ResourceConfig[],
+  orders: GroupOrders,
+  { frozen, signal, handle }: GroupStartupParts,
+): Promise<void> {
+  while (frozen && await elapsed(CHECK_INTERVAL_MS, signal) && !orders.hasHadOrder) {
+    if (frozen.isInForce()) continue;
+    const [first] = await frozen.inspect(resources);
+    if (!first || signal.aborted || orders.hasHadOrder) return;
+    handle({ type: "adopted", group, failure: first.failure, missing: first.resource.name });
+  }
 }
 
 // The following code finds out whether a frozen group that an earlier agent left is still running
@@ -165,20 +194,29 @@ interface InspectionParts {
   reportInconclusive(resource: string, failure: Failure): void;
 }
 
-/**
- * Resolves with undefined if every resource of the group is active here, and otherwise with what is missing. Rejects
- * only when the signal aborts.
- */
-export async function inspect(group: GroupConfig, parts: InspectionParts): Promise<Failure | undefined> {
-  const found = await Promise.all(group.resources.map((resource) => inspectResource(resource, parts)));
-  return found.find((failure) => failure !== undefined);
+/** A resource that is not running, and the result of its check. */
+interface MissingResource {
+  resource: ResourceConfig;
+  failure: Failure;
+}
+
+/** Returns the resources that are not running here. After an abort of the signal, the result means nothing. */
+export async function inspect(
+  resources: readonly ResourceConfig[],
+  parts: InspectionParts,
+): Promise<MissingResource[]> {
+  const found = await Promise.all(resources.map(async (resource) => {
+    const failure = await inspectResource(resource, parts);
+    return failure ? [{ resource, failure }] : [];
+  }));
+  return found.flat();
 }
 
 async function inspectResource(resource: ResourceConfig, parts: InspectionParts): Promise<Failure | undefined> {
   const { signal, reportInconclusive, thawed } = parts;
   for (let missing = 0, unknown = 0;;) {
     const verdicts = await runChecks(resource, parts);
-    signal.throwIfAborted();
+    if (signal.aborted) return undefined;
     const bad = verdicts.find(({ status }) => status === "error");
     const inconclusive = verdicts.find(({ status }) => status === "unknown");
     if (!bad && !inconclusive) return undefined;
@@ -194,7 +232,7 @@ async function inspectResource(resource: ResourceConfig, parts: InspectionParts)
         );
       }
     }
-    if (!await elapsed(CHECK_INTERVAL_MS, signal)) signal.throwIfAborted();
+    if (!await elapsed(CHECK_INTERVAL_MS, signal)) return undefined;
   }
 }
 

@@ -7,17 +7,19 @@
  * @module
  */
 import { defined } from "../../base/defined.ts";
+import type { Engine } from "../../cluster/engine.ts";
 import type { Command, Event, Failure } from "../../cluster/events.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Unprepared } from "../../cluster/reasons/journal_events.ts";
 import { isRoutine } from "../../cluster/reasons/switch.ts";
 import { powerMs } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupTiming } from "../../cluster/timing.ts";
-import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
+import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { Background } from "../background.ts";
 import { readyPort } from "../../config/checked_ports.ts";
 import type { Contexts } from "../contexts.ts";
 import { hasBooted, inspect, startUpGroup } from "./group_startup.ts";
+import { keepAddress } from "./frozen_addresses.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
 import { ScanBarrier } from "./scan_barrier.ts";
 import { GroupOrders } from "./group_orders.ts";
@@ -35,6 +37,7 @@ export interface GroupsParts extends ReleaseParts {
     "cluster" | "digest" | "servers" | "groups" | "monitors" | "stateDir" | "timing" | "emergencyStop"
   >;
   server: string;
+  engine: Pick<Engine, "state" | "queries">;
   /** Neither the agent nor its switches may shut down or reboot a machine. */
   noPower: boolean;
   contexts: Contexts;
@@ -100,6 +103,8 @@ export class Groups {
   readonly #inheritedSwitches = new Map<string, InheritedSwitch>();
   /** The groups whose startup cleanup waits for an order from the engine. Each is removed at its startup. */
   readonly #deferred: Set<string>;
+  /** For each group that is frozen here, the controller that ends the watch of its addresses. */
+  readonly #addressWatches = new Map<string, AbortController>();
   readonly #scanBarrier = new ScanBarrier();
   readonly #startupCleanupQueue = new CleanupQueue(() => this.parts.isOverloaded?.() ?? false);
   #booted: Promise<boolean> | undefined;
@@ -107,6 +112,7 @@ export class Groups {
 
   constructor(private readonly parts: GroupsParts) {
     this.#deferred = new Set(parts.preexisting);
+    for (const { name, isUnmanaged } of parts.engine.state().groups) if (isUnmanaged) this.#deferred.add(name);
     this.#switches = new SwitchPidFiles(parts.config.stateDir);
     for (const group of parts.config.groups) this.add(group);
   }
@@ -162,6 +168,41 @@ export class Groups {
     const { background, contexts: { os }, signal } = this.parts;
     if (mayTakeOver && !this.#expectsSwitch && os.expectSwitch) background.spawn(os.expectSwitch(signal));
     this.#expectsSwitch = mayTakeOver;
+    for (const { name, phase, frozen, isUnmanaged } of this.parts.engine.state().groups) {
+      if (isUnmanaged) this.orders.get(name)?.allowStarts();
+      if (frozen) this.#keepAddresses(name);
+      else if (phase !== "adopting") {
+        this.#addressWatches.get(name)?.abort(new DOMException("the freeze has ended", "AbortError"));
+        this.#addressWatches.delete(name);
+      }
+    }
+  }
+
+  /** Restores the addresses of a group for as long as it is frozen and up here. */
+  #keepAddresses(group: string): void {
+    if (this.#addressWatches.has(group)) return;
+    const { config, engine, server, contexts: { os }, background, record } = this.parts;
+    const watch = new AbortController(), signal = AbortSignal.any([this.parts.signal, watch.signal]);
+    this.#addressWatches.set(group, watch);
+    const epoch = engine.state().durable.voteRecords[group]?.epoch ?? 0;
+    for (const resource of config.groups.find(({ name }) => name === group)?.resources ?? []) {
+      const facts = { group, resource: resource.name };
+      background.spawn(keepAddress(resource, {
+        os,
+        server,
+        isSuspended: () =>
+          config.monitors.some(({ name, companionOf }) =>
+            companionOf === resource.name && engine.queries.suspended(name)
+          ),
+        restore: () => this.orders.get(group)!.restoreAddress(resource, epoch, signal),
+        report: ({ failure }) =>
+          record([
+            warning(
+              failure ? { kind: "address-not-restored", ...facts, failure } : { kind: "address-restored", ...facts },
+            ),
+          ]),
+      }, signal));
+    }
   }
 
   /** Returns, for each group that is not `down`, the time that remains for a shutdown or reboot, in milliseconds. */
@@ -243,9 +284,13 @@ export class Groups {
     const group = this.parts.adopts(name) ? configured : undefined;
     const reportInconclusive = (resource: string, failure: Failure) =>
       record([warning({ kind: "adoption-waits", group: name, resource, failure })]);
+    const thawed = (): boolean => this.parts.thawed(name);
     const frozen = group && {
-      inspect: () =>
-        inspect(group, { config, contexts, signal, thawed: () => this.parts.thawed(name), reportInconclusive }),
+      inspect: (resources: readonly ResourceConfig[] = group.resources) =>
+        inspect(resources, { config, contexts, signal, thawed, reportInconclusive }),
+      keepAddresses: () => void (this.parts.adopts(name) && this.#keepAddresses(name)),
+      thawed,
+      isInForce: () => this.parts.engine.queries.frozen(name),
       isResultAwaited: () => this.parts.adopts(name),
     };
     background.spawn(

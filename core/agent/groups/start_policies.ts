@@ -3,7 +3,8 @@
  *
  * A service is barred (policy `skip`) from the moment that Baton stops it, including in the startup cleanup. So a
  * running service that an agent adopts or inherits, as in a frozen group, is never barred. All services are allowed as
- * soon as the group starts, because one may pull in a later one as a dependency.
+ * soon as the group starts, because one may pull in a later one as a dependency. They are also allowed while a frozen
+ * group that is down is left to the operator (`core/cluster/freeze/unmanaged.ts`).
  *
  * @module
  */

@@ -106,7 +106,8 @@ export class MonitorRunner {
   readonly #subject: Subject;
   #activity: ActivityWatch | undefined;
   readonly #localProbeMs: number;
-  #isFailing = false;
+  /** The number of consecutive results that were errors. */
+  #errors = 0;
   /** The latest result of a regular check. */
   #result: { verdict: Verdict; check: CheckTiming } | undefined;
   #isRepairOrdered = false;
@@ -138,7 +139,8 @@ export class MonitorRunner {
     const { signal } = this.#running = new AbortController();
     // The loops run one after the other, so that two checks of one monitor never run at once.
     this.#ended = this.#ended.then(async () => {
-      this.#isFailing = this.#isRepairOrdered = false;
+      this.#errors = 0;
+      this.#isRepairOrdered = false;
       await Promise.all([this.#loop(signal), this.#localProbeLoop(signal), this.#followEvents(signal)]);
     });
   }
@@ -215,8 +217,7 @@ export class MonitorRunner {
     if (!followsEvents || !plugin.events || !await elapsed(startDelayMs, signal)) return;
     for await (const _ of plugin.events(this.contexts.of(this.#subject, signal))) {
       // The later steps of a recovery keep their pace.
-      if (this.#isFailing) continue;
-      for (let count = 0; count <= retries && await this.#localProbe(signal); count++);
+      for (let count = 0; count <= retries && this.#errors <= retries && await this.#localProbe(signal); count++);
     }
   }
 
@@ -287,7 +288,7 @@ export class MonitorRunner {
 
   #report(verdict: Verdict, timedOut: boolean, tookMs: number, found: Partial<CheckTiming> = {}): void {
     const ms = Math.round(tookMs);
-    this.#isFailing = verdict.status === "error";
+    this.#errors = verdict.status === "error" ? this.#errors + 1 : 0;
     const recentMs = [...this.latest?.recentMs ?? [], Math.round(ms)].slice(-RECENT_CHECKS);
     const { stopped: _, ...shown } = verdict;
     this.latest = { time: new Date().toISOString(), elapsedMs: ms, recentMs, verdict: shown };

@@ -101,6 +101,7 @@ export async function awaitGoals(
       if (progress.is === "done") {
         end(about, "done", progress.text);
         printStep(options, `${progress.text}, after ${measured(elapsedMs())}`);
+        if (progress.warning !== undefined) printMessage(`warning: ${progress.warning}`);
       }
       if (progress.is !== "over") return progress.is !== "done";
       if (progress.final || one.failedPolls >= FAILED_POLLS_LIMIT) end(about, "failed", progress.text);

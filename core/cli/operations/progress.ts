@@ -19,7 +19,8 @@ export type GroupRequest = { op: "start" } | { op: "stop" } | { op: "move"; to: 
 
 /** The state of an operation. `over` means failed or superseded. The texts have no full stop. */
 export type Progress =
-  | { is: "done"; text: string }
+  /** `warning`: something that the operator should know, although the goal is reached. */
+  | { is: "done"; text: string; warning?: string }
   /** `final` is false if the failure may be temporary. */
   | { is: "over"; text: string; final: boolean }
   /**
@@ -32,12 +33,14 @@ export type Progress =
 const PERSISTENT_REASONS: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
 
 /** Returns the state of `request` for the group `name`. `nowMs` is the wall-clock time of the view. */
-export function progressOf({ groups }: DescribedView, name: string, request: GroupRequest, nowMs: number): Progress {
+export function progressOf(view: DescribedView, name: string, request: GroupRequest, nowMs: number): Progress {
+  const { groups } = view;
   const group = groups.find((candidate) => candidate.name === name);
   if (!group) return { is: "over", text: `group ${name} no longer exists: the configuration has changed`, final: true };
   const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
   const where = group.carrier === null ? "" : ` on ${group.carrier}, epoch ${group.epoch}`;
-  if (request.op === "freeze" || request.op === "thaw") return freezeProgress(group, request.op);
+  if (request.op === "freeze") return freezeProgress(group);
+  if (request.op === "thaw") return thawProgress(view, group);
   const cleaning = request.op === "stop" && !group.intent.run && !group.blocked ? cleaningUp(group) : undefined;
   if (cleaning !== undefined) return { is: "in progress", text: `${cleaning} is still cleaning up ${name}` };
   if (isDone(group, request, status)) return { is: "done", text: `${name} is ${status}${where}` };
@@ -114,15 +117,37 @@ function advanceOf(groups: readonly DescribedGroup[]): { isAdvancing?: true } {
   return isMoving ? { isAdvancing: true } : {};
 }
 
-/** Returns the state of a freeze or a thaw. */
-function freezeProgress({ name, frozen, intent, waiting }: DescribedGroup, op: "freeze" | "thaw"): Progress {
-  if (op === "thaw") {
-    if (frozen === undefined) return { is: "done", text: `${name} is no longer frozen` };
-    if (!frozen.ending) {
-      return { is: "over", text: `${intent.by} has frozen ${name} again in the meantime`, final: true };
-    }
+/** Returns the state of a thaw. It is done once a majority has stored it, whether or not a standby is ready. */
+function thawProgress(view: DescribedView, group: DescribedGroup): Progress {
+  const { name, frozen, thawUnconfirmed, intent, waiting } = group;
+  if (frozen?.ending) {
     return { is: "in progress", text: waiting?.text ?? `${name} is still frozen on ${frozen.server}` };
   }
+  if (frozen) return { is: "over", text: `${intent.by} has frozen ${name} again in the meantime`, final: true };
+  if (thawUnconfirmed) {
+    return { is: "in progress", text: `${name} can't fail over until a majority of the votes has stored the thaw` };
+  }
+  const unready = unreadyStandbys(view, group);
+  const warning = `${list(unready)} may be unable to take over ${name}: see baton status`;
+  return { is: "done", text: `${name} is no longer frozen`, ...unready.length > 0 && { warning } };
+}
+
+/** Returns the standbys that are unreachable, not eligible, or report an obstacle. */
+function unreadyStandbys(
+  view: DescribedView,
+  { name: group, carrier: activeServer, servers }: DescribedGroup,
+): string[] {
+  const hasObstacle = (server: string): boolean =>
+    view.servers.some(({ name, obstacles = [] }) =>
+      name === server && obstacles.some((one) => one.kind !== "write-untested" && (one.group ?? group) === group)
+    );
+  return servers.filter(({ name, status, ready }) =>
+    name !== activeServer && (status === "unknown" || (activeServer !== null && (!ready || hasObstacle(name))))
+  ).map(({ name }) => name);
+}
+
+/** Returns the state of a freeze. */
+function freezeProgress({ name, frozen, intent, waiting }: DescribedGroup): Progress {
   if (frozen === undefined || frozen.ending) {
     const { because, by } = intent;
     const refused = because?.kind === "freeze-refused";

@@ -34,6 +34,7 @@ import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import { FORGOTTEN_BOOT, isInForce, isRestart, type Pin } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 import type { FrozenSince } from "./freeze_durations.ts";
+import { updateUnmanaged } from "./unmanaged.ts";
 
 /** The delay before retrying to arm the dead man's switch, in milliseconds. */
 const REARM_DELAY_MS = 2_000;
@@ -86,17 +87,24 @@ export class Freeze {
     private readonly election: Pick<Election, "reclaim">,
   ) {}
 
-  /** Handles the result of checking whether a frozen group that a previous agent left is still running. */
-  handleAdoptionResult({ group, failure }: Extract<Event, { type: "adopted" }>): void {
+  /**
+   * Handles the result of checking whether a frozen group that a previous agent left is still running. A resource that
+   * is still `missing` after the thaw is restarted, because it may have no monitor that would do so.
+   */
+  handleAdoptionResult({ group, failure, missing }: Extract<Event, { type: "adopted" }>): void {
     const run = this.groups.find(({ name }) => name === group);
-    if (run?.phase !== "adopting") return;
-    run.adopt(this.#epoch(group), failure);
     const thawed = !this.local.pins.isFreezeRequested(group);
-    this.local.log(
-      failure
-        ? warning({ kind: "not-adopted", group, failure, thawed })
-        : info({ kind: "adopted", group, epoch: run.epoch }),
-    );
+    if (run?.phase !== "adopting") {
+      if (missing === undefined || !thawed || !run?.leased) return;
+      return run.reactivate(missing, { kind: "not-whole", resources: [missing] });
+    }
+    if (failure && missing === undefined) {
+      run.adopt(this.#epoch(group), failure);
+      return this.local.log(warning({ kind: "not-adopted", group, failure, thawed }));
+    }
+    run.adopt(this.#epoch(group));
+    const adopted = { kind: "adopted", group, epoch: run.epoch } as const;
+    this.local.log(failure ? warning({ ...adopted, failure }) : info(adopted));
   }
 
   /** Handles the result of the command to arm the dead man's switch. */
@@ -113,6 +121,7 @@ export class Freeze {
   advance(leaving: boolean): void {
     for (const run of this.groups) {
       if (run.blocked) continue;
+      if (run.phase === "offline") updateUnmanaged(run, this.local, this.pinVotes);
       const { me } = this.local;
       const pin = this.local.pins.of(run.name, me);
       if (isRestart(pin)) continue;

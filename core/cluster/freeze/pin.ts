@@ -28,6 +28,9 @@ export const NO_PINS: GroupPins = Object.freeze({});
 /** The `boot` of a pin whose server has lost its state, and so does not know whether the pin was confirmed. */
 export const FORGOTTEN_BOOT = "forgotten";
 
+/** The `boot` of a pin whose group is left to the operator (`unmanaged.ts`) is this prefix, followed by the boot ID. */
+export const UNMANAGED_BOOT = "down ";
+
 /** The `boot` of a pin that was ended because its server was confirmed off. No special value is a real boot ID. */
 export const OFF_BOOT = "off";
 

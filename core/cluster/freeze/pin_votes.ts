@@ -8,7 +8,7 @@ import type { GroupRun } from "../groups/group.ts";
 import type { LocalContext } from "../local_context.ts";
 import type { StateDisk } from "../votes/state_disk.ts";
 import type { WriteQuorum } from "../votes/write_quorum.ts";
-import type { Pin } from "./pin.ts";
+import { FORGOTTEN_BOOT, type Pin } from "./pin.ts";
 
 /** The votes that have persisted this server's pins. */
 export class PinVotes {
@@ -21,6 +21,16 @@ export class PinVotes {
   /** Returns whether the confirmation of the current pin, which sets its `boot` field, is on this server's disk. */
   isConfirmed(group: string): boolean {
     return this.stateDisk.pins(group)[this.local.me]?.boot !== undefined;
+  }
+
+  /** Returns whether a majority reports that a pin of an earlier boot has not ended (`unmanaged.ts`). */
+  isStillInForce(group: string, { number, boot }: Pin): boolean {
+    const { me, majority } = this.local;
+    const votes = this.writeQuorum.reachableVotesWith(
+      group,
+      (pins, holder) => pins[me]?.number === number && (boot !== FORGOTTEN_BOOT || holder === me),
+    );
+    return votes.length >= majority;
   }
 
   /**

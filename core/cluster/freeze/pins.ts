@@ -53,8 +53,9 @@
  *
  * A pin records the boot of A's machine in which it was confirmed. An agent that starts in the same boot checks each
  * resource and adopts the group (the event `adopted`). No other server can be running it: that would require the pin to
- * have ended, and the agent stops the group as soon as it receives that end. After a reboot, or if a resource is
- * missing, the agent stops what is left. The pin stays, so no server starts the group until an operator thaws it.
+ * have ended, and the agent stops the group as soon as it receives that end. That also holds if a resource is
+ * missing, which is then started after the thaw. After a reboot, the agent runs its startup cleanup. The pin stays, so
+ * Baton starts the group nowhere until an operator thaws it (`unmanaged.ts`).
  *
  * A pin that was ended because A was off records that cause. A server that receives it distrusts its replica of the
  * group's data, because A may have written alone (`replicas/replica_fitness.ts`). By step 3, the next active server has

@@ -555,6 +555,11 @@ export class GroupRun extends GroupFacts {
     this.local.urgent = true;
   }
 
+  /** Lets an operator run the group by hand until the next startup cleanup (`freeze/unmanaged.ts`). */
+  leaveToOperator(): void {
+    this.state.isUnmanaged = true;
+  }
+
   /**
    * Keeps an expired lease during the startup cleanup if this server's vote record names it as the holder, so that
    * confirmations are collected. They let the machine stay on if the cleanup fails (`stopping/last_resort.ts`).
@@ -622,6 +627,7 @@ export class GroupRun extends GroupFacts {
     if (phase !== "activating" && phase !== "deactivating") this.state.kept = [];
     this.#selfFencing.unfence();
     if (phase !== "online") this.state.frozen = false;
+    if (phase !== "offline") delete this.state.isUnmanaged;
     this.state.leftover = null;
     this.state.unswept = [];
     this.state.excused = false;

@@ -70,6 +70,8 @@ export interface GroupState {
   lost: boolean;
   /** True if the group runs here without a lease, because the voters have confirmed its freeze (`freeze/pins.ts`). */
   frozen: boolean;
+  /** Present if the group is frozen and offline here, and an operator may run it by hand (`freeze/unmanaged.ts`). */
+  isUnmanaged?: true;
   /** The number of attempts of the command that is in flight. */
   attempt: number;
   /** The index down to which resources are being stopped. With `again`, they are then restarted. */
@@ -283,6 +285,10 @@ export class GroupFacts {
   /** True if the group runs here without a lease, and keeps running if this agent exits. */
   get frozen(): boolean {
     return this.state.frozen;
+  }
+
+  get isUnmanaged(): boolean {
+    return this.state.isUnmanaged === true;
   }
 
   /** True if part of the group may be active here and needs a lease. */

@@ -175,7 +175,7 @@ interface FreezeJournalEvents {
   /** The group is in maintenance mode: it needs no lease and no agent from now on. */
   "frozen": OfGroup & { me: string };
   /** The agent has taken control of a frozen group that it found running. */
-  "adopted": OfGroup;
+  "adopted": OfGroup & Partial<Failed>;
   /** Baton can't determine whether a resource of the frozen group is running, so it leaves the group as it is. */
   "adoption-waits": { group: string; resource: string } & Failed;
   /** `thawed`: the freeze has been lifted, so the group starts again. */

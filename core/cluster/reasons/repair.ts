@@ -1,6 +1,6 @@
 import type { ReportedFailure } from "./kinds.ts";
 
-/** The journal events about repairs of a cloud address without a restart (`recovery/address_repairs.ts`). */
+/** The journal events about repairs of an address without a restart (`recovery/address_repairs.ts`). */
 export interface RepairJournalEvents {
   /**
    * The fault that `failure` describes has ended now. It began between the latest check that passed (null: none has
@@ -19,7 +19,15 @@ export interface RepairJournalEvents {
   };
   /** `failure` is that of the repair. */
   "repair-failed": { group: string; resource: string; monitor: string; failure: ReportedFailure };
+  /** An address of a frozen group had disappeared from its network interface. */
+  "address-restored": { group: string; resource: string };
+  "address-not-restored": { group: string; resource: string; failure: ReportedFailure };
 }
 
 /** The codes of these events for `baton explain`. */
-export const REPAIR_CODES = { "repaired": "recovery", "repair-failed": "recovery" } as const;
+export const REPAIR_CODES = {
+  "repaired": "recovery",
+  "repair-failed": "recovery",
+  "address-restored": "recovery",
+  "address-not-restored": "recovery",
+} as const;

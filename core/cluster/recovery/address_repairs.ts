@@ -13,7 +13,7 @@
  *    every call has been answered or has timed out.
  * 4. A planned stop, and so the release, waits for the repair to end. Self-fencing aborts it.
  *
- * A frozen group (one in maintenance mode) belongs to its operator, and is not repaired.
+ * A frozen group (one in maintenance mode) belongs to its operator, and is not repaired in the cloud.
  *
  * @module
  */

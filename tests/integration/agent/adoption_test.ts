@@ -1,10 +1,11 @@
 /** A starting agent verifies whether a frozen group is still running, instead of guessing. */
 import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
-import { inspect } from "../../../core/agent/groups/group_startup.ts";
+import { inspect, startUpGroup } from "../../../core/agent/groups/group_startup.ts";
 import type { GroupConfig, MonitorConfig } from "../../../core/config/config.ts";
 import type { Os } from "../../../core/os/os.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
+import { timerTest } from "../../unit/fake_clock.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -44,7 +45,7 @@ async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
     reportInconclusive,
     thawed: () => checks >= thaw,
   };
-  const failure = await inspect(groupOf(), parts);
+  const failure = (await inspect(groupOf().resources, parts))[0]?.failure;
   contexts.close();
   return { failure, looks: checks, told: reported };
 }
@@ -66,3 +67,29 @@ Deno.test("adoption: once the group is thawed, a resource counts as missing afte
     await wording(t, failure!.message);
   }
 });
+
+timerTest(
+  "adoption: an incomplete group is not cleaned up, and what is still missing is reported after the thaw",
+  async () => {
+    for (const isStartedByHand of [false, true]) {
+      const thawMs = performance.now() + 5_000, thawed = () => performance.now() >= thawMs;
+      const missing = [{ resource: groupOf().resources[0], failure: gone }], reports: unknown[] = [];
+      const orders = { hasHadOrder: false, prepare() {}, startupCleanup: () => assert.fail("the group is stopped") };
+      await startUpGroup("web", orders as never, {
+        switches: { runningPid() {}, waitUntilStopped: () => false, forget() {} },
+        timing: () => ({ stopMs: 1_000, pauseMs: 100 }),
+        resources: [],
+        signal: never,
+        handle: (event) => reports.push([event.missing, orders.hasHadOrder = thawed()]),
+        frozen: {
+          inspect: () => isStartedByHand && thawed() ? [] : missing,
+          keepAddresses() {},
+          thawed,
+          isInForce: () => !thawed(),
+          isResultAwaited: () => true,
+        },
+      } as never);
+      assert.deepEqual(reports, [["vip1", false], ...isStartedByHand ? [] : [["vip1", true]]]);
+    }
+  },
+);

@@ -289,3 +289,18 @@ timerTest("an event brings forward the checks up to the first error, and no late
   contexts.close();
   assert.deepEqual(statuses, ["normal", "error", "error"]);
 });
+
+timerTest("an event brings forward the remaining checks if a regular check has failed first", async () => {
+  const [contexts, statuses] = [contextsOn(new FakeOs()), []];
+  const check = () => Promise.resolve({ status: "error", message: "gone" });
+  const config = monitor(check, { intervalMs: 60_000, retries: 1, followsEvents: true });
+  config.plugin.events = async function* () {
+    yield await sleep(10);
+  };
+  const runner = new MonitorRunner(config, contexts, (_, { status }) => statuses.push(status));
+  runner.run(true);
+  await sleep(100);
+  await runner.close();
+  contexts.close();
+  assert.deepEqual(statuses, ["error", "error"]);
+});

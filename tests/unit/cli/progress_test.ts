@@ -33,7 +33,7 @@ function viewOf(more: Partial<DescribedGroup>, servers: Partial<Server>[] = []):
     })),
     ...more,
   } as DescribedGroup;
-  return { groups: [group] } as unknown as DescribedView;
+  return { groups: [group], servers: [] } as unknown as DescribedView;
 }
 
 const progressFor = (view: DescribedView, request: GroupRequest): Progress => progressOf(view, "web", request, NOW);
@@ -120,7 +120,7 @@ Deno.test("progress: the short line names a wait only if the state does not impl
   ]);
 });
 
-Deno.test("progress: a freeze is done when enough voters have stored it, and a thaw when the active server has ended it", () => {
+Deno.test("progress: a freeze or a thaw is done when enough voters have stored it", () => {
   const frozen = { server: "server1", confirmed: true, ending: false, missing: [], leftMs: null };
   const freeze = (more: Partial<DescribedGroup>) => progressFor(viewOf(more), { op: "freeze" });
   const thaw = (more: Partial<DescribedGroup>) => progressFor(viewOf(more), { op: "thaw" });
@@ -133,6 +133,11 @@ Deno.test("progress: a freeze is done when enough voters have stored it, and a t
   const answer = freeze({ intent: refused as unknown as DescribedGroup["intent"] });
   assert.match(answer.text, /^web can't be frozen: .*app1/);
   assert.equal(thaw({}).is, "done");
+  assert.equal(thaw({ thawUnconfirmed: true }).is, "in progress");
+  for (const status of ["offline", "unknown"] as const) {
+    const progress = progressFor(viewOf({ carrier: "server1" }, [{}, { status }]), { op: "thaw" });
+    assert.deepEqual([progress.is, "warning" in progress], ["done", status === "unknown"]);
+  }
   assert.equal(thaw({ frozen: { ...frozen, ending: true } }).is, "in progress");
   assert.equal(thaw({ frozen }).is, "over");
 });

@@ -3,11 +3,14 @@ import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
 import { ScenarioRunner } from "../../scenarios/scenario_runner.ts";
 
-function stage(...commands: string[]) {
+const THREE = "servers=server1,server2,server3";
+const stage = (...commands: string[]) => stageOf(THREE, ...commands);
+
+function stageOf(cluster: string, ...commands: string[]) {
   let world: World | undefined;
   const stage = new ScenarioRunner((last) => world = last);
   const play = (...more: string[]) => more.forEach((command) => stage.perform(command));
-  play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s", ...commands);
+  play(`cluster ${cluster}`, "group failover1", "start all", "run 10s", ...commands);
   return { play, engineOf: (server: string) => world!.machine(server).engine! };
 }
 
@@ -31,4 +34,51 @@ Deno.test("freeze: a thaw reports that it waits for the probes of the group, and
   assert.deepEqual(group().waiting, { kind: "adoption-waits", group: "failover1", thawed: true });
   play("run 3s");
   assert.deepEqual([group().status, group().frozen], ["online", undefined]);
+});
+
+Deno.test("freeze: after a reboot, the group is left to the operator only once a majority confirms the freeze", () => {
+  const { play, engineOf } = stage("freeze failover1", "run 1s", "crash server1", "cut server1 all", "run 5s");
+  const after = (...commands: string[]) => {
+    play(...commands);
+    const { phase, isUnmanaged = false } = engineOf("server1").state().groups[0]!;
+    return [phase, isUnmanaged];
+  };
+  assert.deepEqual(after("start server1", "run 10s"), ["offline", false]);
+  assert.deepEqual(after("heal", "run 2s"), ["offline", true]);
+  // The next agent of this boot stops nothing, but the thaw does.
+  assert.deepEqual(after("kill server1", "start server1"), ["offline", true]);
+  assert.deepEqual(after("run 2s", "thaw failover1"), ["sweeping", false]);
+  assert.deepEqual(after("run 5s"), ["online", false]);
+});
+
+Deno.test("freeze: a freeze that has ended while its server was off leaves nothing to the operator", () => {
+  const { play, engineOf } = stage("freeze failover1", "run 1s", "crash server1", "run 5s");
+  play("confirm server1 at=server2", "run 5s", "start server1");
+  assert.equal(engineOf("server2").queries.status("failover1"), "online");
+  for (let step = 0; step < 100; step++) {
+    play("run 10ms");
+    assert.equal(engineOf("server1").state().groups[0]!.isUnmanaged, undefined);
+  }
+});
+
+Deno.test("thaw: it is unconfirmed until a majority has stored it", () => {
+  const { play, engineOf } = stage("freeze failover1", "run 1s", "cut server1 all", "thaw failover1", "run 500ms");
+  const group = () => engineOf("server1").view().groups[0]!;
+  assert.deepEqual([group().frozen, group().thawUnconfirmed], [undefined, true]);
+  play("heal", "run 1s");
+  assert.equal(group().thawUnconfirmed, undefined);
+});
+
+Deno.test("thaw: it does not wait for an unreachable standby", () => {
+  for (
+    const cluster of [
+      THREE,
+      ...["witness", "tie-breaker", "fence=auto"].map((one) => `servers=server1,server2 ${one}`),
+    ]
+  ) {
+    const { play, engineOf } = stageOf(cluster, "freeze failover1", "run 1s", "crash server2", "run 10s");
+    play("thaw failover1", "run 3s");
+    const { frozen, thawUnconfirmed } = engineOf("server1").view().groups[0]!;
+    assert.deepEqual([frozen, thawUnconfirmed], [undefined, undefined], cluster);
+  }
 });
