@@ -71,7 +71,8 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
   },
   {
     name: "a thaw leaves what an operator has started by hand",
-    within: 1_000,
+    within: 1,
+    history: "thaw_after_a_reboot.txt",
     file: "freeze/unmanaged.ts",
     from: "if (!isLeftToOperator(local, run.name)) run.repeatStartupCleanup();",
     to: "",
