@@ -37,7 +37,6 @@ import {
   isUnchanged,
   loadedNames,
   mainProcessOf,
-  partsOf,
   type Unit,
   vitalUnits,
   workingUnits,
