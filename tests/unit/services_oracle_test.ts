@@ -1,4 +1,4 @@
-/** Each rule of the oracle fails when it should, and only then. `tests/services/shapes/controls.ts` shows it for real. */
+/** Each rule of the oracle fails when it should, and only then. `tests/services/shapes/sabotages.ts` shows it for real. */
 import assert from "node:assert/strict";
 import { failoversDue } from "../services/shapes/expectations.ts";
 import { violationsOf } from "../services/shapes/oracle.ts";

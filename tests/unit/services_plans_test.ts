@@ -1,7 +1,7 @@
 /** The plans of the matrix and the campaign, their shrinking, and the list of known failures. */
 import assert from "node:assert/strict";
 import { SHAPES } from "../services/shapes/catalogue.ts";
-import { applies, drawPlan } from "../services/shapes/draw.ts";
+import { applies, drawPlan, drawUnitsPlan } from "../services/shapes/draw.ts";
 import { knownFailures, verdictOf } from "../services/shapes/known.ts";
 import { cellOf, EVENTS, isStandard } from "../services/shapes/matrix.ts";
 import { parsePlan, planText, VERBS } from "../services/shapes/plan.ts";
@@ -25,7 +25,9 @@ Deno.test("matrix: three events get every shape, the others at least three, and 
 Deno.test("campaign: the default seeds use every shape, both sizes, and every verb but manual-start", () => {
   assert.deepEqual(new Set(DRAWN.flatMap(({ shapes }) => shapes)), new Set(Object.keys(SHAPES)));
   assert.deepEqual(new Set(DRAWN.map(({ servers }) => servers)), new Set([2, 3]));
-  const used = DRAWN.flatMap(({ steps }) => steps.map(({ verb }) => verb));
+  const used = [...DRAWN, ...DRAWN.map((_, index) => drawUnitsPlan(index + 1))].flatMap(({ steps }) =>
+    steps.map(({ verb }) => verb)
+  );
   assert.deepEqual(Object.keys(VERBS).filter((verb) => !used.includes(verb)), ["manual-start"]);
 });
 
@@ -63,7 +65,7 @@ Deno.test("known failures: a listed episode must fail, and only by its listed ru
 Deno.test("known failures: each entry is a cell of the standard matrix or a default seed", async () => {
   const names = [
     ...Object.keys(EVENTS).flatMap((event) => shapesOf(event).map((shape) => `${shape}/${event}`)),
-    ...DRAWN.map((_, index) => `seed/${index + 1}`),
+    ...DRAWN.flatMap((_, index) => [`seed/${index + 1}`, `drawn/${index + 1}`]),
   ];
   assert.deepEqual([...(await knownFailures()).keys()].filter((name) => !names.includes(name)), []);
 });

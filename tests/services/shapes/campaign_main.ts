@@ -2,7 +2,7 @@
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { inLanes } from "../../lab/lanes.ts";
 import { refuse, whole } from "../options.ts";
-import { drawPlan } from "./draw.ts";
+import { drawPlan, drawUnitsPlan } from "./draw.ts";
 import { parsePlan, type Plan, planText } from "./plan.ts";
 import { type Episode, OPTIONS, OPTIONS_HELP, Runner } from "./run.ts";
 import { shrink } from "./shrink.ts";
@@ -12,8 +12,10 @@ deno task lab:campaign --replay SEEDS|PLAN
 deno task lab:campaign --shrink SEED|PLAN
 
 Plays random faults and operator commands on clusters of two or three containers
-with the shapes of deno task lab:shapes, and judges them by the same oracle.
+with the shapes of deno task lab:shapes, and judges them by the same oracle and
+controls.
 
+  --drawn            seeds draw the units around a service, and a short plan
   --from SEED        the first seed; default 1
   --episodes N       how many seeds; default 200
   --replay WHAT      play these seeds, with commas between them, or this plan
@@ -29,6 +31,7 @@ Exit status: 0 all passed or are known failures (with --shrink: the plan fails),
 1 otherwise, 2 usage error.`;
 
 const options = taskOptions(USAGE, {
+  drawn: { type: "boolean", default: false },
   from: { type: "string", default: "1" },
   episodes: { type: "string", default: "200" },
   replay: { type: "string" },
@@ -37,7 +40,10 @@ const options = taskOptions(USAGE, {
   ...OPTIONS,
 });
 
-const ofSeed = (seed: number): Episode => ({ name: `seed/${seed}`, plan: drawPlan(seed) });
+const ofSeed = (seed: number): Episode =>
+  options.drawn
+    ? { name: `drawn/${seed}`, plan: drawUnitsPlan(seed) }
+    : ({ name: `seed/${seed}`, plan: drawPlan(seed) });
 
 function wantedEpisodes(): Episode[] {
   const given = options.shrink ?? options.replay;

@@ -2,10 +2,23 @@
  * The service shapes: the ways in which software is really packaged. All of them run `daemon.pl`.
  *
  * In their texts, `NAME` stands for the name of the group, `PORT` for its port, `DAEMON` for the command line of its
- * main process, and `WORKER` for that of a second process.
+ * main process, `WORKER` for that of a second process, and `PROGRAM` for the path of `daemon.pl`.
  *
  * @module
  */
+
+/** A unit around a drawn service, named `NAME-ROLE`. */
+export interface Neighbor {
+  role: string;
+  /** The service's unit starts it. */
+  isPulled: boolean;
+  /** Systemd stops it with the service. Otherwise it is a *bystander*, which may run anywhere. */
+  isTied: boolean;
+  /** Left alone, it keeps its process, gets new ones again and again, or ends for good. */
+  life: "steady" | "recurring" | "finite";
+  /** How long it still works after SIGTERM. */
+  stopMs: number;
+}
 
 /** A shape. */
 export interface Shape {
@@ -23,6 +36,7 @@ export interface Shape {
   setup?: string;
   /** It has a second process. */
   hasWorker?: true;
+  neighbors?: readonly Neighbor[];
   /** It needs another group of this shape, named `NAME-db`. */
   database?: Shape;
   /** A command that has nothing to do with the cluster, and runs on all servers once per episode. */
@@ -39,7 +53,7 @@ export interface Shape {
   recoversInPlace?: true;
 }
 
-const service = (lines: string, unit = ""): string => `[Unit]\n${unit}\n[Service]\n${lines}\n`;
+export const service = (lines: string, unit = ""): string => `[Unit]\n${unit}\n[Service]\n${lines}\n`;
 const shell = (lines: string): string => `#!/bin/sh\n${lines}\n`;
 const oneUnit = (lines: string): Shape => ({ files: { "NAME.service": service(lines) } });
 

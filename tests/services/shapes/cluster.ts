@@ -10,14 +10,18 @@ import type { Guest } from "../../guests/guest.ts";
 import type { Guests } from "../../guests/guests.ts";
 import { addressOf, OUTSIDE } from "../../guests/network.ts";
 import { Etcd } from "../../independent/etcd.ts";
+import { run } from "../../lab/commands.ts";
 import { exposeAgent } from "../agent.ts";
 import { journalCopy } from "../journal.ts";
 import { DETECTION_MS } from "../manager.ts";
 import { Power } from "../power.ts";
-import { DAEMON, entryOf, filesOf, filled, type Group, groupsOf } from "./groups.ts";
+import { releaseOfControl, SINGLE } from "./controls.ts";
+import { DAEMON, entryOf, filesOf, filled, type Group, groupsOf, unitOf } from "./groups.ts";
 import type { Plan } from "./plan.ts";
 import type { Prediction } from "./record.ts";
 import { Watch } from "./watch.ts";
+
+const CREATE_ACTS = "install -m 666 /dev/null /host/acts";
 
 /** The cluster. */
 export class Cluster implements AsyncDisposable {
@@ -29,28 +33,48 @@ export class Cluster implements AsyncDisposable {
     readonly groups: readonly Group[],
     /** Three servers have none. */
     readonly witness: Etcd | undefined,
+    /** The control that it plays, if any. */
+    readonly control: string | undefined,
     private readonly parts: AsyncDisposableStack,
   ) {
     this.power = parts.use(new Power(guests));
-    this.watch = parts.use(new Watch(guests, groups));
+    this.watch = parts.use(new Watch(guests, groups, control !== SINGLE));
   }
 
   /** Boots the servers and starts their agents. */
-  static async start(plan: Plan): Promise<Cluster> {
+  static async start(plan: Plan, control?: string): Promise<Cluster> {
+    if (control === SINGLE) return await Cluster.#startSingle(plan);
+    const release = releaseOfControl(control);
+    const unit = release &&
+      await run(["git", "-C", import.meta.dirname!, "show", `${release.commit}:examples/baton.service`]);
     await using parts = new AsyncDisposableStack();
     const guests = parts.use(await startContainers(plan.servers));
     const witness = plan.servers === 2 ? parts.use(await Etcd.start(undefined, addressOf(OUTSIDE))) : undefined;
     const groups = groupsOf(plan);
     const quorum = witness ? `quorum: { witness: { type: etcd, endpoints: ["${witness.url}"] } }\n` : "";
     const rest = `${quorum}emergencyStop: reboot\ngroups:\n${groups.map(entryOf).join("")}`;
-    await guests.guest(1).run("install -m 666 /dev/null /host/acts");
+    await guests.guest(1).run(CREATE_ACTS);
     await Promise.all(guests.all.map(async (guest) => {
       await install(guests, guest, clusterFile(guests.all, rest, `${DETECTION_MS}ms`));
+      if (unit) await guest.write("/etc/systemd/system/baton.service", unit);
       await installShapes(guest, groups);
       await exposeAgent(guest);
     }));
     await Promise.all(guests.all.map((guest) => guest.enable("journal-copy baton")));
-    return new Cluster(guests, groups, witness, parts.move());
+    return new Cluster(guests, groups, witness, control, parts.move());
+  }
+
+  /** Boots one server without Baton, which has all addresses and services. */
+  static async #startSingle(plan: Plan): Promise<Cluster> {
+    await using parts = new AsyncDisposableStack();
+    const guests = parts.use(await startContainers());
+    const [guest, groups] = [guests.guest(1), groupsOf(plan)];
+    await guest.run(
+      [CREATE_ACTS, ...groups.map(({ address }) => `ip address add ${address}/32 dev vec0`)].join(" && "),
+    );
+    await installShapes(guest, groups);
+    await guest.enable(`journal-copy ${groups.map(unitOf).join(" ")}`);
+    return new Cluster(guests, groups, undefined, SINGLE, parts.move());
   }
 
   server(name: string): Container {

@@ -1,44 +1,36 @@
 /**
- * The controls show that each rule of the oracle can fail in a real cluster. Each sabotages a healthy cluster in a way
- * that its plan does not mention.
+ * A *control* is an episode's plan under an earlier release, or on a single server that has only systemd.
  *
  * @module
  */
-import { OUTSIDE } from "../../guests/network.ts";
-import { sleep } from "../../lab/commands.ts";
-import type { Cluster } from "./cluster.ts";
-import { filled } from "./groups.ts";
-import type { Rule } from "./oracle.ts";
+import { isSince, LATEST, type Release, RELEASES, THIRD } from "../../releases/releases.ts";
+import { groupsOf, unitOf } from "./groups.ts";
+import type { Plan, Verb } from "./plan.ts";
 
-export interface Control {
-  /** The steps of its plan, which has two servers and the shape `simple`. */
-  steps?: string;
-  sabotage(cluster: Cluster): Promise<unknown>;
+export const SINGLE = "single";
+/** The names of the controls. The lab's configurations are written for 0.3.0 and later. */
+export const CONTROLS = [...RELEASES.filter((one) => isSince(one, THIRD)).map(({ name }) => name), SINGLE];
+export const DEFAULT_CONTROLS = `${LATEST.name},${SINGLE}`;
+
+/**
+ * The steps of a single server. A hang, a reboot or a loss of power spares nothing there, and lasts as long as its
+ * operator or its firmware takes, so it gives nothing to compare.
+ */
+const ALONE: readonly Verb[] = ["crash", "service-restart", "resource-restart", "daemon-reload", "daemon-reexec"];
+
+/** Returns the release of a control; undefined for the single server. */
+export function releaseOfControl(control: string | undefined): Release | undefined {
+  return RELEASES.find(({ name }) => name === control);
 }
 
-function on(server: string, command: string): Control["sabotage"] {
-  return (cluster) => cluster.server(server).run(filled(cluster.group("simple"), command));
+/** Returns the plan as a control plays it; undefined if it can't happen there. */
+export function planUnder(control: string, plan: Plan): Plan | undefined {
+  if (control !== SINGLE) return plan;
+  if (!groupsOf(plan).every(unitOf) || !plan.steps.every(({ verb }) => ALONE.includes(verb))) return undefined;
+  const steps = plan.steps.map((step) => ({
+    ...step,
+    verb: step.verb === "resource-restart" ? "service-restart" : step.verb,
+    ...step.server && { server: "n1" },
+  }));
+  return { ...plan, steps };
 }
-
-const BREAK_STANDBY = on("n2", "touch /var/lib/shape/NAME.broken");
-
-/** The controls by the rule that each must violate. */
-export const CONTROLS: Readonly<Record<Rule, Control>> = {
-  "overlap": { sabotage: on("n2", "WORKER --run 1") },
-  "agent-crash": { sabotage: on("n2", "systemctl kill --kill-whom=main --signal=ABRT baton") },
-  "leftover": { sabotage: on("n2", "mkdir /run/NAME.lock") },
-  "restart": { sabotage: on("n1", "systemctl restart NAME") },
-  "power": {
-    sabotage: on("n2", "systemd-run -q --on-active=0.1 --timer-property=AccuracySec=1ms systemctl -f reboot"),
-  },
-  "failover": { steps: "power n1 +0", sabotage: BREAK_STANDBY },
-  "recovery": { sabotage: on("n2", "systemctl stop baton") },
-  "exit-status": { steps: "move simple n2 on n1 +0", sabotage: on("n1", "ln -s /bin/true /usr/local/sbin/baton") },
-  "false-ok": {
-    async sabotage({ guests: { network }, groups }) {
-      await network.drop("interconnect", [[OUTSIDE, 1]], groups[0]!.port);
-      await sleep(20_000);
-    },
-  },
-  "standby": { sabotage: BREAK_STANDBY },
-};

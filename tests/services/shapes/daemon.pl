@@ -19,6 +19,7 @@ GetOptions(
   'start=f',      # needs this many seconds before it listens
   'stop=f',       # acts for this many seconds after SIGTERM
   'run=f',        # exits by itself after this many seconds
+  'status=i',     # has this exit status when it exits by itself
   'replay=f',     # after SIGUSR1, replays its log for this many seconds, and serves nobody meanwhile
 ) or exit 2;
 my ($group, $role) = @ARGV;
@@ -52,16 +53,17 @@ if (unlink "/var/lib/shape/$group.dies") {
 my $opens = time + ($option{start} // 0);
 my $ends = time + ($option{run} // 1e9);
 my $replays = 0;
-$SIG{TERM} = sub { my $at = time + ($option{stop} // 0); $ends = $at if $at < $ends };
+my $phase = 'working';
+$SIG{TERM} = sub { $phase = 'stopping'; my $at = time + ($option{stop} // 0); $ends = $at if $at < $ends };
 $SIG{USR1} = sub { $replays = time + $option{replay} };
 
 open my $acts, '>>', '/host/acts' or die "no record of acts: $!";
 my $run = sprintf '%d-%04x', $$, rand 0x10000;
-my ($listener, $is_open, $logged) = (undef, 0, 0);
+my ($listener, $is_open, $logged, $acted) = (undef, 0, 0, 0);
 # The listener, and the clients whose request has yet to come.
 my $sockets = IO::Select->new;
 while ((my $now = time) < $ends) {
-  syswrite $acts, sprintf "%s %s %s %s %.0f\n", $group, $role, $server, $run, 1000 * $now;
+  record($acted = $now, $phase);
   if ($now > $logged + 1) {
     print "$role is working\n";
     $logged = $now;
@@ -78,6 +80,14 @@ while ((my $now = time) < $ends) {
     if ($socket == $listener) { $sockets->add($listener->accept // ()) }
     else { answer($socket, $now >= $replays) }
   }
+}
+# An exit is no action, so it repeats the time of the last one.
+record($acted, 'done') if $acted;
+exit($phase eq 'working' ? $option{status} // 0 : 0);
+
+sub record {
+  my ($at, $state) = @_;
+  syswrite $acts, sprintf "%s %s %s %s %.0f %s\n", $group, $role, $server, $run, 1000 * $at, $state;
 }
 
 sub listener {

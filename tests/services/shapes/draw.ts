@@ -6,6 +6,7 @@
  */
 import { randomOf } from "../../lab/random.ts";
 import { SHAPES } from "./catalogue.ts";
+import { pickerOf } from "./drawn_shapes.ts";
 import { groupsOf, unitOf } from "./groups.ts";
 import { type Plan, serversOf, type Step, UNDO, type Verb, VERBS } from "./plan.ts";
 
@@ -14,6 +15,12 @@ const FAULTS: readonly Verb[] = [...LASTING, "reboot", "agent-kill", "short-outa
 const WORK: readonly Verb[] = [
   ...["move", "move", "drain", "freeze", "suspend", "stop", "edit", "edit", "typo"] as const,
   ...["agent-restart", "baton-restart", "daemon-reload", "daemon-reexec", "service-restart"] as const,
+];
+/** The steps in which Baton or systemd acts on a service's units. A stop, a restart and a pause weigh most. */
+const ON_UNITS: readonly Verb[] = [
+  ...["move", "move", "move", "crash", "crash", "crash", "long-outage", "long-outage", "long-outage"] as const,
+  ...["partition", "agent-kill", "agent-restart", "hang", "stop"] as const,
+  ...["service-restart", "resource-restart", "daemon-reload"] as const,
 ];
 const LONGEST_GAP_MS = 12_000;
 
@@ -32,7 +39,7 @@ export function applies(verb: Verb, name: string): boolean {
  */
 export function drawPlan(seed: number): Plan {
   const random = randomOf(seed);
-  const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!;
+  const pick = pickerOf(random);
   const names = Object.keys(SHAPES);
   const cluster = {
     release: pick([12, 13] as const),
@@ -57,4 +64,18 @@ export function drawPlan(seed: number): Plan {
     steps.push({ verb, ...Object.fromEntries(VERBS[verb].map((name) => [name, operands[name]])), gapMs });
   }
   return { ...cluster, steps };
+}
+
+/** Returns the shape `drawn-SEED` with one or two steps. The variety is in the units, so the plan is short. */
+export function drawUnitsPlan(seed: number): Plan {
+  // The shape has used the numbers of the seed itself.
+  const pick = pickerOf(randomOf(~seed));
+  const group = `drawn-${seed}`;
+  const verbs = [...new Set(Array.from({ length: pick([1, 1, 1, 2]) }, () => pick(ON_UNITS)))];
+  const steps = verbs.map((verb, at): Step => {
+    const operands = { group, server: verb === "move" ? "n2" : "n1", on: pick(["n1", "n2"]) };
+    const gapMs = at === verbs.length - 1 ? 0 : pick([1_000, 3_000, 6_000]);
+    return { verb, ...Object.fromEntries(VERBS[verb].map((name) => [name, operands[name]])), gapMs };
+  });
+  return { release: pick([12, 13]), servers: 2, shapes: [group], steps };
 }

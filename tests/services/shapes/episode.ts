@@ -10,6 +10,7 @@ import type { Cluster } from "./cluster.ts";
 import { failoversDue } from "./expectations.ts";
 import { filled } from "./groups.ts";
 import { leftoversOf } from "./leftovers.ts";
+import { awaitNeighbors, startNeighbors } from "./neighbors.ts";
 import { Operator } from "./operator.ts";
 import type { Plan, Step } from "./plan.ts";
 import type { EpisodeRecord, Sample } from "./record.ts";
@@ -27,18 +28,24 @@ const CLEANUP_MS = 15_000;
 const POLL_MS = 250;
 const RETRY_MS = 3_000;
 
-/** Runs a plan. `sabotage` runs before the first step. Throws if the cluster does not start. */
+/** All agents ran, but a group did not become healthy. */
+export class NoStart extends Error {}
+
+/**
+ * Runs a plan. `sabotage` runs before the first step. A control leaves out the parts that only the oracle needs. Throws
+ * if the cluster does not start.
+ */
 export async function playEpisode(
   cluster: Cluster,
   plan: Plan,
   sabotage?: (cluster: Cluster) => Promise<unknown>,
 ): Promise<EpisodeRecord> {
   const { watch, guests, groups, power } = cluster;
-  if (!await until(START_MS, () => watch.unhealthy(0) === undefined, POLL_MS)) {
-    throw new Error(`the cluster did not start: ${watch.unhealthy(0)}`);
-  }
+  const isJudged = cluster.control === undefined;
+  await awaitStart(cluster);
   const { served: before, agents } = watch.samples.at(-1)!;
-  const predictions = await cluster.predictions(Object.values(agents));
+  const predictions = isJudged ? await cluster.predictions(Object.values(agents)) : {};
+  await startNeighbors(cluster, before);
   const [steps, zeroMs] = [new Steps(cluster), nowMs()];
   await sabotage?.(cluster);
   const taken: Promise<void>[] = [];
@@ -52,18 +59,23 @@ export async function playEpisode(
   await Promise.all([healAll(), ...taken]);
   // A step that was still under way may have left a fault.
   await healAll();
-  const unhealthy = await recover(cluster, plan, steps);
+  let unhealthy = await recover(cluster, plan, steps);
+  await awaitNeighbors(cluster);
+  if (watch.unhealthy(0) !== undefined) unhealthy ??= await recover(cluster, plan, steps);
   const settled = watch.samples.at(-1)!;
   let leftovers: string[] = [];
   if (unhealthy === undefined) {
     for (const group of groups) {
       if (group.shape.job) await steps.everywhere(`${filled(group, group.shape.job)}; sleep 1`);
     }
-    await until(CLEANUP_MS, async () => (leftovers = await leftoversOf(cluster, settled)).length === 0, RETRY_MS);
+    if (isJudged) {
+      await until(CLEANUP_MS, async () => (leftovers = await leftoversOf(cluster, settled)).length === 0, RETRY_MS);
+    }
   }
   const configuration = await guests.guest(1).run(`cat ${CONFIGURATION}`).catch(() => "");
   const since = (ms: number): number => Math.round(ms - zeroMs);
   const observed = {
+    earlyPowerActions: power.actions.map(({ name }) => name),
     runs: (await watch.runs()).map((run) => ({ ...run, actsMs: run.actsMs.map(since) })),
     samples: watch.samples.map((one) => ({ ...one, atMs: since(one.atMs) })).filter(({ atMs }) => atMs >= 0),
     commands: steps.commands.map((one) => ({
@@ -72,7 +84,7 @@ export async function playEpisode(
       isApplied: configuration.includes(editedText(plan.steps.indexOf(one.step))),
     })),
   };
-  const takeovers = unhealthy === undefined ? await takeOver(cluster, steps, settled) : [];
+  const takeovers = isJudged && unhealthy === undefined ? await takeOver(cluster, steps, settled) : [];
   const logs = [...Object.values(await logsOf(guests)), ...steps.commands.map(({ output }) => output)].join("\n");
   const powerActions = power.actions.map(({ name }) => name);
   return {
@@ -80,6 +92,13 @@ export async function playEpisode(
     zero: new Date(zeroMs).toISOString(),
     ...unhealthy !== undefined && { unhealthy },
   };
+}
+
+async function awaitStart({ watch, guests }: Cluster): Promise<void> {
+  if (await until(START_MS, () => watch.unhealthy(0) === undefined, POLL_MS)) return;
+  const message = `the cluster did not start: ${watch.unhealthy(0)}`;
+  const haveAnswered = guests.all.every(({ name }) => watch.samples.some(({ agents }) => name in agents));
+  throw haveAnswered ? new NoStart(message) : new Error(message);
 }
 
 async function awaitFailovers({ watch, power }: Cluster, plan: Plan): Promise<void> {

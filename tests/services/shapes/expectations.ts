@@ -19,7 +19,15 @@ const WEAKENING: readonly Verb[] = [
 /** The steps that replace a server's agent. */
 const REPLACING: readonly Verb[] = ["reboot", "agent-kill", "agent-restart", "baton-restart"];
 /** The steps that restart a group, or ask for that. */
-const RESTARTING: readonly Verb[] = ["crash", "hang", "move", "stop", "service-restart", "manual-start"];
+const RESTARTING: readonly Verb[] = [
+  "crash",
+  "hang",
+  "move",
+  "stop",
+  "service-restart",
+  "resource-restart",
+  "manual-start",
+];
 /** The steps after which the manual allows a group to wait for an operator, or for the lost server. */
 const HOLDING: readonly Verb[] = ["freeze", "stop", "suspend", "drain", "baton-restart", "edit", "typo"];
 

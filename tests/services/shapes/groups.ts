@@ -1,5 +1,6 @@
 /** Turns the shapes of a plan into groups, with their files and their part of `cluster.yaml`. */
-import { type Shape, SHAPES } from "./catalogue.ts";
+import type { Neighbor, Shape } from "./catalogue.ts";
+import { shapeOf } from "./drawn_shapes.ts";
 import { type Plan, serversOf } from "./plan.ts";
 
 export const DAEMON = "/opt/shape/daemon";
@@ -19,7 +20,7 @@ export interface Group {
 /** Returns the groups of a plan. */
 export function groupsOf(plan: Pick<Plan, "servers" | "shapes">): Group[] {
   return plan.shapes.flatMap((name, index) => {
-    const [shape, servers] = [SHAPES[name]!, index === 0 ? serversOf(plan) : serversOf(plan).reverse()];
+    const [shape, servers] = [shapeOf(name)!, index === 0 ? serversOf(plan) : serversOf(plan).reverse()];
     return [...shape.database ? [{ name: `${name}-db`, shape: shape.database, servers }] : [], {
       name,
       shape,
@@ -28,10 +29,18 @@ export function groupsOf(plan: Pick<Plan, "servers" | "shapes">): Group[] {
   }).map((group, index) => ({ ...group, address: `10.77.0.${100 + index}`, port: 8001 + index }));
 }
 
+/** Returns the neighbor that has this role in a group, if it is one. */
+export function neighborOf(plan: Plan, group: string, role: string): Neighbor | undefined {
+  return groupsOf(plan).find(({ name }) => name === group)?.shape.neighbors?.find((one) => one.role === role);
+}
+
 /** Fills in the placeholders of a shape's text. */
 export function filled({ name, port, shape }: Group, text: string): string {
   return text.replaceAll("DAEMON", `${DAEMON} NAME app${shape.isPeriodic ? "" : " --port PORT"}`)
-    .replaceAll("WORKER", `${DAEMON} NAME worker`).replaceAll("NAME", name).replaceAll("PORT", String(port));
+    .replaceAll("PROGRAM", DAEMON).replaceAll("WORKER", `${DAEMON} NAME worker`).replaceAll("NAME", name).replaceAll(
+      "PORT",
+      String(port),
+    );
 }
 
 /** Returns the files of a group by their paths. */
@@ -44,7 +53,7 @@ export function filesOf(group: Group): Record<string, string> {
 
 /** Returns the unit that an administrator would restart; undefined if the resource is no unit. */
 export function unitOf(group: Group): string | undefined {
-  return /^type: service, service: (\S+)/.exec(filled(group, group.shape.resource ?? UNIT))?.[1];
+  return /^type: service, service: ([^\s,]+)/.exec(filled(group, group.shape.resource ?? UNIT))?.[1];
 }
 
 /** Returns the entry of a group in `cluster.yaml`. */

@@ -1,10 +1,12 @@
 /** The list of known failures, and the verdict on an episode's outcome in the light of that list. */
+import type { Impact } from "./impact.ts";
 import { type Rule, RULES, type Violation } from "./oracle.ts";
 
 const LIST = new URL("known_failures.txt", import.meta.url);
 
 export interface Outcome {
   violations: Violation[];
+  impact?: Impact;
   /** Why the episode could not be run. */
   error?: string;
 }
@@ -26,16 +28,16 @@ export async function knownFailures(): Promise<Map<string, Rule[]>> {
 }
 
 /**
- * `FAILED` and `FIXED` fail the lab. A listed episode may violate only its listed rules, and a control must violate its
+ * `FAILED` and `FIXED` fail the lab. A listed episode may violate only its listed rules, and a sabotage must violate its
  * own.
  */
 export function verdictOf(
   { violations, error }: Outcome,
   listed: readonly Rule[] | undefined,
-  control?: Rule,
+  sabotage?: Rule,
 ): "ok" | "known" | "FAILED" | "FIXED" {
   if (error !== undefined) return "FAILED";
-  if (control !== undefined) return violations.some(({ rule }) => rule === control) ? "ok" : "FAILED";
+  if (sabotage !== undefined) return violations.some(({ rule }) => rule === sabotage) ? "ok" : "FAILED";
   if (violations.length === 0) return listed ? "FIXED" : "ok";
-  return violations.every(({ rule }) => listed?.includes(rule)) ? "known" : "FAILED";
+  return violations.every(({ rule }) => rule !== "worse" && listed?.includes(rule)) ? "known" : "FAILED";
 }

@@ -3,34 +3,36 @@ import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { chosen, list, refuse, releaseOf, whole } from "../options.ts";
 import { SHAPES } from "./catalogue.ts";
 import { applies } from "./draw.ts";
-import { cellOf, controlOf, EVENTS, isStandard } from "./matrix.ts";
+import { cellOf, drawnShapes, EVENTS, isStandard, sabotageOf } from "./matrix.ts";
 import { type Rule, RULES } from "./oracle.ts";
 import { type Episode, OPTIONS, OPTIONS_HELP, Runner } from "./run.ts";
 
 const USAGE = `deno task lab:shapes [--only SHAPES] [--events EVENTS] [--seed N] ...
 
 Takes services, as they are really packaged, through faults in containers with
-systemd. Without options it runs the standard matrix, and the controls that show
-that each rule of the oracle can fail. Needs what deno task lab:services needs.
+systemd. Without options it runs the standard matrix, and the sabotages that
+show that each rule of the oracle can fail. Compares each cell with its
+controls. Needs what deno task lab:services needs.
 
   --only SHAPES      these shapes, with commas between them; NAME* is a prefix
   --events EVENTS    these events; together with --only, also cells outside the
                      standard matrix
-  --controls         only the controls
+  --sabotages        only the sabotages
   --seed N           divides the cells between Debian 12 and 13; default 1. With
-                     the next seed, each cell runs on the other release
+                     the next seed, each cell runs on the other release, and
+                     other shapes are drawn
   --debian N         run all cells on this release, 12 or 13
 ${OPTIONS_HELP}
 
 Shapes:
-${list(Object.keys(SHAPES))}Events:
+${list([...Object.keys(SHAPES), "drawn-N"])}Events:
 ${list(Object.keys(EVENTS))}
 Exit status: 0 all passed or are known failures, 1 not all, 2 usage error.`;
 
 const options = taskOptions(USAGE, {
   only: { type: "string" },
   events: { type: "string" },
-  controls: { type: "boolean", default: false },
+  sabotages: { type: "boolean", default: false },
   seed: { type: "string", default: "1" },
   debian: { type: "string" },
   ...OPTIONS,
@@ -39,14 +41,15 @@ const options = taskOptions(USAGE, {
 function wantedEpisodes(): Episode[] {
   const { only, events } = options;
   const seed = whole("seed", options.seed);
-  const controls = (Object.keys(RULES) as Rule[]).map((rule) => controlOf(rule, seed));
-  if (options.controls) return controls;
+  const sabotages = (Object.keys(RULES) as Rule[]).map((rule) => sabotageOf(rule, seed));
+  if (options.sabotages) return sabotages;
+  const shapes = [...Object.keys(SHAPES), ...drawnShapes(seed), ...only?.match(/drawn-\d+/g) ?? []];
   const cells = chosen(events ?? "*", Object.keys(EVENTS)).flatMap((event) =>
-    chosen(only ?? "*", Object.keys(SHAPES)).filter((shape) => only && events || isStandard(shape, event))
+    chosen(only ?? "*", shapes).filter((shape) => only && events || isStandard(shape, event))
       .map((shape) => cellOf(shape, event, seed))
   ).filter(({ plan }) => plan.steps.every(({ verb }) => applies(verb, plan.shapes[0]!)));
   if (cells.length === 0) refuse("these events don't apply to these shapes");
-  return only || events ? cells : [...cells, ...controls];
+  return only || events ? cells : [...cells, ...sabotages];
 }
 
 async function main(): Promise<number> {

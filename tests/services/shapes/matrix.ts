@@ -1,10 +1,12 @@
 /** The service matrix: each cell takes one shape through one event, on two servers with a witness. */
 import { createHash } from "node:crypto";
 import type { Release } from "../../guests/image.ts";
-import { CONTROLS } from "./controls.ts";
 import type { Rule } from "./oracle.ts";
 import { parsePlan } from "./plan.ts";
 import type { Episode } from "./run.ts";
+import { SABOTAGES } from "./sabotages.ts";
+
+const DRAWN_SHAPES = 5;
 
 /** The events, with their steps and the shapes that they get in the standard matrix. Without a list, they get all. */
 export const EVENTS: Readonly<Record<string, { steps: string; shapes?: readonly string[] }>> = {
@@ -33,7 +35,13 @@ export function releaseFor(name: string, seed: number): Release {
   return (createHash("sha256").update(name).digest()[0]! + seed) % 2 === 0 ? 12 : 13;
 }
 
+/** Returns the drawn shapes of the matrix. Each seed has others. */
+export function drawnShapes(seed: number): string[] {
+  return Array.from({ length: DRAWN_SHAPES }, (_, index) => `drawn-${DRAWN_SHAPES * (seed - 1) + index + 1}`);
+}
+
 export function isStandard(shape: string, event: string): boolean {
+  if (event === "crash" && shape.startsWith("drawn-")) return true;
   return EVENTS[event]!.shapes?.includes(shape) ?? true;
 }
 
@@ -43,8 +51,8 @@ export function cellOf(shape: string, event: string, seed: number): Episode {
   return { name, plan: parsePlan(`debian ${releaseFor(name, seed)}, 2 servers, ${shape}; ${steps}`) };
 }
 
-export function controlOf(rule: Rule, seed: number): Episode {
-  const [name, { steps }] = [`control/${rule}`, CONTROLS[rule]];
+export function sabotageOf(rule: Rule, seed: number): Episode {
+  const [name, { steps }] = [`sabotage/${rule}`, SABOTAGES[rule]];
   const cluster = `debian ${releaseFor(name, seed)}, 2 servers, simple`;
-  return { name, plan: parsePlan(steps ? `${cluster}; ${steps}` : cluster), control: rule };
+  return { name, plan: parsePlan(steps ? `${cluster}; ${steps}` : cluster), sabotage: rule };
 }

@@ -5,7 +5,7 @@
  */
 import type { Brief } from "../../../core/status/brief.ts";
 import { failoversDue, justifiesPowerAction, justifiesRestart, restartsBesideItself } from "./expectations.ts";
-import { groupsOf } from "./groups.ts";
+import { groupsOf, neighborOf } from "./groups.ts";
 import { serversOf, stepText } from "./plan.ts";
 import type { Command, EpisodeRecord, Run } from "./record.ts";
 
@@ -43,7 +43,9 @@ export const RULES = {
 
   "restart": (record) =>
     groupsOf(record.plan).flatMap(({ name, shape }) => {
-      const runs = record.runs.filter(({ group, actsMs }) => group === name && actsMs.at(-1)! >= 0);
+      const runs = record.runs.filter(({ group, role, actsMs }) =>
+        group === name && !neighborOf(record.plan, group, role) && actsMs.at(-1)! >= 0
+      );
       const kinds = new Set(runs.map((run) => shape.isPeriodic ? run.server : run));
       if (kinds.size <= (shape.hasWorker ? 2 : 1) || justifiesRestart(record, name)) return [];
       const last = runs.at(-1)!;
@@ -90,13 +92,23 @@ export const RULES = {
 export type Rule = keyof typeof RULES;
 
 export interface Violation {
-  rule: Rule;
+  /** `worse` is the rule of `comparison.ts`. */
+  rule: Rule | "worse";
   text: string;
 }
 
 /** Returns all violations in an episode. */
 export function violationsOf(record: EpisodeRecord): Violation[] {
-  return Object.entries(RULES).flatMap(([rule, find]) => find(record).map((text) => ({ rule: rule as Rule, text })));
+  const judged = withoutBystanders(record);
+  return Object.entries(RULES).flatMap(([rule, find]) => find(judged).map((text) => ({ rule: rule as Rule, text })));
+}
+
+/** Returns a record without the processes that are no concern of Baton. */
+export function withoutBystanders(record: EpisodeRecord): EpisodeRecord {
+  return {
+    ...record,
+    runs: record.runs.filter(({ group, role }) => neighborOf(record.plan, group, role)?.isTied ?? true),
+  };
 }
 
 function claimsService(agent: Brief | undefined): boolean {

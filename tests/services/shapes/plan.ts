@@ -10,6 +10,7 @@
  */
 import type { Release } from "../../guests/image.ts";
 import { SHAPES } from "./catalogue.ts";
+import { shapeOf } from "./drawn_shapes.ts";
 
 /** The operands of a verb: `group`, `server`, and `on`, the server on which an operator types it. */
 type Operand = "group" | "server" | "on";
@@ -40,6 +41,7 @@ export const VERBS = {
   "resume": ["group", "on"],
   "stop": ["group", "on"],
   "start": ["group", "on"],
+  "resource-restart": ["group", "on"],
   "edit": ["group", "on"],
   "typo": ["on"],
   // Routine work.
@@ -98,8 +100,10 @@ export function parsePlan(text: string): Plan {
   const [, release, servers, names] = /^debian (12|13), ([23]) servers, (\S+)$/.exec(cluster) ?? [];
   if (names === undefined) throw new Error(`"${cluster}" must look like "debian 12, 2 servers, simple+exec"`);
   const shapes = names.split("+");
-  const unknown = shapes.find((name) => !Object.hasOwn(SHAPES, name));
-  if (unknown !== undefined) throw new Error(`there is no shape "${unknown}"; these exist: ${Object.keys(SHAPES)}`);
+  const unknown = shapes.find((name) => shapeOf(name) === undefined);
+  if (unknown !== undefined) {
+    throw new Error(`there is no shape "${unknown}"; these exist: ${Object.keys(SHAPES)},drawn-N`);
+  }
   const plan = { release: Number(release) as Release, servers: Number(servers) as 2 | 3, shapes };
   return { ...plan, steps: steps.map((step) => parseStep(step, shapes, serversOf(plan))) };
 }

@@ -15,6 +15,8 @@ export interface Run {
   server: string;
   /** When it acted, in order. */
   actsMs: number[];
+  /** Its latest state: `stopping` after SIGTERM, `done` if it exited without being killed. */
+  phase: "working" | "stopping" | "done";
 }
 
 /** The state of the cluster at one moment. */
@@ -58,6 +60,8 @@ export interface EpisodeRecord {
   commands: Command[];
   /** The servers that Baton turned off or rebooted. */
   powerActions: string[];
+  /** Those of them that came before the final switchovers, which a control leaves out. */
+  earlyPowerActions: string[];
   /** The agents' logs, the system journals and the output of commands. */
   logs: string;
   /** When the faults were healed. */

@@ -7,10 +7,15 @@ import { DEBIAN } from "../../guests/image.ts";
 import { inNamespace } from "../../guests/namespace.ts";
 import { inLanes } from "../../lab/lanes.ts";
 import { ensureTools } from "../../lab/tools.ts";
-import { executableOf, logDirectory, needRoot, whole } from "../options.ts";
+import { executableOf as releasedExecutable } from "../../releases/releases.ts";
+import { chosen, executableOf, logDirectory, needRoot, whole } from "../options.ts";
+import { confirmed, couldBeWorse, differences } from "./comparison.ts";
+import { CONTROLS, DEFAULT_CONTROLS, planUnder, releaseOfControl } from "./controls.ts";
+import type { Impact } from "./impact.ts";
 import { knownFailures, type Outcome, verdictOf } from "./known.ts";
 import type { Rule } from "./oracle.ts";
 import { type Plan, planText } from "./plan.ts";
+import { StoredControls } from "./stored_controls.ts";
 
 const WORKER = fileURLToPath(new URL("worker.ts", import.meta.url));
 /** A plan fixes the steps, but not the races between them. So a known failure may pass this often before it counts. */
@@ -19,10 +24,14 @@ const TRIES = 3;
 /** The options that the matrix and the campaign share, and their lines in a help text. */
 export const OPTIONS = {
   executable: { type: "string" },
+  against: { type: "string", default: DEFAULT_CONTROLS },
+  remember: { type: "boolean", default: false },
   jobs: { type: "string", default: "6" },
   logs: { type: "string" },
 } as const;
 export const OPTIONS_HELP = `  --executable FILE  Baton; default: BATON_EXECUTABLE, or a new build
+  --against NAMES    the controls, of ${CONTROLS.join(", ")}; default ${DEFAULT_CONTROLS}
+  --remember         add the controls that were played to stored_controls.txt
   --jobs N           how many clusters run at once; default 6
   --logs FOLDER      keep the logs of all episodes there; default: those of
                      failed episodes, in a temporary folder`;
@@ -32,44 +41,96 @@ export interface Episode {
   name: string;
   plan: Plan;
   /** The rule that it must violate, because the cluster is sabotaged. */
-  control?: Rule;
+  sabotage?: Rule;
 }
 
 /** The argument of the worker, as JSON. */
 export interface Job extends Episode {
   /** The directory for its logs and its outcome. */
   directory: string;
+  /** The control that it plays, if any. */
+  control?: string;
 }
 
 /** Runs episodes. */
 export class Runner implements AsyncDisposable {
+  readonly #stored = new StoredControls();
+  #plays = 0;
+
   private constructor(
     private readonly executable: string,
     private readonly logs: string,
     readonly jobs: number,
     private readonly keepsAllLogs: boolean,
+    private readonly controls: readonly string[],
+    private readonly remembers: boolean,
     private readonly parts: AsyncDisposableStack,
   ) {}
 
   /** Installs and builds what these plans need. */
   static async start(
     plans: readonly Plan[],
-    options: { executable?: string; jobs: string; logs?: string },
+    options: { executable?: string; jobs: string; logs?: string; against: string; remember: boolean },
   ): Promise<Runner> {
     const jobs = whole("jobs", options.jobs);
+    const controls = chosen(options.against, CONTROLS);
     needRoot();
     await ensureTools({ ...GUEST_TOOLS, etcd: "etcd-server" });
     for (const release of new Set(plans.map(({ release }) => release))) await containerImage(release);
+    // A build beside running episodes would disturb them.
+    for (const release of controls.map(releaseOfControl)) if (release) await releasedExecutable(release);
     await using parts = new AsyncDisposableStack();
     const [executable, logs] = [await executableOf(options.executable, parts), await logDirectory(options.logs, parts)];
-    return new Runner(executable, logs, jobs, options.logs !== undefined, parts.move());
+    return new Runner(executable, logs, jobs, options.logs !== undefined, controls, options.remember, parts.move());
   }
 
-  /** Runs one episode, and leaves its logs in {@linkcode directoryOf}. */
+  /** Runs one episode, compares it with its controls, and leaves all logs in {@linkcode directoryOf}. */
   async play(episode: Episode): Promise<Outcome> {
-    const job: Job = { ...episode, directory: this.directoryOf(episode) };
-    await Deno.remove(job.directory, { recursive: true }).catch(() => {});
-    const env = { BATON_EXECUTABLE: this.executable, [DEBIAN]: String(episode.plan.release), NO_COLOR: "1" };
+    const directory = this.directoryOf(episode);
+    await Deno.remove(directory, { recursive: true }).catch(() => {});
+    const outcome = await this.#work({ ...episode, directory });
+    if (episode.sabotage || !outcome.impact || !couldBeWorse(episode.plan, outcome.impact)) return outcome;
+    try {
+      for (const control of this.controls) await this.#compare(episode, control, outcome);
+    } catch (error) {
+      outcome.error ??= (error as Error).message;
+    }
+    return outcome;
+  }
+
+  /** Adds to an outcome how it is worse than a control, and the violations of any repeated play. */
+  async #compare(episode: Episode, control: string, outcome: Outcome): Promise<void> {
+    const plan = planUnder(control, episode.plan);
+    if (plan === undefined) return;
+    let count = 0;
+    const measure = async (job: Omit<Job, "directory">): Promise<Impact> => {
+      const name = `${control}-${++count}-${job.control ? "control" : "tested"}`;
+      const { impact, violations, error } = await this.#work({
+        ...job,
+        directory: join(this.directoryOf(episode), name),
+      });
+      if (impact === undefined || error !== undefined && !job.control) throw new Error(`${name}: ${error}`);
+      outcome.violations.push(...violations.map(({ rule, text }) => ({ rule, text: `${name}: ${text}` })));
+      if (job.control && this.remembers) this.#stored.set(control, episode, impact);
+      return impact;
+    };
+    const play = { tested: () => measure(episode), control: () => measure({ ...episode, plan, control }) };
+    const first = { tested: outcome.impact!, control: this.#stored.get(control, episode) ?? await play.control() };
+    // More plays can't save an episode that has failed already.
+    const hasFailed = verdictOf(outcome, (await knownFailures()).get(episode.name)) === "FAILED";
+    const found = hasFailed
+      ? differences(episode.plan, first.tested, first.control)
+      : await confirmed(episode.plan, first, play);
+    for (const { text } of found) {
+      outcome.violations.push({ rule: "worse", text: `than ${control}${hasFailed ? ", in one play" : ""}: ${text}` });
+    }
+  }
+
+  async #work(job: Job): Promise<Outcome> {
+    const release = releaseOfControl(job.control);
+    const executable = release ? await releasedExecutable(release) : this.executable;
+    const env = { BATON_EXECUTABLE: executable, [DEBIAN]: String(job.plan.release), NO_COLOR: "1" };
+    this.#plays++;
     const { out } = await inNamespace(["run", "-A", "-q", WORKER, JSON.stringify(job)], env, "piped");
     return await Deno.readTextFile(join(job.directory, "outcome.json"))
       .then(JSON.parse, () => ({ violations: [], error: out.trim() || "it was interrupted" }));
@@ -85,7 +146,7 @@ export class Runner implements AsyncDisposable {
     const counts = { ok: 0, known: 0, FAILED: 0, FIXED: 0 };
     await inLanes(episodes, this.jobs, async (episode) => {
       const beganMs = performance.now();
-      const judge = (outcome: Outcome) => verdictOf(outcome, known.get(episode.name), episode.control);
+      const judge = (outcome: Outcome) => verdictOf(outcome, known.get(episode.name), episode.sabotage);
       let outcome = await this.play(episode);
       for (let tries = 1; tries < TRIES && judge(outcome) === "FIXED"; tries++) outcome = await this.play(episode);
       const verdict = judge(outcome);
@@ -98,7 +159,8 @@ export class Runner implements AsyncDisposable {
         FIXED: [`It passed ${TRIES} times. Remove it from known_failures.txt.`],
         FAILED: [
           planText(episode.plan),
-          ...outcome.error ? [outcome.error] : outcome.violations.map(({ rule, text }) => `${rule}: ${text}`),
+          ...outcome.error ? [outcome.error] : [],
+          ...outcome.violations.map(({ rule, text }) => `${rule}: ${text}`),
           `Logs and timeline: ${this.directoryOf(episode)}`,
         ],
       }[verdict];
@@ -107,7 +169,7 @@ export class Runner implements AsyncDisposable {
       if (verdict !== "FAILED" && !this.keepsAllLogs) await Deno.remove(this.directoryOf(episode), { recursive: true });
     });
     const passed = counts.ok + counts.known;
-    console.log(`figure: ${counts.ok} clean, ${counts.known} known failures`);
+    console.log(`figure: ${counts.ok} clean, ${counts.known} known failures, in ${this.#plays} plays`);
     console.log(`${passed} passed, ${episodes.length - passed} failed`);
     return passed === episodes.length ? 0 : 1;
   }

@@ -9,6 +9,7 @@ import { type Cut, OUTSIDE } from "../../guests/network.ts";
 import { ShellTimeout } from "../../guests/shell.ts";
 import { nowMs, sleep } from "../../lab/commands.ts";
 import type { Cluster } from "./cluster.ts";
+import { SINGLE } from "./controls.ts";
 import { filled, unitOf } from "./groups.ts";
 import { OUTAGE_MS, type Step } from "./plan.ts";
 import type { Command } from "./record.ts";
@@ -62,8 +63,14 @@ export class Steps {
       case "agent-kill":
       case "agent-hang":
         return await signalAgent(guest, verb === "agent-kill" ? "SIGKILL" : "SIGSTOP");
-      case "crash":
-        return await this.everywhere(`pkill -${cluster.group(group).shape.recoversInPlace ? "USR1" : "KILL"} ${app}`);
+      case "crash": {
+        if (cluster.group(group).shape.recoversInPlace) return await this.everywhere(`pkill -USR1 ${app}`);
+        await this.everywhere(`pkill -KILL ${app}`);
+        if (cluster.control !== SINGLE) return;
+        // Unless systemd restarts it, the administrator does so at once.
+        const unit = unitOf(cluster.group(group));
+        return await this.everywhere(`systemctl show -P Restart ${unit} | grep -qvx no || systemctl restart ${unit}`);
+      }
       case "hang":
         return await this.everywhere(`pkill -STOP ${app}`);
       case "daemon-reload":
@@ -142,6 +149,8 @@ export function commandOf({ verb, group, server }: Step, place = 0): string {
       return "systemctl restart baton";
     case "baton-restart":
       return `baton restart ${WAIT}`;
+    case "resource-restart":
+      return `baton restart ${group}-app ${WAIT}`;
     case "edit":
       return `${EXCLUSIVELY} sed -i -E '/ ${group}-app:/s/timeout: [0-9]+ms/${
         editedText(place)

@@ -29,7 +29,11 @@ export class Watch implements AsyncDisposable {
   readonly #running: Promise<void>;
   #ended = false;
 
-  constructor(private readonly guests: Guests, private readonly groups: readonly Group[]) {
+  constructor(
+    private readonly guests: Guests,
+    private readonly groups: readonly Group[],
+    private readonly hasAgents: boolean,
+  ) {
     this.#running = this.#run();
   }
 
@@ -49,10 +53,11 @@ export class Watch implements AsyncDisposable {
   async runs(): Promise<Run[]> {
     const runs = new Map<string, Run>();
     for (const line of (await this.guests.read("acts")).split("\n").slice(0, -1)) {
-      const [group = "", role = "", server = "", id, ms] = line.split(" ");
+      const [group = "", role = "", server = "", id, ms, phase] = line.split(" ");
       const key = `${server} ${id}`;
-      if (!runs.has(key)) runs.set(key, { group, role, server, actsMs: [] });
+      if (!runs.has(key)) runs.set(key, { group, role, server, actsMs: [], phase: "working" });
       runs.get(key)!.actsMs.push(Number(ms));
+      runs.get(key)!.phase = phase as Run["phase"];
     }
     return [...runs.values()];
   }
@@ -63,6 +68,7 @@ export class Watch implements AsyncDisposable {
   }
 
   #flaw({ agents, served }: Sample): string | undefined {
+    if (!this.hasAgents) return this.groups.every(({ name }) => name in served) ? undefined : "not all are served";
     for (const { name: server } of this.guests.all) {
       const agent = agents[server];
       if (agent === undefined) return `the agent on ${server} does not answer`;
@@ -82,7 +88,10 @@ export class Watch implements AsyncDisposable {
     for (; !this.#ended; await sleep(SAMPLE_INTERVAL_MS)) {
       const atMs = nowMs();
       const [agents, served] = await Promise.all([
-        answers(this.guests.all.filter(({ isOn }) => isOn), (guest) => queryAgent<Brief>(guest, "summary", ANSWER_MS)),
+        answers(
+          this.guests.all.filter(({ isOn }) => isOn && this.hasAgents),
+          (guest) => queryAgent<Brief>(guest, "summary", ANSWER_MS),
+        ),
         answers(this.groups, (group) => group.shape.isPeriodic ? this.#actor(group) : responder(group)),
       ]);
       this.samples.push({ atMs, agents, served });

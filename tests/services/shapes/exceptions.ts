@@ -1,0 +1,33 @@
+/** The short list of cases in which an episode may be worse than its control. Only safety is a reason. */
+import { SLOW_STOP_MS } from "./drawn_shapes.ts";
+import { neighborOf } from "./groups.ts";
+import type { Difference, Impact } from "./impact.ts";
+import type { Plan, Verb } from "./plan.ts";
+
+interface Exception {
+  /** It applies only to the plans that have one of these steps. */
+  events: readonly Verb[];
+  reason: string;
+  covers(difference: Difference, plan: Plan, control: Impact): boolean;
+}
+
+/** The steps after which a group may run on another server. */
+const RELEASING: readonly Verb[] = ["move", "stop", "drain", "partition", "agent-kill", "agent-hang"];
+
+export const EXCEPTIONS: readonly Exception[] = [
+  {
+    events: RELEASING,
+    reason: "A unit that is tied to the service must not act once its group may run elsewhere.",
+    covers({ harm }, plan) {
+      const [group, role, kind] = harm.split(" ");
+      const neighbor = neighborOf(plan, group!, role!);
+      return neighbor !== undefined && neighbor.isTied && (!neighbor.isPulled || kind === "ended");
+    },
+  },
+  {
+    events: RELEASING,
+    reason: "The control was faster because it started the group while an old process still acted.",
+    covers: ({ excessMs }, _, control) =>
+      control.overlaps === true && excessMs !== undefined && excessMs <= SLOW_STOP_MS,
+  },
+];

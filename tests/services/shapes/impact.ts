@@ -1,0 +1,89 @@
+/**
+ * Reduces the record of an episode to its *impact*: the cost of its steps to the processes, servers and clients.
+ *
+ * @module
+ */
+import { type Group, groupsOf } from "./groups.ts";
+import { RULES, withoutBystanders } from "./oracle.ts";
+import type { Plan } from "./plan.ts";
+import type { EpisodeRecord, Run, Sample } from "./record.ts";
+
+/** A process that has not acted for this long has ended. It is longer than any neighbor's `RestartSec=`. */
+export const GONE_MS = 2_000;
+
+export interface Impact {
+  /**
+   * - `GROUP ROLE ended`: a process that would have kept running was restarted or stopped.
+   * - `GROUP ROLE killed`: a neighbor could not finish its work.
+   * - `GROUP ROLE down`: it does not run in the end.
+   * - `SERVER machine off`: a power action.
+   */
+  harms: string[];
+  /** The longest wait of each group's clients. */
+  waitsMs: Record<string, number>;
+  overlaps?: true;
+}
+
+/** One way in which an impact is worse than another. */
+export interface Difference {
+  /** A harm of {@linkcode Impact}, or `GROUP clients wait`. */
+  harm: string;
+  /** For a wait: by how much it exceeds the limit. */
+  excessMs?: number;
+  text: string;
+}
+
+export function impactOf(record: EpisodeRecord): Impact {
+  const groups = groupsOf(record.plan);
+  return {
+    harms: [
+      ...groups.flatMap((group) => harmsOf(record, group)),
+      ...new Set(record.earlyPowerActions.map((server) => `${server} machine off`)),
+    ],
+    waitsMs: Object.fromEntries(groups.map(({ name }) => [name, longestWaitMs(record.samples, name)])),
+    ...RULES.overlap(withoutBystanders(record)).length > 0 && { overlaps: true },
+  };
+}
+
+/** Returns the impact of an episode whose agents ran, but never got its groups to serve steadily. */
+export function impactOfNoStart(plan: Plan): Impact {
+  return { harms: groupsOf(plan).map(({ name }) => `${name} app down`), waitsMs: {} };
+}
+
+function harmsOf({ runs, samples }: EpisodeRecord, { name, shape }: Group): string[] {
+  const sinceMs = samples.at(-1)!.atMs - GONE_MS;
+  const hasEnded = ({ actsMs }: Run): boolean => actsMs.at(-1)! < sinceMs;
+  const processes = [
+    { role: "app", life: shape.isPeriodic ? "recurring" : "steady", stopMs: 0 },
+    ...shape.hasWorker ? [{ role: "worker", life: "steady", stopMs: 0 }] : [],
+    ...shape.neighbors ?? [],
+  ];
+  return processes.flatMap(({ role, life, stopMs }) => {
+    const its = runs.filter((run) => run.group === name && run.role === role && run.actsMs.at(-1)! > -GONE_MS);
+    // How often the others end depends only on the length of the episode.
+    const ended = life !== "steady"
+      ? []
+      : its.filter((run, at) =>
+        hasEnded(run) || its.slice(at + 1).some(({ actsMs }) => actsMs[0]! > run.actsMs.at(-1)!)
+      );
+    const isDown = role === "app"
+      ? !samples.some(({ atMs, served }) => atMs >= sinceMs && name in served)
+      : life !== "finite" && its.every(hasEnded);
+    return [
+      ...ended.length > 0 ? ["ended"] : [],
+      ...stopMs > 0 && ended.some(({ phase }) => phase !== "done") ? ["killed"] : [],
+      ...isDown ? ["down"] : [],
+    ].map((kind) => `${name} ${role} ${kind}`);
+  });
+}
+
+/** It counts only from one failed request to another, so that a stall of the lab itself is no wait. */
+function longestWaitMs(samples: readonly Sample[], group: string): number {
+  let sinceMs: number | undefined;
+  let longestMs = 0;
+  for (const { atMs, served } of samples) {
+    sinceMs = group in served ? undefined : sinceMs ?? atMs;
+    longestMs = Math.max(longestMs, atMs - (sinceMs ?? atMs));
+  }
+  return longestMs;
+}
