@@ -42,6 +42,7 @@ Deno.test("impact: tells a pause, a restart, a kill and a unit that stays down a
         atMs: 1_000 * s,
         served: unserved.includes(s) ? {} : { [group]: "n1" },
       })),
+      powerActions: [],
       earlyPowerActions: [],
     });
   assert.deepEqual(of([[-3, 30]]), impact());

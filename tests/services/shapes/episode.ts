@@ -7,6 +7,7 @@
 import { nowMs, sleep, until } from "../../lab/commands.ts";
 import { logsOf } from "../journal.ts";
 import type { Cluster } from "./cluster.ts";
+import { SINGLE } from "./controls.ts";
 import { failoversDue } from "./expectations.ts";
 import { filled } from "./groups.ts";
 import { leftoversOf } from "./leftovers.ts";
@@ -17,6 +18,8 @@ import type { EpisodeRecord, Sample } from "./record.ts";
 import { commandOf, CONFIGURATION, editedText, Steps } from "./steps.ts";
 
 const START_MS = 90_000;
+/** A service that needs more starts than this before the first step is not waited for. */
+const MOST_STARTS = 3;
 /** The time for a failover after the last step, and for the recovery after the healing. */
 const RECOVERY_MS = 50_000;
 /** Baton's default for the start of a service. */
@@ -84,7 +87,9 @@ export async function playEpisode(
       isApplied: configuration.includes(editedText(plan.steps.indexOf(one.step))),
     })),
   };
-  const takeovers = isJudged && unhealthy === undefined ? await takeOver(cluster, steps, settled) : [];
+  const takeovers = unhealthy === undefined && cluster.control !== SINGLE
+    ? await takeOver(cluster, steps, settled)
+    : [];
   const logs = [...Object.values(await logsOf(guests)), ...steps.commands.map(({ output }) => output)].join("\n");
   const powerActions = power.actions.map(({ name }) => name);
   return {
@@ -94,8 +99,15 @@ export async function playEpisode(
   };
 }
 
-async function awaitStart({ watch, guests }: Cluster): Promise<void> {
-  if (await until(START_MS, () => watch.unhealthy(0) === undefined, POLL_MS)) return;
+async function awaitStart({ watch, guests, groups }: Cluster): Promise<void> {
+  const keepsRestarting = async (): Promise<boolean> => {
+    const apps = (await watch.runs()).filter(({ role }) => role === "app");
+    return groups.some(({ name, shape }) =>
+      !shape.isPeriodic && apps.filter(({ group }) => group === name).length > MOST_STARTS
+    );
+  };
+  await until(START_MS, async () => watch.unhealthy(0) === undefined || await keepsRestarting(), POLL_MS);
+  if (watch.unhealthy(0) === undefined) return;
   const message = `the cluster did not start: ${watch.unhealthy(0)}`;
   const haveAnswered = guests.all.every(({ name }) => watch.samples.some(({ agents }) => name in agents));
   throw haveAnswered ? new NoStart(message) : new Error(message);

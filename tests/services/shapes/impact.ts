@@ -17,6 +17,7 @@ export interface Impact {
    * - `GROUP ROLE killed`: a neighbor could not finish its work.
    * - `GROUP ROLE down`: it does not run in the end.
    * - `SERVER machine off`: a power action.
+   * - `SERVER machine off in the final switchover`: the same, apart so that it can't excuse an earlier one.
    */
   harms: string[];
   /** The longest wait of each group's clients. */
@@ -39,6 +40,9 @@ export function impactOf(record: EpisodeRecord): Impact {
     harms: [
       ...groups.flatMap((group) => harmsOf(record, group)),
       ...new Set(record.earlyPowerActions.map((server) => `${server} machine off`)),
+      ...record.powerActions.slice(record.earlyPowerActions.length).map((server) =>
+        `${server} machine off in the final switchover`
+      ),
     ],
     waitsMs: Object.fromEntries(groups.map(({ name }) => [name, longestWaitMs(record.samples, name)])),
     ...RULES.overlap(withoutBystanders(record)).length > 0 && { overlaps: true },

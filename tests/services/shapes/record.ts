@@ -60,7 +60,7 @@ export interface EpisodeRecord {
   commands: Command[];
   /** The servers that Baton turned off or rebooted. */
   powerActions: string[];
-  /** Those of them that came before the final switchovers, which a control leaves out. */
+  /** Those of them that came before the final switchovers. */
   earlyPowerActions: string[];
   /** The agents' logs, the system journals and the output of commands. */
   logs: string;
