@@ -79,6 +79,8 @@ Deno.test("comparison: no control is needed for what the step itself does", () =
   assert.ok(couldBeWorse(planOf("crash NAME"), impact(["app ended"], 6)));
   assert.ok(couldBeWorse(planOf("crash NAME"), impact(["app ended", "u1 ended"])));
   assert.ok(couldBeWorse(planOf("move NAME n1 on n1"), impact(["app ended"])));
+  assert.ok(!couldBeWorse(planOf("long-outage"), impact([], 9)));
+  assert.ok(couldBeWorse(planOf("long-outage"), impact([], 12)));
   assert.ok(couldBeWorse(planOf("long-outage"), impact(["app ended"])));
 });
 

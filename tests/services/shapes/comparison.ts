@@ -3,16 +3,19 @@
  *
  * @module
  */
+import { DETECTION_MS } from "../manager.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
 import { groupsOf } from "./groups.ts";
 import type { Difference, Impact } from "./impact.ts";
-import type { Plan, Verb } from "./plan.ts";
+import { OUTAGE_MS, type Plan, type Verb } from "./plan.ts";
 
 /** A wait is clearly longer if it exceeds this multiple of the control's by the margin. */
 const FACTOR = 1.5;
 const MARGIN_MS = 5_000;
 /** A difference counts if it shows in this many pairs of plays. */
 const ROUNDS = 3;
+/** No release serves without quorum beyond the detection time. The samples may miss a second of that wait. */
+const OUTAGE_WAIT_MS = OUTAGE_MS["long-outage"] - DETECTION_MS - 1_000;
 /** The steps that end the service's process under any control. */
 const ENDING: readonly Verb[] = ["crash", "move", "stop", "service-restart", "resource-restart"];
 
@@ -39,7 +42,9 @@ export function couldBeWorse(plan: Plan, tested: Impact): boolean {
   const ended = groupsOf(plan).filter(({ name, shape, servers }) =>
     first?.group === name && ENDING.includes(first.verb) && first.server !== servers[0] && !shape.recoversInPlace
   );
-  return differences(plan, tested, { harms: ended.map(({ name }) => `${name} app ended`), waitsMs: {} }).length > 0;
+  const waitMs = first?.verb === "long-outage" ? OUTAGE_WAIT_MS : 0;
+  const waitsMs = Object.fromEntries(groupsOf(plan).map(({ name, shape }) => [name, shape.isPeriodic ? 0 : waitMs]));
+  return differences(plan, tested, { harms: ended.map(({ name }) => `${name} app ended`), waitsMs }).length > 0;
 }
 
 /**
