@@ -84,6 +84,7 @@ import { type RecoveredState, StateFile } from "./state/state_file.ts";
 import { ClusterMark } from "./votes/cluster_mark.ts";
 import { ServiceManagerWatch } from "./watchers/service_manager.ts";
 import type { Watcher } from "./watchers/watcher.ts";
+import { guardFileAccess } from "../base/file_access.ts";
 import { digestOf } from "../base/synced_files.ts";
 
 export type { AgentExit, AgentParts, AgentView };
@@ -361,6 +362,7 @@ export class Agent {
 
   /** Starts an agent. Throws if the state directory or the interconnect can't be opened. */
   static async start(parts: AgentParts): Promise<Agent> {
+    guardFileAccess();
     const core = await openCore(parts);
     try {
       const agent = new Agent(parts, core);
@@ -501,7 +503,8 @@ export class Agent {
     for (const watcher of this.#watchers) if (watcher.run) this.#background.spawn(watcher.run(signal));
     this.#background.spawn(resolver.keepFresh(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
-    this.#background.spawn(this.core.state.directory.watch(this.journal.record, signal));
+    const onStall = () => this.#handle({ type: "disk-stalled" });
+    this.#background.spawn(this.core.state.directory.watch(this.journal.record, signal, onStall));
     const reportPowerActions = (count: number) => void this.#driver.handle({ type: "power-actions", count });
     this.#background.spawn(this.core.powerLog.watch(reportPowerActions, signal));
     this.#background.spawn(this.core.powerReasons.report(this.journal.record, signal));

@@ -142,7 +142,8 @@ export class Engine {
     this.#updateTimers();
     // 7. Win or lose the open claims with the votes that have arrived.
     this.#settleClaims();
-    // 8. Resume or give up the groups that have self-fenced.
+    // 8. Self-fence where a hung disk calls for it. Then resume or give up the groups that have self-fenced.
+    this.#parts.hungDisk.abandonGroups();
     this.#advanceFencedGroups();
     // 9. Advance operators' requests: restarts, freezes (maintenance mode), the shutdown and resets.
     this.#advanceOperatorRequests();
@@ -201,6 +202,8 @@ export class Engine {
         return presence.recordSign(event);
       case "written":
         return disk.finishWrite(event.number);
+      case "disk-stalled":
+        return disk.test();
       case "tie-breaker":
         return tieBreaker.recordProbe(event.startedMs, event.reached, event.message);
       case "operator":
@@ -639,7 +642,9 @@ export class Engine {
       // The first heartbeat waits until this server has persisted its detection time. Before that, it could confirm
       // nothing.
       if (disk.written.detectionMs >= timing.detectionMs || heartbeats.sequence > 0) {
-        if (!this.#parts.leaseWaivers.keepsSilent) output.heartbeat = this.#heartbeat();
+        if (!this.#parts.leaseWaivers.keepsSilent && !this.#parts.hungDisk.keepsSilent) {
+          output.heartbeat = this.#heartbeat();
+        }
       }
       heartbeats.nextMs = local.nowMs + timing.intervalMs / (this.#isLeaseAtRisk() ? AT_RISK_HEARTBEAT_FACTOR : 1);
     }

@@ -235,6 +235,8 @@ export type Event =
   | { type: "copy"; group: string; copy: Replica }
   /** The write that a step requested (`Output.persist`) has completed. */
   | { type: "written"; number: number }
+  /** The agent's own test write to the state directory is overdue. */
+  | { type: "disk-stalled" }
   | { type: "verdict"; monitor: string; verdict: EngineVerdict }
   /** The state of a service has changed, or a job is still working on it. */
   | { type: "service-report"; resource: string; report: ServiceReport }

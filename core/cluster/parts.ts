@@ -49,6 +49,7 @@ import { ResumeCheck } from "./protocol/resume_check.ts";
 import { TakeoverAssessment } from "./recovery/takeover_assessment.ts";
 import { FinalActions } from "./recovery/final_actions.ts";
 import { ServiceMaintenance } from "./recovery/service_maintenance.ts";
+import { HungDisk } from "./recovery/hung_disk.ts";
 import { Monitors } from "./recovery/monitors.ts";
 import { AddressRepairs } from "./recovery/address_repairs.ts";
 import { ServingTracker } from "./recovery/serving_tracker.ts";
@@ -103,7 +104,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   // The results of probing the tie-breaker.
   const tieBreaker = new TieBreaker(state.tieBreaker, local, peers, voterSet, unusablePackets);
   // Grants or refuses this server's vote when another server requests it for a group.
-  const voter = new Voter(state.voter, local, peers, groupWaits, state.fencing);
+  const voter = new Voter(state.voter, local, peers, groupWaits, state.fencing, state.disk.groups);
   // Handles the report of another server's dead man's switch that it has stopped a group.
   const switchReleases = new SwitchReleases(state.peers, local, peers, voter);
   // Hands this server's vote to another at a graceful shutdown, and takes it back afterwards.
@@ -299,6 +300,20 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const addressRepairs = new AddressRepairs(state.repairs, local, groups, intents);
   // Decides from the checks whether each group serves its clients.
   const servingTracker = new ServingTracker(state.serving, local, groups, state.monitors);
+  // Gives the groups to a standby if this server's disk hangs.
+  const hungDisk = new HungDisk(
+    state.disk.groups,
+    local,
+    stateDisk,
+    peers,
+    fencing,
+    intents,
+    candidateServers,
+    dependencies,
+    groups,
+    monitors.monitors,
+    state.copies,
+  );
 
   // Maintenance mode: accepts `baton freeze` and `baton thaw`, and executes them on the active server.
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
@@ -364,12 +379,13 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     maintenance: serviceMaintenance,
     serving: servingTracker,
     // Decides whether a failed check counts.
-    verdictRouter: new VerdictRouter(monitors, serviceMaintenance, addressRepairs, servingTracker),
+    verdictRouter: new VerdictRouter(monitors, serviceMaintenance, addressRepairs, servingTracker, hungDisk),
+    hungDisk,
     ending: exitDelay,
     alternatives: takeoverAssessment,
     headStart,
     // Lets another server take over at once when a group is fenced here and this server has no quorum.
-    leaseWaivers: new LeaseWaivers(local, peers, voteTransfer, voteCounter, groups),
+    leaseWaivers: new LeaseWaivers(local, peers, voteTransfer, voteCounter, groups, state.disk.groups),
     // Resumes or kills a group whose processes were paused when its lease expired.
     pausedGroups: new PausedGroups(
       local,

@@ -206,8 +206,11 @@ export interface MonitorSpec {
   trustsStart?: true;
   /** If absent, every recovery step is taken as configured, with the full grace period. */
   adaptive?: AdaptiveRecovery;
-  /** The group whose service it checks (`recovery/serving_tracker.ts`). `isAutomatic`: the monitor came with its resource. */
-  service?: { group: string; isAutomatic?: true };
+  /**
+   * The group whose service it checks (`recovery/serving_tracker.ts`). `isAutomatic`: the monitor came with its resource.
+   * `isShallow`: it was configured, but passes without an answer from the service.
+   */
+  service?: { group: string; isAutomatic?: true; isShallow?: true };
   /** The address that is repaired in place after more than `tolerated` errors in a row (`recovery/address_repairs.ts`). */
   repairs?: { group: string; resource: string; symptoms: readonly string[]; tolerated: number };
   recovery: RecoverySpec;

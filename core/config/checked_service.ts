@@ -26,3 +26,10 @@ export function serviceOf(monitor: MonitorConfig, groups: ClusterConfig["groups"
   const isLocal = subject === "port" && options.keys().every((server) => loopbackPort(monitor, server) !== undefined);
   return decidesPlacement && isLocal ? target.group : undefined;
 }
+
+/** Returns whether a monitor passes even if the service hangs. The kernel accepts a TCP connection by itself. */
+export function isShallow(monitor: MonitorConfig): boolean {
+  const { needsService, isConclusive } = observedBy(monitor);
+  const onlyConnects = monitor.type === "tcp" && monitor.options.values().some(({ expect }) => expect === undefined);
+  return !needsService || isConclusive || onlyConnects;
+}

@@ -8,7 +8,7 @@ import { duration } from "../base/durations.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import type { ClusterSpec, GroupSpec, MonitorSpec, ResourceSpec } from "../cluster/spec.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
-import { serviceOf } from "./checked_service.ts";
+import { isShallow, serviceOf } from "./checked_service.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 import { coverageOf, dependsOnService } from "./coverage.ts";
 import { unobservableResource } from "./observability.ts";
@@ -73,7 +73,8 @@ function monitorSpec(monitor: MonitorConfig, config: ClusterConfig): MonitorSpec
   return {
     ...without(monitor, AGENT_ONLY_MONITOR_KEYS),
     ...coverageOf(monitor, config),
-    ...group !== undefined && { service: { group, ...monitor.companion && { isAutomatic: true } } },
+    ...group !== undefined &&
+      { service: { group, ...monitor.companion ? { isAutomatic: true } : isShallow(monitor) && { isShallow: true } } },
   };
 }
 

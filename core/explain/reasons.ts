@@ -88,8 +88,9 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "disk-slow": {
     meaning: "This server's disk is slow: saving the cluster state takes more than a quarter of the lease duration " +
-      "(`timing.lease`). The server's groups stay online, but it responds slowly to vote requests, so Baton " +
-      "prefers other servers for a failover.",
+      "(`timing.lease`). The server responds slowly to vote requests, so Baton " +
+      "prefers other servers for a failover. If the disk hangs, a group fails over when its check fails, or after " +
+      "a minute, unless a check gets answers from the service.",
     todo: "Find out what is loading the disk (run `iostat -x 1`; on EC2, check the volume's burst balance), or set " +
       "`state` in cluster.yaml to a directory on another disk.",
   },

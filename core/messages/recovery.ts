@@ -23,4 +23,9 @@ export const RECOVERY_MESSAGES: Formatters<RecoveryJournalEvents> = {
         progress: "is busy with I/O, as in a crash recovery",
       }[because]
     }, so recovery is deferred.`,
+  "disk-hangs": ({ group, me, forMs, monitor }) =>
+    `Stopping ${group} immediately, so that a standby can take over: the disk of ${me} has hung for ` +
+    `${measured(forMs)}, and ${
+      monitor === undefined ? "no check shows that the service answers" : `monitor ${monitor} fails`
+    }.`,
 };

@@ -11,6 +11,7 @@ import { groupsToRebuild } from "../cluster/reconfiguration/reload.ts";
 import type { ConfigRevision, PreparedConfig } from "../cluster/reconfiguration/revision.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Preexisting } from "../cluster/groups/adoption.ts";
+import { NOTICE_HANG_MS } from "../cluster/recovery/hung_disk_state.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 import {
   type DurableState,
@@ -32,6 +33,8 @@ import { type InjectedFailures, ResourceOperations } from "./resource_operations
 const MAX_QUEUED_EVENTS = 200;
 /** The duration of a write on a disk without latency. */
 const NO_LATENCY: readonly [number, number] = [0, 0];
+/** The same on a disk that hangs: longer than any history. */
+const HUNG: readonly [number, number] = [1e9, 1e9];
 /** The shortest sleep of a process, in milliseconds. */
 const MIN_SLEEP_MS = 0.01;
 
@@ -452,6 +455,14 @@ export class Machine implements Server {
       this.disk = write.state;
       this.#writing = null;
       this.deliver({ type: "written", number: write.number });
+    });
+  }
+
+  /** Lets the disk hang until it is healed. The agent's test write notices that. */
+  hangDisk(): void {
+    this.syncMs = HUNG;
+    this.after(this.#diskRandom.between(0, NOTICE_HANG_MS), () => {
+      if (!this.isPrevious) this.deliver({ type: "disk-stalled" });
     });
   }
 

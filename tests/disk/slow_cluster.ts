@@ -35,7 +35,7 @@ export class SlowCluster {
   overlaps = 0;
 
   private constructor(
-    private readonly kit: Cluster<Machine>,
+    readonly kit: Cluster<Machine>,
     readonly servers: readonly string[],
     private readonly directory = kit.directory,
   ) {}
@@ -45,12 +45,13 @@ export class SlowCluster {
     count: number,
     timing: "fast" | "standard",
     tieBreaker?: number,
+    firstStateDir?: string,
   ): Promise<SlowCluster> {
     const servers = Array.from({ length: count }, (_, index) => `server${index + 1}`);
     const cluster = new SlowCluster(await Cluster.on(loopback), servers);
     try {
       await cluster.#compile();
-      await cluster.#spawnAll(timing, tieBreaker);
+      await cluster.#spawnAll(timing, tieBreaker, firstStateDir);
       await cluster.#until("one carries", () => cluster.activeServers().length === 1, START_MS);
     } catch (thrown) {
       await cluster.close();
@@ -149,19 +150,23 @@ export class SlowCluster {
     assert.ok(success, `slow_sync.c could not be compiled: ${new TextDecoder().decode(stderr)}`);
   }
 
-  async #spawnAll(timing: string, tieBreaker: number | undefined): Promise<void> {
+  async #spawnAll(timing: string, tieBreaker: number | undefined, firstStateDir = "state"): Promise<void> {
     const ports = freePorts(this.servers.length);
     for (const server of this.servers) {
       const home = join(this.directory, server);
       const env = { LD_PRELOAD: join(this.directory, "slow_sync.so"), SLOW_SYNC: join(home, "sync-ms") };
-      (await this.kit.add(server, this.#file(home, timing, ports, tieBreaker), { env })).start();
+      const state = server === "server1" ? firstStateDir : "state";
+      const host = await this.kit.add(server, this.#file(home, state, timing, ports, tieBreaker), { env });
+      // The service then writes to the same disk, and can't exit while that is frozen.
+      if (state !== "state") await Deno.symlink(`${state}.log`, join(home, "log"));
+      host.start();
     }
   }
 
-  #file(home: string, timing: string, ports: readonly number[], tieBreaker: number | undefined): string {
+  #file(home: string, state: string, timing: string, ports: readonly number[], tieBreaker: number | undefined): string {
     const shell = (line: string) => JSON.stringify(["sh", "-c", line, home]);
     return `cluster: slow
-state: state
+state: ${state}
 timing: ${timing}
 emergencyStop: stop-service
 servers:
@@ -172,7 +177,9 @@ groups:
     resources:
       app:
         type: script
-        start: ${shell('touch "$0/up"')}
+        start: ${
+      shell('touch "$0/up"; if [ -L "$0/log" ]; then while sleep 1; do echo >>"$0/log"; done >/dev/null 2>&1 & fi')
+    }
         stop: ${shell('rm -f "$0/up"')}
         deactivation: { finalAction: stop-service }
 monitors:

@@ -12,6 +12,7 @@ import { MUTANTS_OF_CHANGES } from "./mutants_of_changes.ts";
 import { MUTANTS_OF_REPLICAS } from "./mutants_of_replicas.ts";
 import { MUTANTS_OF_FREEZES } from "./mutants_of_freezes.ts";
 import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
+import { MUTANTS_OF_DISKS } from "./mutants_of_disks.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
 import { MUTANTS_OF_OPERATORS } from "./mutants_of_operators.ts";
 import { MUTANTS_OF_PAUSES } from "./mutants_of_pauses.ts";
@@ -36,6 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   CLAIM_RULE,
   ...SLOW_MUTANTS,
   ...MUTANTS_OF_LOAD,
+  ...MUTANTS_OF_DISKS,
   ...MUTANTS_OF_SERVICES,
   ...MUTANTS_OF_OPERATORS,
   ...MUTANTS_OF_HISTORIES,

@@ -5,7 +5,8 @@
  * - a broken service with a healthy standby fails over within the bound that `baton check` prints;
  * - a healthy service with a broken check ends up served, and then stays where it is.
  *
- * They come in random order, together with one fault for which Baton must not give the service up.
+ * They come in random order, together with one fault for which Baton must not give the service up. At the end, the
+ * active server's disk hangs.
  */
 import { GRACE_CHECK_DELAY } from "../../core/cluster/recovery/grace.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
@@ -61,6 +62,7 @@ function monitorOf(seed: number): TimedMonitor {
     retries: random.pick([0, 1, 1, 2]),
     successes: random.pick([1, 1, 2]),
     graceMs: GRACE_MS,
+    service: { group: GROUP, ...seed % 3 === 0 && { isShallow: true } },
     ...random.chance(0.5) && { checks: app },
     adaptive: { shortRestart: random.chance(0.9), oneRestart, keepsService: true },
     recovery: {
@@ -95,6 +97,56 @@ export class RecoveryStories {
     if (random.chance(0.15)) this.#brokenCheck(undefined);
     else stories.push(() => this.#brokenCheck(this.#settle()));
     while (stories.length > 0) stories.splice(Math.floor(random.next() * stories.length), 1)[0]!();
+    if (!this.#isMixed) this.#hungDisk();
+  }
+
+  #hungDisk(): void {
+    const service = this.#service, random = this.#random, { world } = this;
+    this.#settle();
+    // Lets a pending failback happen first.
+    world.run(2 * world.spec.timing.detectionMs);
+    const active = this.#settle(), { conditions } = active;
+    const { servers, witness, tieBreaker, fence, timing } = world.spec;
+    const { intervalMs, timeoutMs, retries } = service.monitor;
+    const story = random.pick(["serves", "serves", "fails", "fails", "no standby"]);
+    const stays = (what: string, forMs: number): void => {
+      this.#expectUntouched(what, () => world.run(forMs));
+      if (service.servedBy() !== active) throw new Violation(`${what} is given up`);
+    };
+    const leaves = (withinMs: number): void => {
+      // Killed processes may be unable to exit.
+      const isStuck = random.chance(0.7);
+      if (isStuck) active.injectedFailures.cleanup.set(GROUP, Infinity);
+      // If even the self-fencing hangs, the machine has to go down.
+      const stalls = random.chance(0.3);
+      active.conditions = { ...conditions, stalls, ...isStuck && { deactivateMs: [100_000, 100_000] } };
+      const takeoverMs = (stalls ? 2 : 1) * timing.stopMs + (fence ? 4 : 1) * timing.detectionMs + 2 * COMMANDS_MS;
+      this.#expect(withinMs + takeoverMs, "a group stays on a hung disk", () => this.#hasLeft(active));
+      this.#expect(EVENTUALLY_MS, "a group that has left a hung disk is not served", () => service.servedBy());
+      this.#expectUntouched("a group that has left a hung disk", () => world.run(40_000));
+      if (!fence && !stalls && !active.powered) throw new Violation("a hung disk ends its machine");
+    };
+    active.hangDisk();
+    if (story === "no standby" || (servers.length === 2 && !witness && !tieBreaker && !fence)) {
+      // Of three servers, one healthy standby is no majority.
+      for (const machine of servers.length > 3 ? this.#standbys(active) : [random.pick(this.#standbys(active))]) {
+        if (story === "no standby") machine.hangDisk();
+      }
+      stays("a group that no standby can take from a hung disk", 80_000);
+    } else if (story === "fails") {
+      world.log("story: the service hangs with its disk");
+      service.broken.set(active.name, HANGS);
+      leaves((intervalMs + timeoutMs) * (retries + 1) + 5_000);
+    } else if (service.monitor.service?.isShallow) {
+      stays("a group on a disk that is frozen for a backup", 50_000);
+      leaves(10_000);
+    } else stays("a service that answers without its disk", 80_000);
+    service.broken.clear();
+    active.conditions = conditions;
+    active.injectedFailures.cleanup.clear();
+    for (const machine of world.machines) machine.healDisk();
+    world.startAll();
+    this.#settle();
   }
 
   #brokenService(): void {

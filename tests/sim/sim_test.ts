@@ -27,6 +27,15 @@ Deno.test("simulator: a broken service fails over in time, and one with a broken
   }
 });
 
+Deno.test("simulator: a group leaves a hung disk with the help of a fence, and stays without any third vote", () => {
+  for (const kind of ["two", "two-and-fence", "two-and-tie-breaker-and-fence"] as const) {
+    for (let seed = 1; seed <= 6; seed++) {
+      const { violation } = history(seed, { recovery: true, kind });
+      assert.equal(violation, undefined, `deno task sim --recovery --kind ${kind} --trace ${seed}`);
+    }
+  }
+});
+
 Deno.test("simulator: the roles that a plan names are resolved to servers", () => {
   // An unresolved role would turn its fault into a silent no-op.
   for (const seed of [6, 15, 180]) {

@@ -314,6 +314,20 @@ const MESSAGE_PORT =
 const MESSAGE_FACT =
   /\b(?:(?:why|waits|changes)\??: (?:"[^"\n]* [^"\n]*"|`)|(?:waits|changes)\??: string\b|(?<!\b(?:status|symptom|reached): [^\s,]+,\s*|\bkind: "(?:unreached|error)", )message: (?:"[^"\n]* [^"\n]*"|`))/g;
 
+/** Matches file operations that wait for a frozen disk on the calling thread (`core/base/file_access.ts`). */
+const BLOCKING_WRITE =
+  /\b(?:(?:open|create|write(?:Text)?File|appendFile|copyFile|mkdir|makeTemp\w+|remove|rm|unlink|rename|(?:sym)?link|chmod|chown|truncate|f?sync(?:Data)?)Sync|Deno\.(?:create|makeTempFile))\(/g;
+const NODE_WRITE =
+  /^import (?:[^{;]+|\{[^}]*\b(?:open|write|writeFile|appendFile|createWriteStream)\b[^}]*\}) from "node:fs\b/gm;
+/** The files that may use them. */
+const MAY_BLOCK = [
+  // These write only to /proc, /sys, /dev and /run, or only read.
+  /^core\/os\/(?:linux\/|(?:kept_output|priority|session|watchdog)\.ts)|^core\/base\/interpreter\.ts/,
+  // These never run on the main thread of a real agent.
+  /^core\/(?:os\/simulated\/|drop_ins\/host_main\.ts|features\/(?:history\/store\.ts|plugin_kit\/))/,
+  /^plugins\/mirror-disk\/windows\/helper\.ts/,
+];
+
 const CONSOLE_PACKAGES = ["core/cli", "packaging", "tests", "bench"];
 
 /** Matches a doc comment that begins with "What" instead of a noun. */
@@ -354,6 +368,11 @@ export function violations(path: string, source: string): string[] {
   };
   if (!WITHOUT_DURATIONS.includes(pkg) && path !== DURATIONS) {
     forbid(source, OWN_DURATIONS, `has its own units; use ${DURATIONS}`);
+  }
+  if (/^(?:core|plugins)\//.test(path) && !MAY_BLOCK.some((files) => files.test(path))) {
+    const why = "stops the heartbeats on a frozen disk; use a function that core/base/file_access.ts guards";
+    forbid(code, BLOCKING_WRITE, why);
+    forbid(source, NODE_WRITE, why);
   }
   forbid(source, UNFINISHED, "marks unfinished work");
   forbid(source, VAGUE_DOCSTRING, "begins a docstring; say what kind of thing it is");

@@ -1,17 +1,19 @@
 /**
  * Periodically checks that the state directory still exists and is writable. Noticing a problem only when a vote must
- * be persisted would be too late, because an agent that can't persist its state has to exit.
+ * be persisted would be too late, because an agent that can't persist its state has to exit. A disk that hangs
+ * is a different fault, which the engine measures and reports (`core/cluster/recovery/hung_disk.ts`).
  *
  * @module
  */
-import { duration } from "../../base/durations.ts";
 import { join } from "node:path";
 import { error, info, type Reason } from "../../cluster/reasons.ts";
-import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
+import { NOTICE_HANG_MS } from "../../cluster/recovery/hung_disk_state.ts";
+import { later } from "../../base/callbacks.ts";
+import { writePrivate } from "../../base/private_files.ts";
+import { elapsed, until } from "../../base/deadline.ts";
 
-/** The interval between checks, and the timeout of one check. */
+/** The interval between checks. */
 const INTERVAL_MS = 5_000;
-const CHECK_TIMEOUT_MS = 5_000;
 /** The size of the test file. It is too large for a file system to store inline, with the file's metadata. */
 const PROBE_BYTES = 8_192;
 
@@ -25,10 +27,10 @@ export class DirectoryWatch {
 
   constructor(private readonly dir: string, private readonly intervalMs = INTERVAL_MS) {}
 
-  /** Checks until `signal` aborts, and reports changes. */
-  async watch(record: (reasons: Reason[]) => void, signal: AbortSignal): Promise<void> {
+  /** Checks until `signal` aborts, and reports changes. Calls `onStall` when a check is overdue. */
+  async watch(record: (reasons: Reason[]) => void, signal: AbortSignal, onStall?: () => void): Promise<void> {
     while (!signal.aborted) {
-      const problem = await this.#check(signal);
+      const problem = await this.#check(signal, onStall);
       if (signal.aborted) return;
       if (problem !== this.problem) record([reasonFor(this.dir, problem)]);
       this.problem = problem;
@@ -36,15 +38,15 @@ export class DirectoryWatch {
     }
   }
 
-  async #check(signal: AbortSignal): Promise<string | null> {
+  async #check(signal: AbortSignal, onStall?: () => void): Promise<string | null> {
+    const timer = later("a stalled test write", NOTICE_HANG_MS - INTERVAL_MS, () => onStall?.());
     try {
-      return await bounded(signal, CHECK_TIMEOUT_MS, () => this.#probe());
+      // A second probe beside one that hangs would only take another thread.
+      return await until(this.#probe(), signal);
     } catch (thrown) {
-      return isTimeout(thrown)
-        ? `a test write did not complete within ${duration(CHECK_TIMEOUT_MS)}`
-        : thrown instanceof Error
-        ? thrown.message
-        : String(thrown);
+      return thrown instanceof Error ? thrown.message : String(thrown);
+    } finally {
+      clearTimeout(timer);
     }
   }
 
@@ -58,7 +60,8 @@ export class DirectoryWatch {
     const path = join(this.dir, "probe");
     try {
       await Deno.remove(path).catch(nullIfNotFound);
-      await Deno.writeFile(path, new Uint8Array(PROBE_BYTES), { createNew: true, mode: 0o600 });
+      // Without a sync, the page cache would hide a dead disk.
+      await writePrivate(path, " ".repeat(PROBE_BYTES), { createNew: true });
       return null;
     } catch (thrown) {
       // The directory has disappeared since the lock file was checked.

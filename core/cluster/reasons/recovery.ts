@@ -13,6 +13,8 @@ export interface RecoveryJournalEvents {
   "service-kept": { monitor: string; because: KeepReason; failedOn: readonly string[]; failure: ReportedFailure };
   /** A failed check starts no recovery yet. */
   "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" | "progress" };
+  /** A write has hung for `forMs`, so the server gives the group up. `monitor`: a check that has failed, if any. */
+  "disk-hangs": { group: string; epoch: number; me: string; forMs: number; monitor?: string };
 }
 
 /** The codes of these events for `baton explain`. */
@@ -20,4 +22,5 @@ export const RECOVERY_CODES = {
   "restart-given-up": "monitor",
   "service-kept": "monitor",
   "recovery-deferred": "monitor",
+  "disk-hangs": "disk-slow",
 } as const;

@@ -7,6 +7,7 @@
  */
 import type { EngineVerdict } from "../events.ts";
 import { isFailedExtraCheck } from "./evidence.ts";
+import type { HungDisk } from "./hung_disk.ts";
 import type { ServiceMaintenance } from "./service_maintenance.ts";
 import type { MonitorRun } from "./monitor_run.ts";
 import type { Monitors } from "./monitors.ts";
@@ -20,6 +21,7 @@ export class VerdictRouter {
     private readonly serviceMaintenance: ServiceMaintenance,
     private readonly addressRepairs: AddressRepairs,
     private readonly servingTracker: ServingTracker,
+    private readonly hungDisk: HungDisk,
   ) {}
 
   /** Takes the result of a check. */
@@ -29,6 +31,7 @@ export class VerdictRouter {
     const verdict = this.#admit(run, reported);
     // Retries, grace periods and the recovery follow in `monitor_run.ts`.
     if (verdict) this.servingTracker.observe(run.spec, verdict, () => this.monitors.judge(monitor, verdict));
+    if (verdict) this.hungDisk.observe(run, verdict);
   }
 
   /** Takes the report that a repair has succeeded. */

@@ -17,6 +17,9 @@ export class AbsenceReasons {
     if (this.fencing.isConfirmedOff(server)) return { kind: "off" };
     if (this.peers.died(server)) return { kind: "died" };
     if (!this.peers.everHeard(server)) return { kind: "unheard" };
-    return { kind: "silent", forMs: Math.round(this.peers.sinceLastHeartbeatMs(server)) };
+    // A server that has abandoned a group on a hung disk is still heard (`recovery/hung_disk.ts`).
+    const reports = this.peers.isReachable(server) ? Object.values(this.peers.heartbeat(server)?.groups ?? {}) : [];
+    const hang = reports.find(({ waives, slow }) => waives && slow?.kind === "disk-waits")?.slow;
+    return hang ?? { kind: "silent", forMs: Math.round(this.peers.sinceLastHeartbeatMs(server)) };
   }
 }

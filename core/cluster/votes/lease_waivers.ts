@@ -5,7 +5,7 @@
  * The holder can't release the group, which is paused or not yet cleaned up. Nor can it distinguish a total outage from
  * a link that is cut in one direction, where its heartbeats would keep the voters waiting forever. So its heartbeats
  * **waive** the lease: the holder will count no confirmation of this heartbeat or an earlier one. It writes nothing to
- * the witness meanwhile.
+ * the witness meanwhile. A holder whose disk hangs does the same although it has quorum (`recovery/hung_disk.ts`).
  *
  * ## Why a voter may treat such a holder as silent
  *
@@ -25,6 +25,7 @@
 import type { GroupRun } from "../groups/group.ts";
 import type { LocalContext } from "../local_context.ts";
 import type { Peers } from "../protocol/peers.ts";
+import type { HungDiskState } from "../recovery/hung_disk_state.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
 import type { VoteCounter } from "./vote_counter.ts";
 
@@ -39,10 +40,12 @@ export class LeaseWaivers {
     private readonly voteTransfer: VoteTransfer,
     private readonly voteCounter: VoteCounter,
     private readonly groups: readonly GroupRun[],
+    private readonly hungDisk: Pick<HungDiskState, "fenced">,
   ) {}
 
   /** Sets whether the group's lease is waived. Runs in every step, before anything is sent. */
   updateWaiver(run: GroupRun): void {
+    if (this.hungDisk.fenced.has(run.name)) return run.waive(true);
     // Waive only once the fencing is confirmed. If a pause has not taken effect, the processes are killed at a
     // deadline, and a waiver would let another server start before that.
     if (!run.isFenceConfirmed && !run.waives) return;

@@ -32,7 +32,7 @@
  * A server reports a disk that takes longer than {@linkcode slowWriteMs}. Placement then chooses that server only if no
  * other one is equally suitable. If the disk takes longer than a lease, placement chooses it only if no other server
  * could run the group at all (`placement.ts`). The server keeps testing its disk, so the report ends when the disk
- * recovers.
+ * recovers. A disk that stays hung costs the server its groups (`recovery/hung_disk.ts`).
  *
  * @module
  */
@@ -44,6 +44,7 @@ import { emptyDurableState } from "./durable.ts";
 import type { LocalContext } from "../local_context.ts";
 import { info, warning } from "../reasons.ts";
 import type { Condition } from "../reasons/why.ts";
+import { type HungDiskState, newHungDisk } from "../recovery/hung_disk_state.ts";
 import { emptyVoteRecord, type VoteRecord } from "./vote_record.ts";
 import type { Timing } from "../timing.ts";
 
@@ -81,6 +82,8 @@ export interface StateDiskState {
   toldSlow: boolean;
   /** True if a write took as long as a lease lasts, and none has been prompt since. */
   hung: boolean;
+  /** The consequences of a hang for the groups. */
+  groups: HungDiskState;
 }
 
 /**
@@ -96,6 +99,7 @@ export function newStateDisk({ remembers, durable, nowMs }: LocalContext): State
     endedMs: nowMs,
     toldSlow: false,
     hung: false,
+    groups: newHungDisk(),
   };
 }
 
@@ -189,6 +193,11 @@ export class StateDisk {
     this.local.clearDirty();
     this.state.writing = { number: ++this.state.number, state: copyOf(this.local.durable), sinceMs: this.local.nowMs };
     return this.state.writing;
+  }
+
+  /** Makes sure that a write is in flight, so that a hang shows. */
+  test(): void {
+    if (this.state.writing === null) this.local.markDirty();
   }
 
   /** Notes that a write has ended. */

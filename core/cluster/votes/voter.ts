@@ -56,6 +56,7 @@ import {
 import type { GroupWaits } from "../protocol/group_waits.ts";
 import type { FencingState } from "../stopping/fence_target.ts";
 import type { Peers } from "../protocol/peers.ts";
+import type { HungDiskState } from "../recovery/hung_disk_state.ts";
 import { info } from "../reasons.ts";
 import type { Condition, Why } from "../reasons/why.ts";
 import { awaitedServers, recordConfirmedOff } from "./lost_state.ts";
@@ -95,6 +96,7 @@ export class Voter {
     private readonly peers: Peers,
     private readonly groupWaits: GroupWaits,
     private readonly fencing: Pick<FencingState, "targets">,
+    private readonly hungDisk: Pick<HungDiskState, "fenced">,
   ) {}
 
   voteRecord(group: string): VoteRecord {
@@ -238,7 +240,10 @@ export class Voter {
         this.local.log(info({ kind: "refused", group: name, peer: heartbeat.from, asked: epoch, why }));
         continue;
       }
-      assert(!this.holds(name), "a server that may be running a group must not vote for another server to run it");
+      assert(
+        !this.holds(name) || this.#hasAbandoned(name),
+        "a server that may be running a group must not vote for another server to run it",
+      );
       assert(heartbeat.from !== this.local.me, "a vote request in a received heartbeat must come from another server");
       this.write(name, { epoch, holder: heartbeat.from, won: false, released: false });
       this.local.log(info({ kind: "granted", group: name, peer: heartbeat.from, epoch }));
@@ -283,8 +288,15 @@ export class Voter {
     if (claimant !== this.local.me && this.local.nowMs < this.#mayRunUntilMs(group)) return false;
     const { holder, released } = this.voteRecord(group);
     if (holder === null || released || holder === claimant) return true;
+    if (this.#hasAbandoned(group)) return true;
     if (this.local.nowMs >= this.#waivedAtMs(group, holder)) return true;
     return holder !== this.local.me && this.peers.silentMs(holder) >= this.#waitMs(group, holder);
+  }
+
+  /** Returns whether this server holds the group, but has fenced it for good (`recovery/hung_disk.ts`). */
+  #hasAbandoned(group: string): boolean {
+    const epoch = this.hungDisk.fenced.get(group);
+    return epoch !== undefined && isPromisedTo(this.voteRecord(group), this.local.me, epoch);
   }
 
   /** True if any group may still run here although no vote record says so. */

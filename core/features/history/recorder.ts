@@ -257,7 +257,7 @@ export class Recorder {
     const wasUnreachable = this.#silent.delete(peer);
     if (groups === before && !wasUnreachable) return;
     for (const [group, news] of Object.entries(groups)) {
-      const { status, why } = news;
+      const { status, why, slow, hangs } = news;
       // The engine has set this status itself, after the peer's dead man's switch released the group. The peer never
       // reported it.
       if (why?.kind === "died") continue;
@@ -270,6 +270,7 @@ export class Recorder {
         group,
         epoch: effectiveVoteRecord(news).epoch,
         status,
+        ...hangs && slow?.kind === "disk-waits" && { hungMs: slow.forMs },
       });
     }
   }

@@ -198,3 +198,10 @@ Deno.test("events: they trigger a companion's check early, unless the configurat
     assert.equal(await follows(`, monitor: { ${keys} }`), undefined);
   }
 });
+
+Deno.test("check: a bare TCP connection is no answer from the service", async () => {
+  for (const [more, isShallow] of [["", true], [", expect: ready", undefined]]) {
+    const spec = toSpec(await read(`${APP}, check: { type: tcp, port: 80${more} }`));
+    assert.equal(named(spec, "app-check").service.isShallow, isShallow);
+  }
+});

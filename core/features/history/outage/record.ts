@@ -82,8 +82,8 @@ export type HistoryEvent =
    * - for a stop, when it first affected clients (its end if it never did; absent means immediately).
    */
   | { type: "outcome"; of: number; tookMs: number; changedMs?: number; failure?: Failure }
-  /** Another server has reported a new status of a group in its heartbeat. */
-  | { type: "peer-group" } & HeartbeatRef & { group: string; epoch: number; status: GroupStatus }
+  /** Another server has reported a new status of a group in its heartbeat. `hungMs`: how long its disk had hung. */
+  | { type: "peer-group" } & HeartbeatRef & { group: string; epoch: number; status: GroupStatus; hungMs?: number }
   /**
    * The last heartbeat of a server that has become unreachable, or whose agent has restarted. `intervalMs`: the
    * heartbeat interval.

@@ -7,6 +7,7 @@
  */
 import type { Reason } from "../../../cluster/reasons.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
+import { NOTICE_HANG_MS } from "../../../cluster/recovery/hung_disk_state.ts";
 import type { OutageEvidence } from "../../../messages/outage.ts";
 import { interruptionsOf } from "./interruptions.ts";
 import { type HistoryRecord, recordKey } from "./record.ts";
@@ -243,7 +244,23 @@ export function endOf(
       ...(hasNeverServed ? { never: hasNeverServed } : {}),
     };
   }
-  return ownershipEnd;
+  return ownershipEnd && includeHang(timeline, group, served, ownershipEnd);
+}
+
+/** Widens an end that no check dates: if the disk hung before it, clients may have waited since the hang began. */
+function includeHang({ placed, at }: Timeline, group: string, served: ServiceStart, end: ServiceEnd): ServiceEnd {
+  for (const { record, ms } of placed) {
+    const { event } = record, reason = isOf(record, group, served) ? reasonIn(record) : undefined;
+    // The server's own records can't be read while its disk hangs.
+    const isReported = event.type === "peer-group" && event.group === group && event.incarnation === served.incarnation;
+    const hungMs = isReported ? event.hungMs : reason?.kind === "disk-hangs" ? reason.forMs : undefined;
+    if (hungMs === undefined) continue;
+    const seenMs = isReported ? at(event.incarnation, event.sentMs) ?? ms : ms;
+    const fromMs = Math.max(served.ms, seenMs - hungMs - NOTICE_HANG_MS);
+    if (seenMs <= served.onlineMs || seenMs < end.ms - NOTICE_HANG_MS || fromMs >= end.ms) continue;
+    return { ...end, ms: fromMs, laterMs: end.laterMs === null ? null : end.laterMs + end.ms - fromMs };
+  }
+  return end;
 }
 
 /** Returns how the server stopped running the group, regardless of its checks. */
