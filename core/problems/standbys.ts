@@ -17,12 +17,15 @@ export interface MoveTarget {
   unfit: boolean;
 }
 
+/** A server whose write has waited for this long can't be expected to persist its claim. */
+const HUNG_DISK_MS = 10_000;
+
 /** Returns the servers besides `activeServer` that could take over the group. */
 export function eligibleStandbysOf(observed: ObservedState, group: GroupView, activeServer: string): string[] {
   if (whyNoFailover(observed, group) !== undefined) return [];
-  return group.servers.filter(({ name, ready, status }) =>
+  return group.servers.filter(({ name, ready, status, why }) =>
     name !== activeServer && ready && !isStopping(status) && !obstacleOf(observed.view, group, name) &&
-    legacyFinding(observed, group, name) === null
+    legacyFinding(observed, group, name) === null && !(why?.kind === "disk-waits" && why.forMs >= HUNG_DISK_MS)
   ).map(({ name }) => name);
 }
 
