@@ -10,10 +10,12 @@ import { error, info, type Reason } from "../../cluster/reasons.ts";
 import { NOTICE_HANG_MS } from "../../cluster/recovery/hung_disk_state.ts";
 import { later } from "../../base/callbacks.ts";
 import { writePrivate } from "../../base/private_files.ts";
-import { elapsed, until } from "../../base/deadline.ts";
+import { atMost, elapsed, until } from "../../base/deadline.ts";
 
 /** The interval between checks. */
 const INTERVAL_MS = 5_000;
+/** How long a stopping agent waits for the check that is in flight. */
+const LAST_CHECK_TIMEOUT_MS = 2_000;
 /** The size of the test file. It is too large for a file system to store inline, with the file's metadata. */
 const PROBE_BYTES = 8_192;
 
@@ -40,13 +42,16 @@ export class DirectoryWatch {
 
   async #check(signal: AbortSignal, onStall?: () => void): Promise<string | null> {
     const timer = later("a stalled test write", NOTICE_HANG_MS - INTERVAL_MS, () => onStall?.());
+    const probe = this.#probe();
     try {
       // A second probe beside one that hangs would only take another thread.
-      return await until(this.#probe(), signal);
+      return await until(probe, signal);
     } catch (thrown) {
       return thrown instanceof Error ? thrown.message : String(thrown);
     } finally {
       clearTimeout(timer);
+      // The next agent's probe must not meet this one's file.
+      if (signal.aborted) await atMost(LAST_CHECK_TIMEOUT_MS, probe);
     }
   }
 
