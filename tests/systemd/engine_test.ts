@@ -163,7 +163,7 @@ Deno.test("systemd: a group serves on without its engine, and leaves without a p
   await test.step("it warns, and recovers when the engine returns", () =>
     withJournal(one, async () => {
       await loseEngine(one, "down");
-      assert.match((await one.try("baton health")).out, /^BATON WARNING/);
+      assert.match((await one.try("baton health --json")).out, /BATON WARNING.*cut off from its container engine/s);
       await one.run("rm /run/engine/down");
       await one.up(`${serves} && systemctl -q is-active post`, SLOW_MS);
     }));

@@ -23,6 +23,8 @@ const GROUPS = `groups:
 const AGENT = "$(systemctl show -P MainPID baton)";
 const SUPERVISOR = "pgrep -x stop-supervisor";
 const SERVICES = "pgrep -xf 'sleep 7001' && pgrep -xf 'sleep 7002'";
+/** Without a third vote, no standby takes over by itself. Only this release warns of that. */
+const SETTLED = "{ baton health || baton health | grep -q 'WARNING.*add a third vote'; }";
 const IS_DOWN = `! pgrep -xf 'sleep 700[12]' && ! ip address | grep -q ${ADDRESS}/ && ! pgrep -x deadmans-switch`;
 
 Deno.test("systemd: the supervisor is replaceable, and so is the release", async (test) => {
@@ -39,7 +41,7 @@ Deno.test("systemd: the supervisor is replaceable, and so is the release", async
   }));
   const step = (name: string, work: () => Promise<void>) => test.step(name, () => withJournal(active, work));
   const running = async () => {
-    await active.up(`baton health && ${SERVICES}`, SLOW_MS);
+    await active.up(`${SETTLED} && ${SERVICES}`, SLOW_MS);
     await active.run("rm -f /run/*-stopped");
     return await active.run(SERVICES);
   };
@@ -47,7 +49,7 @@ Deno.test("systemd: the supervisor is replaceable, and so is the release", async
     await use(guest, file);
     // On a host with both versions of cgroups, the agent of 0.3.0 does not notice a restart by systemd.
     await guest.run(file === "baton-0.3.0" ? "systemctl restart baton" : "baton restart", SLOW_MS);
-    await guest.up("baton health", SLOW_MS);
+    await guest.up(SETTLED, SLOW_MS);
   };
   const isStoppedGracefully = async () => {
     await active.up(`${IS_DOWN} && ! ${SUPERVISOR}`, SLOW_MS);
