@@ -26,7 +26,14 @@ const [POLL_MS, DISK_TIMEOUT_MS] = [100, 2_000];
 
 const schema = z.object({ format: z.literal(1), starts: z.int(), atMs: z.number() });
 
-type Groups = readonly Pick<View["groups"][number], "carrier" | "intent" | "frozen">[];
+type Group = Pick<View["groups"][number], "carrier" | "intent" | "frozen" | "status" | "byHand" | "servers">;
+
+/** Returns whether another server might take the group over if the server `me` fell silent. */
+function waitsFor(me: string, { carrier: activeServer, intent, frozen, status, byHand, servers }: Group): boolean {
+  if (frozen || !intent.run || byHand || (activeServer ?? me) !== me) return false;
+  // Until the group is online here, this agent may not have heard from its standbys.
+  return servers.some(({ name, ready }) => name !== me && (ready || status !== "online"));
+}
 
 /** The count of the recent starts that have ended in a crash. No method rejects. */
 export class CrashLoop {
@@ -40,8 +47,9 @@ export class CrashLoop {
 
   /** Returns how long this start must wait; 0 unless the agent is in a loop. */
   waitMs(spec: ClusterSpec): number {
-    if (this.crashes < LOOP_STARTS) return 0;
-    const movable = spec.groups.filter(({ servers }) => servers.length > 1);
+    const canFailOver = spec.servers.length > 2 || spec.witness || spec.tieBreaker || spec.fence !== undefined;
+    if (this.crashes < LOOP_STARTS || !canFailOver) return 0;
+    const movable = spec.groups.filter(({ servers, failover }) => servers.length > 1 && failover !== "manual");
     return Math.max(0, ...movable.map((group) => groupTiming(spec, group).detectionMs + TAKEOVER_MS));
   }
 
@@ -52,11 +60,10 @@ export class CrashLoop {
   }
 
   /** Clears the count as soon as the silence of the server `me` would help no group. */
-  async watch(me: string, groups: () => Groups, signal: AbortSignal): Promise<void> {
+  async watch(me: string, groups: () => readonly Group[], signal: AbortSignal): Promise<void> {
     const untilMs = performance.now() + STABLE_MS;
     while (this.crashes > 0 && performance.now() < untilMs && await elapsed(POLL_MS, signal)) {
-      const isIdle = groups().every(({ carrier, intent, frozen }) => frozen || !intent.run || (carrier ?? me) !== me);
-      if (isIdle) return await this.clear();
+      if (!groups().some((group) => waitsFor(me, group))) return await this.clear();
     }
   }
 

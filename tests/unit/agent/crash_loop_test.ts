@@ -5,15 +5,25 @@ import { inFolder } from "./helpers.ts";
 
 const SPEC = clusterOf("three", 1);
 
-Deno.test("crash loop: every third crash is followed by a wait, unless the groups run elsewhere", async () => {
-  for (const [carrier, expected] of [["me", "0001001"], [null, "0001001"], ["other", "0000000"]]) {
+Deno.test("crash loop: every third crash is followed by a wait, unless no standby would take over", async () => {
+  const group = { carrier: "me", status: "online", intent: { run: true }, servers: [{ name: "other", ready: true }] };
+  const servers = [{ name: "other", ready: false }];
+  const cases = [
+    [{}, "0001001"],
+    [{ carrier: null, status: "offline", servers }, "0001001"],
+    [{ carrier: "other" }, "0000"],
+    [{ servers }, "0000"],
+    [{ byHand: true }, "0000"],
+    [{}, "0000", { ...SPEC, servers: SPEC.servers.slice(0, 2) }],
+  ];
+  for (const [facts, expected, spec = SPEC] of cases) {
     await inFolder(async (dir) => {
       let waits = "";
       while (waits.length < expected.length) {
         const [loop, crash] = [await CrashLoop.read(dir), new AbortController()];
-        waits += Number(loop.waitMs(SPEC) > SPEC.timing.detectionMs);
+        waits += Number(loop.waitMs(spec) > SPEC.timing.detectionMs);
         await loop.count();
-        await loop.watch("me", () => (crash.abort(), [{ carrier, intent: { run: true } }]), crash.signal);
+        await loop.watch("me", () => (crash.abort(), [{ ...group, ...facts }]), crash.signal);
       }
       assert.equal(waits, expected);
     });
