@@ -94,6 +94,7 @@ interface GroupSummary {
   targets: readonly { server: string; unfit: boolean }[];
   frozen: boolean;
   freezeConfirmed: boolean;
+  thawUnconfirmed?: true;
 }
 
 interface ServerSummary {

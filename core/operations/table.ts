@@ -211,7 +211,7 @@ baton confirm-stopped SERVER --yes`,
           ? [{
             label: "Thaw",
             effect: `Baton re-enables recovery and failover for ${name}.`,
-            isDone: (now) => !now.frozen,
+            isDone: (now) => !now.frozen && !now.thawUnconfirmed,
           }]
           : [],
     },

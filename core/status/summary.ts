@@ -28,6 +28,8 @@ export type GroupSummary = StatusReport["groups"][number] & {
   frozen: boolean;
   /** True if enough votes have recorded the freeze, so that the agent may be stopped. */
   freezeConfirmed: boolean;
+  /** True if a freeze has ended, but no reachable majority of the votes has stored that. */
+  thawUnconfirmed?: true;
   /** The condition that the group is waiting for on this server; null if it is not waiting. */
   waiting: string | null;
 };
@@ -89,6 +91,7 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
         targets: moveTargets(status, view.groups[index]!),
         frozen: frozen !== undefined,
         freezeConfirmed: frozen?.confirmed === true,
+        ...view.groups[index]!.thawUnconfirmed && { thawUnconfirmed: true },
         waiting: waiting?.text ?? null,
       };
     }),

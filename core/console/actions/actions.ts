@@ -44,8 +44,8 @@ export function actionsFor({ kind, name }: Subject, summary: Summary): Action[] 
   return [...listed, ...kind === "group" ? named(summary.groups).flatMap(drill) : kind === "server" ? [PREFLIGHT] : []];
 }
 
-function drill({ name: group, state, frozen, reserve, epoch }: GroupSummary): Action[] {
-  return frozen || state !== "online" || reserve.length === 0 ? [] : [{
+function drill({ name: group, state, frozen, targets, epoch }: GroupSummary): Action[] {
+  return frozen || state !== "online" || targets.every(({ unfit }) => unfit) ? [] : [{
     label: "Drill",
     operation: "drill",
     effect: `${group} moves to a standby, and the history records this as a drill. ` +
