@@ -102,6 +102,9 @@ export class GroupOrders {
   readonly #ignoredStopFailures = new Set<string>();
   /** The resources whose starts this agent has watched. */
   readonly #started = new Set<string>();
+  /** The resources that were missing at the adoption, and have had no process since. */
+  readonly #expectedStarts = new Set<string>();
+  readonly #handled = new Set<string>();
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #isUp = false;
@@ -253,7 +256,9 @@ export class GroupOrders {
 
   #noteUp(): void {
     this.#isUp = this.#isAllStarted && !this.#overlaps.hasUnfinishedStart;
-    if (this.#isUp) this.#cameUp();
+    if (!this.#isUp) return;
+    this.#cameUp();
+    this.endExpectedStarts();
   }
 
   /**
@@ -333,9 +338,26 @@ export class GroupOrders {
     this.#policies.allow();
   }
 
-  /** True once this agent has been ordered to start or stop anything of the group. */
-  get hasHadOrder(): boolean {
-    return this.#ticket > 0;
+  /** Notes which resources of the adopted group are not running, and so will be started after the thaw. */
+  expectStarts(resources: readonly ResourceConfig[]): void {
+    for (const { name } of resources) this.#expectedStarts.add(name);
+  }
+
+  /** Shortens the lease for each of those resources that had no process at the thaw, and was not started after all. */
+  endExpectedStarts(): void {
+    for (const resource of this.group.resources) {
+      if (!this.#started.has(resource.name) || !this.#expectedStarts.delete(resource.name)) continue;
+      this.#shortenLeaseIfNeeded(resource, { kind: "no-member" });
+    }
+  }
+
+  /** Returns whether this agent has started or stopped a resource. */
+  hasHandled(resource: string): boolean {
+    return this.#handled.has(resource);
+  }
+
+  get isUp(): boolean {
+    return this.#isUp;
   }
 
   #cameUp(): void {
@@ -345,6 +367,7 @@ export class GroupOrders {
   }
 
   #setDown(resource: string, isDown: boolean): Promise<void> {
+    this.#handled.add(resource);
     this.#halfStopped.delete(resource);
     if (isDown) this.#down.add(resource);
     else this.#down.delete(resource);
@@ -464,7 +487,7 @@ export class GroupOrders {
     // The old switch guards the group meanwhile.
     while (failure && await elapsed(REPLACE_RETRY_DELAY_MS, current)) failure = await this.renew(signal);
     // If an order has been issued since the agent started, the group may no longer be up.
-    if (this.hasHadOrder) return;
+    if (this.#ticket > 0) return;
     this.#isUp = true;
     this.#cameUp();
   }
@@ -572,8 +595,13 @@ export class GroupOrders {
       const isIdle = found?.kind === "no-member" && fence?.startsOnDemand && fence.unpausable === undefined;
       const trackingGap = isIdle ? undefined : found;
       if (informsSwitch) this.#switch.started(resource, trackingGap);
+      if (!isUp || fencedBy !== "processes" || trackingGap?.kind !== "no-member") {
+        this.#expectedStarts.delete(resource.name);
+      }
       if (signal.aborted) return;
       this.#fences.started(resource, trackingGap);
+      // A lease is shortened for good, so a service that is down is judged by its start.
+      if (this.#expectedStarts.has(resource.name)) return;
       if (fencedBy === "processes") this.#shortenLeaseIfNeeded(resource, trackingGap);
     };
   }

@@ -153,17 +153,20 @@ async function adopt(
   return missing.map(({ resource }) => resource).filter((one) => one.activateFinalAction !== "continue");
 }
 
-/** Reports what is still missing after the thaw, unless a recovery or another order has come first. */
+/** Reports what is still missing after the thaw, unless a recovery or another order has dealt with it. */
 async function completeAfterThaw(
   group: string,
   resources: readonly ResourceConfig[],
   orders: GroupOrders,
   { frozen, signal, handle }: GroupStartupParts,
 ): Promise<void> {
-  while (frozen && await elapsed(CHECK_INTERVAL_MS, signal) && !orders.hasHadOrder) {
-    if (frozen.isInForce()) continue;
-    const [first] = await frozen.inspect(resources);
-    if (!first || signal.aborted || orders.hasHadOrder) return;
+  orders.expectStarts(resources);
+  const isLeft = ({ name }: ResourceConfig): boolean => !orders.hasHandled(name);
+  while (frozen && await elapsed(CHECK_INTERVAL_MS, signal) && resources.some(isLeft)) {
+    if (frozen.isInForce() || !orders.isUp) continue;
+    const [first] = await frozen.inspect(resources.filter(isLeft));
+    if (signal.aborted || !orders.isUp || (first && !isLeft(first.resource))) continue;
+    if (!first) return orders.endExpectedStarts();
     handle({ type: "adopted", group, failure: first.failure, missing: first.resource.name });
   }
 }

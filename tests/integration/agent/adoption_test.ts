@@ -74,13 +74,24 @@ timerTest(
     for (const isStartedByHand of [false, true]) {
       const thawMs = performance.now() + 5_000, thawed = () => performance.now() >= thawMs;
       const missing = [{ resource: groupOf().resources[0], failure: gone }], reports: unknown[] = [];
-      const orders = { hasHadOrder: false, prepare() {}, startupCleanup: () => assert.fail("the group is stopped") };
+      let isHandled = false;
+      const orders = {
+        // The recovery of another resource comes first.
+        get isUp() {
+          return performance.now() > thawMs + 2_000;
+        },
+        hasHandled: () => isHandled,
+        prepare() {},
+        expectStarts() {},
+        endExpectedStarts: () => reports.push("running"),
+        startupCleanup: () => assert.fail("the group is stopped"),
+      };
       await startUpGroup("web", orders as never, {
         switches: { runningPid() {}, waitUntilStopped: () => false, forget() {} },
         timing: () => ({ stopMs: 1_000, pauseMs: 100 }),
         resources: [],
         signal: never,
-        handle: (event) => reports.push([event.missing, orders.hasHadOrder = thawed()]),
+        handle: (event) => reports.push([event.missing, isHandled = orders.isUp]),
         frozen: {
           inspect: () => isStartedByHand && thawed() ? [] : missing,
           keepAddresses() {},
@@ -89,7 +100,7 @@ timerTest(
           isResultAwaited: () => true,
         },
       } as never);
-      assert.deepEqual(reports, [["vip1", false], ...isStartedByHand ? [] : [["vip1", true]]]);
+      assert.deepEqual(reports, [["vip1", false], ...isStartedByHand ? ["running"] : [["vip1", true]]]);
     }
   },
 );

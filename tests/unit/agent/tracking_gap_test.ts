@@ -95,3 +95,19 @@ timerTest("a unit that stops being pausable for good gets its stop time back, bu
     KILLS_FIRST,
   );
 });
+
+Deno.test("a unit that is down at the thaw keeps the long lease only if its start leaves processes", async () => {
+  for (const [afterStart, isShortened] of [[["postgres (process 7)"], false], [[], true], [null, true]]) {
+    let members = [];
+    const os = Object.assign(new FakeOs(), { serviceMembers: () => Promise.resolve(members) });
+    const thaw = async ({ order, orders, answers }) => {
+      orders.expectStarts([unit]);
+      await orders.guard(true);
+      members = afterStart;
+      if (afterStart) await order(up(unit.name));
+      else orders.endExpectedStarts();
+      assert.equal(answers.some(({ type }) => type === "unseen"), isShortened);
+    };
+    await withOrders([unit], thaw, os, { mark: ":m:" }, KILLS_FIRST);
+  }
+});
