@@ -11,7 +11,7 @@
  *    as the latest holder, as for a confirmation.
  * 3. The pin then records this boot, so that later agents of the same boot need no majority and run no cleanup.
  * 4. A thaw first repeats the startup cleanup, and the pin ends only after that has succeeded. The cleanup also follows
- *    if this server learns that its pin was ended.
+ *    if this server learns that its pin was ended. Until then, a cleanup that fails needs no power action.
  *
  * @module
  */
@@ -20,10 +20,15 @@ import type { LocalContext } from "../local_context.ts";
 import { isFreeze, UNMANAGED_BOOT } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 
-/** Returns whether the group is frozen here, and was left to the operator during this boot. */
-export function isLeftToOperator({ me, boot, pins }: LocalContext, group: string): boolean {
+/** Returns whether the pin under which the group was left to the operator during this boot is still in force. */
+export function hasUnmanagedPin({ me, boot, pins }: LocalContext, group: string): boolean {
   const pin = pins.of(group, me);
-  return isFreeze(pin) && pin.boot === `${UNMANAGED_BOOT}${boot}` && pins.isFreezeRequested(group);
+  return isFreeze(pin) && pin.boot === `${UNMANAGED_BOOT}${boot}`;
+}
+
+/** Returns whether the group is frozen here, and was left to the operator during this boot. */
+export function isLeftToOperator(local: LocalContext, group: string): boolean {
+  return hasUnmanagedPin(local, group) && local.pins.isFreezeRequested(group);
 }
 
 /** Leaves a group that is down here to the operator, or takes it back. */

@@ -21,6 +21,7 @@
  */
 import type { TakeoverAssessment } from "./takeover_assessment.ts";
 import type { BlockedGroups } from "../groups/blocked_groups.ts";
+import { hasUnmanagedPin } from "../freeze/unmanaged.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import {
@@ -157,7 +158,7 @@ export class FinalActions implements GroupHooks {
     const isHolder = run.lease !== null;
     // The startup cleanup keeps failing. `last_resort.ts` explains when that takes the machine down.
     if (!(isHolder || isSeenRunning) || nowMs - run.bornMs < run.timing.leaseMs) return;
-    if (this.blockedGroups.avoidsPowerAction(run)) return;
+    if (this.blockedGroups.avoidsPowerAction(run) || hasUnmanagedPin(this.local, run.name)) return;
     const isConfirmed = nowMs < this.takeoverAssessment.statusOf(run).confirmedUntilMs;
     if (isConfirmed && nowMs - run.bornMs < maxStopDelayMs(run.timing)) return;
     if (!this.takeoverAssessment.mayRunElsewhere(run) && (isConfirmed || !isHolder)) return;

@@ -11,7 +11,8 @@ function stageOf(cluster: string, ...commands: string[]) {
   const stage = new ScenarioRunner((last) => world = last);
   const play = (...more: string[]) => more.forEach((command) => stage.perform(command));
   play(`cluster ${cluster}`, "group failover1", "start all", "run 10s", ...commands);
-  return { play, engineOf: (server: string) => world!.machine(server).engine! };
+  const machineOf = (server: string) => world!.machine(server);
+  return { play, machineOf, engineOf: (server: string) => machineOf(server).engine! };
 }
 
 Deno.test("freeze: it is confirmed only once it is on disk and the agent may safely be stopped", () => {
@@ -81,4 +82,19 @@ Deno.test("thaw: it does not wait for an unreachable standby", () => {
     const { frozen, thawUnconfirmed } = engineOf("server1").view().groups[0]!;
     assert.deepEqual([frozen, thawUnconfirmed], [undefined, undefined], cluster);
   }
+});
+
+Deno.test("thaw: a service that was started by hand and is slow to stop causes no power action", () => {
+  const { play, engineOf, machineOf } = stage(
+    "freeze failover1",
+    "run 1s",
+    "crash server1",
+    "start server1",
+    "run 20s",
+  );
+  play("thaw failover1");
+  const failure = { code: 5, message: "app1: timed out" };
+  machineOf("server1").deliver({ type: "swept", group: "failover1", failure, seen: true, resources: ["app1"] });
+  play("run 5s");
+  assert.equal(engineOf("server1")?.queries.status("failover1"), "online");
 });
