@@ -275,7 +275,11 @@ export class Invariants {
       }
     }
     for (const { name, isUnmanaged } of machine.engine?.state().groups ?? []) {
-      if (isUnmanaged) this.#startedByHand.add(`${machine.name} ${name}`);
+      const key = `${machine.name} ${name}`;
+      if (!isUnmanaged || this.#startedByHand.has(key)) continue;
+      this.#startedByHand.add(key);
+      const other = this.world.machines.find((one) => one !== machine && one.canAct(name));
+      if (other) this.#violate(`${machine.name} lets an operator start ${name}, which runs on ${other.name}`);
     }
   }
 

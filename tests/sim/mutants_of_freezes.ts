@@ -78,6 +78,14 @@ export const MUTANTS_OF_FREEZES: readonly Mutant[] = [
     to: "",
   },
   {
+    name: "a freeze of an earlier boot counts without a majority",
+    within: 1,
+    history: "stale_freeze_after_a_reboot.txt",
+    file: "freeze/pin_votes.ts",
+    from: "return votes.length >= majority;",
+    to: "return votes.length >= majority - 1;",
+  },
+  {
     name: "a server that thaws a group ends the pin of a server that is away",
     within: 1_000,
     file: "groups/takeover_checks.ts",
