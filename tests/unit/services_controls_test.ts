@@ -42,6 +42,7 @@ Deno.test("impact: tells a pause, a restart, a kill and a unit that stays down a
         atMs: 1_000 * s,
         served: unserved.includes(s) ? {} : { [group]: "n1" },
       })),
+      commands: [],
       powerActions: [],
       earlyPowerActions: [],
     });
@@ -59,6 +60,9 @@ Deno.test("comparison: a harm that the control spared is worse, and so is a clea
   assert.equal(worse("long-outage", impact(["app ended", "u1 down"]), impact(["u1 down"])), "ended");
   assert.equal(worse("crash NAME", impact([], 8), impact([], 2)), "");
   assert.equal(worse("crash NAME", impact([], 9), impact([], 2)), "wait");
+  const refusing = { ...impact(), refused: [MOVE.replace("NAME", DEPENDENT)] };
+  assert.equal(worse(MOVE, impact(["app ended"]), refusing), "");
+  assert.equal(worse(MOVE, { ...refusing, ...impact(["app ended"]) }, refusing), "ended");
   const noStart = impactOfNoStart(planOf("crash NAME"));
   assert.equal(worse("crash NAME", noStart), "down");
   assert.equal(worse("crash NAME", impact(["u1 ended", "n1 machine off"], 20), noStart), "off");

@@ -7,7 +7,7 @@ import { DETECTION_MS } from "../manager.ts";
 import { EXCEPTIONS } from "./exceptions.ts";
 import { groupsOf } from "./groups.ts";
 import type { Difference, Impact } from "./impact.ts";
-import { OUTAGE_MS, type Plan, type Verb } from "./plan.ts";
+import { OUTAGE_MS, type Plan, stepText, type Verb } from "./plan.ts";
 
 /** A wait is clearly longer if it exceeds this multiple of the control's by the margin. */
 const FACTOR = 1.5;
@@ -21,7 +21,14 @@ const ENDING: readonly Verb[] = ["crash", "move", "stop", "service-restart", "re
 
 /** Returns the ways in which `tested` is worse than `control`, apart from the exceptions. */
 export function differences(plan: Plan, tested: Impact, control: Impact): Difference[] {
-  const harms = tested.harms.filter((harm) => !control.harms.includes(harm)).map((harm) => ({ harm, text: harm }));
+  // A command can race with a fault. The side that obeyed it is not worse for ending what it was told to end.
+  const requested = plan.steps.filter((step) =>
+    ENDING.includes(step.verb) && control.refused?.includes(stepText(step)) && !tested.refused?.includes(stepText(step))
+  ).map(({ group }) => `${group} app ended`);
+  const harms = tested.harms.filter((harm) => ![...control.harms, ...requested].includes(harm)).map((harm) => ({
+    harm,
+    text: harm,
+  }));
   const waits = Object.entries(tested.waitsMs).map(([group, waitMs]) => {
     const [harm, controlMs] = [`${group} clients wait`, control.waitsMs[group] ?? 0];
     const text = `${harm} ${waitMs} ms instead of ${controlMs} ms`;

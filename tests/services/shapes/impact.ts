@@ -5,7 +5,7 @@
  */
 import { type Group, groupsOf } from "./groups.ts";
 import { RULES, withoutBystanders } from "./oracle.ts";
-import type { Plan } from "./plan.ts";
+import { type Plan, stepText } from "./plan.ts";
 import type { EpisodeRecord, Run, Sample } from "./record.ts";
 
 /** A process that has not acted for this long has ended. It is longer than any neighbor's `RestartSec=`. */
@@ -23,6 +23,8 @@ export interface Impact {
   /** The longest wait of each group's clients. */
   waitsMs: Record<string, number>;
   overlaps?: true;
+  /** The operator's commands that failed. */
+  refused?: string[];
 }
 
 /** One way in which an impact is worse than another. */
@@ -36,6 +38,7 @@ export interface Difference {
 
 export function impactOf(record: EpisodeRecord): Impact {
   const groups = groupsOf(record.plan);
+  const refused = record.commands.filter(({ status }) => status !== 0).map(({ step }) => stepText(step));
   return {
     harms: [
       ...groups.flatMap((group) => harmsOf(record, group)),
@@ -46,6 +49,7 @@ export function impactOf(record: EpisodeRecord): Impact {
     ],
     waitsMs: Object.fromEntries(groups.map(({ name }) => [name, longestWaitMs(record.samples, name)])),
     ...RULES.overlap(withoutBystanders(record)).length > 0 && { overlaps: true },
+    ...refused.length > 0 && { refused },
   };
 }
 
