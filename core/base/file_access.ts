@@ -4,8 +4,9 @@
  *
  * - **They share 32 threads** with name resolution, encryption, the log and reads of `/proc`. An operation that hangs
  *   keeps its thread after its caller has timed out, so any periodic one would soon take them all. Here it waits for
- *   its turn without a thread. Each directory has its own turns, so that a hung data disk does not delay a vote. So do
- *   reads, which a frozen file system still serves.
+ *   its turn without a thread. The writes of each directory have their own turns, so that a hung data disk does not
+ *   delay a vote. So do the reads of each path: a frozen file system still serves them, and a dead mount point has
+ *   healthy neighbours.
  * - **Deno 2.7.14 opens files on the calling thread**, in `open`, `readFile`, `writeFile` and their text variants.
  *   Deno 2.9.6 does not. On the older runtime, another thread first does the part that needs the disk.
  *
@@ -20,8 +21,8 @@ import { fileURLToPath } from "node:url";
 type Path = string | URL;
 type Access = "read" | "write";
 
-/** The threads that the reads, or the writes, of one directory may occupy, and those for all disks together. */
-const [THREADS_PER_DIRECTORY, THREADS_IN_ALL] = [4, 24];
+/** The threads that the reads of one path, the writes of one directory, and all disks together may occupy. */
+const THREADS = { read: 2, write: 4, all: 24 };
 /** These paths need no disk. Self-fencing uses them, and must never wait for a turn. */
 const IN_MEMORY = /^\/(?:proc|sys|dev(?!\/shm)|run)(?:\/|$)/;
 
@@ -51,8 +52,8 @@ class Turns {
   }
 }
 
-const allDisks = new Turns(THREADS_IN_ALL);
-const directories = new Map<string, Turns>();
+const allDisks = new Turns(THREADS.all);
+const places = new Map<string, Turns>();
 let isGuarded = false;
 
 /** Installs the protection for the rest of this process's life. */
@@ -84,9 +85,9 @@ function takeTurns<T extends object>(owner: T, name: keyof T, access: Access, pa
 
 async function inTurn<T>(path: Path, access: Access, work: () => Promise<T>): Promise<T> {
   if (!isOnDisk(path)) return await work();
-  const key = `${access} ${dirname(textOf(path))}`;
-  const turns = directories.get(key) ?? new Turns(THREADS_PER_DIRECTORY, () => directories.delete(key));
-  directories.set(key, turns);
+  const key = `${access} ${access === "read" ? textOf(path) : dirname(textOf(path))}`;
+  const turns = places.get(key) ?? new Turns(THREADS[access], () => places.delete(key));
+  places.set(key, turns);
   return await turns.run(() => allDisks.run(work));
 }
 

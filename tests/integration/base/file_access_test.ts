@@ -10,6 +10,9 @@ const PROGRAM = `
   import { guardFileAccess } from ${JSON.stringify(MODULE)};
   guardFileAccess();
   for (let count = 0; count < 1_000; count++) Deno.writeTextFile("hung/pipe", "text");
+  // Reads of this pipe hang like those of a dead mount point next to the file.
+  const writer = Deno.openSync("mount", { read: true, write: true });
+  for (let count = 0; count < 1_000; count++) Deno.readTextFile("mount");
   await Deno.writeTextFile("file", "a longer text", { mode: 0o600 });
   await Deno.writeTextFile("file", "one");
   await Deno.writeTextFile("file", " two", { append: true });
@@ -19,13 +22,14 @@ const PROGRAM = `
   assert.ok((await Deno.stat("hung/pipe")).isFifo);
   await crypto.subtle.digest("SHA-256", new Uint8Array(1));
   console.log(await Deno.readTextFile("file"));
+  writer.close();
   Deno.exit();`;
 
-Deno.test("file access: writes that hang delay no other directory, no read and no other work", async () => {
+Deno.test("file access: writes that hang delay only their directory's writes, and reads only their path's reads", async () => {
   const cwd = await Deno.makeTempDir();
   try {
     await Deno.mkdir(join(cwd, "hung"));
-    execFileSync("mkfifo", [join(cwd, "hung", "pipe")]);
+    execFileSync("mkfifo", [join(cwd, "hung", "pipe"), join(cwd, "mount")]);
     const options = { args: ["eval", "--no-config", PROGRAM], cwd, signal: AbortSignal.timeout(60_000) };
     const { stdout, stderr } = await new Deno.Command(Deno.execPath(), options).output();
     assert.equal(new TextDecoder().decode(stdout), "one two\n", new TextDecoder().decode(stderr));
