@@ -7,6 +7,7 @@
 import * as z from "zod/mini";
 import { hasRight } from "../access.ts";
 import { Refused } from "../refusal.ts";
+import type { View } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
 import { serves } from "../../problems/troubles.ts";
@@ -15,6 +16,8 @@ import { text } from "../fields.ts";
 
 /** The problems that make the responding server useless to its cluster, whatever the other servers do. */
 const UNHEALTHY: readonly ProblemKind[] = ["no-majority", "state-folder", "leaving"];
+/** A server whose write has waited this long counts as unable to write its state. */
+const MAX_WRITE_WAIT_MS = 5_000;
 
 /**
  * Declares a health check. It responds 503 with the kind of the first problem for which `counts` is true, or else 200
@@ -27,7 +30,7 @@ function healthRoute(
     summary: string;
     description: string;
     okWord: string;
-    counts: (problem: Problem) => boolean;
+    counts: (problem: Problem, view: View) => boolean;
   },
 ): Route {
   const answer = (description: string) => ({ description, type: "text/plain; charset=utf-8", schema: z.string() });
@@ -40,7 +43,8 @@ function healthRoute(
       503: answer("The check failed. The body is a keyword that identifies the problem."),
     },
     handle({ agent }) {
-      const found = problemsOf(agent.view()).find(counts);
+      const status = agent.view();
+      const found = problemsOf(status).find((problem) => counts(problem, status.view));
       return found ? reply(503, `${found.kind}\n`) : reply(200, `${okWord}\n`);
     },
   });
@@ -49,7 +53,8 @@ function healthRoute(
 const HEALTHY = {
   description: "Returns 503 if the agent is shutting down, has no quorum, or cannot write its state.",
   okWord: "healthy",
-  counts: ({ kind }: Problem) => UNHEALTHY.includes(kind),
+  counts: ({ kind }: Problem, { disk }: View) =>
+    UNHEALTHY.includes(kind) || (kind === "disk-slow" && (disk.waitingMs ?? 0) >= MAX_WRITE_WAIT_MS),
 };
 
 const healthz = healthRoute({

@@ -79,12 +79,18 @@ Deno.test("/ is the text of the status, and /api lists the routes", async () => 
 });
 
 Deno.test("/healthz is 200 with quorum, and 503 without it or during a shutdown; /readyz is 503 with any critical problem", async () => {
+  const waiting = (forMs: number): AgentView => {
+    const disk = { lastMs: 1, waitingMs: forMs, slow: { kind: "disk-waits", forMs } } as const;
+    return { ...viewOf(), view: { ...viewOf().view, disk } };
+  };
   const cases: [view: AgentView, healthy: string, ready: string][] = [
     [viewOf(), "healthy", "ready"],
     [viewOf({ quorum: false }), "no-majority", "no-majority"],
     [viewOf({ leaving: true }), "leaving", "ready"],
     [viewOf({ status: "offline" }), "healthy", "group-down"],
     [{ ...viewOf(), stateFolder: "nothing can be written there" }, "state-folder", "state-folder"],
+    [waiting(2_000), "healthy", "ready"],
+    [waiting(6_000), "disk-slow", "ready"],
   ];
   for (const [view, healthy, ready] of cases) {
     const { call } = endpoint(view);
