@@ -311,7 +311,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     candidateServers,
     dependencies,
     groups,
-    monitors.monitors,
+    monitors,
     state.copies,
   );
 

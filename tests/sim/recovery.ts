@@ -9,6 +9,7 @@
  * active server's disk hangs.
  */
 import { GRACE_CHECK_DELAY } from "../../core/cluster/recovery/grace.ts";
+import { minHangMs } from "../../core/cluster/recovery/hung_disk.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { recoveryBound } from "../../core/config/recovery_times.ts";
@@ -136,7 +137,7 @@ export class RecoveryStories {
     } else if (story === "fails") {
       world.log("story: the service hangs with its disk");
       service.broken.set(active.name, HANGS);
-      leaves((intervalMs + timeoutMs) * (retries + 1) + 5_000);
+      leaves((intervalMs + timeoutMs) * (retries + 1) + minHangMs(timing));
     } else if (service.monitor.service?.isShallow) {
       stays("a group on a disk that is frozen for a backup", 50_000);
       leaves(10_000);

@@ -32,13 +32,18 @@ import type { Peers } from "../protocol/peers.ts";
 import { error } from "../reasons.ts";
 import type { ReplicasState } from "../replicas/replicas.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import type { StateDisk } from "../votes/state_disk.ts";
-import { isPass, isRefusal } from "./evidence.ts";
+import type { Timing } from "../timing.ts";
+import { slowWriteMs, type StateDisk } from "../votes/state_disk.ts";
+import { isPass, isRefusal, showsProgress } from "./evidence.ts";
 import { type HungDiskState, NOTICE_HANG_MS } from "./hung_disk_state.ts";
 import type { MonitorRun } from "./monitor_run.ts";
+import type { Monitors } from "./monitors.ts";
 
-/** A write hangs after this time, or after a lease if that is longer. */
-const MIN_HANG_MS = 5_000;
+/** Returns the shortest wait for a write. By then, a server that the same snapshot has frozen has reported that. */
+export function minHangMs(timing: Timing): number {
+  return Math.max(timing.leaseMs, NOTICE_HANG_MS + slowWriteMs(timing) + 2 * timing.intervalMs);
+}
+
 /** The longest wait for a write: a minute, less the time that the agent may need to notice the hang. */
 const MAX_HANG_MS = 60_000 - NOTICE_HANG_MS;
 
@@ -54,7 +59,7 @@ export class HungDisk {
     private readonly candidateServers: CandidateServers,
     private readonly dependencies: Dependencies,
     private readonly groups: readonly GroupRun[],
-    private readonly monitors: readonly MonitorRun[],
+    private readonly monitors: Pick<Monitors, "monitors" | "suspended">,
     private readonly replicas: Pick<ReplicasState, "seen">,
   ) {}
 
@@ -74,7 +79,8 @@ export class HungDisk {
       group,
       answeredMs: isAnswer && !isAutomatic && !isShallow ? this.local.nowMs : null,
       timeouts,
-      hasFailed: !isAnswer && !isPass(verdict) && !kept &&
+      // A service that is working may be the load that slows the disk.
+      hasFailed: !isAnswer && !isPass(verdict) && !kept && !showsProgress(verdict) &&
         (isError || timeouts > retries || before?.hasFailed === true),
     });
   }
@@ -83,7 +89,7 @@ export class HungDisk {
   abandonGroups(): void {
     const { state, local, groups, stateDisk: { waitingMs } } = this;
     this.#followGroups();
-    if (waitingMs === null || waitingMs < Math.max(MIN_HANG_MS, local.spec.timing.leaseMs)) {
+    if (waitingMs === null || waitingMs < minHangMs(local.spec.timing)) {
       state.awaitsFence = false;
       return;
     }
@@ -112,6 +118,9 @@ export class HungDisk {
     for (const [monitor, { group, hasFailed }] of checks) {
       if (hasFailed && !this.#group(group)?.active) checks.delete(monitor);
     }
+    for (const { spec: { name } } of this.monitors.monitors) {
+      if (checks.get(name)?.hasFailed && this.monitors.suspended(name)) checks.delete(name);
+    }
     fenced.clear();
     for (const group of abandoned) {
       const run = this.#group(group);
@@ -135,7 +144,7 @@ export class HungDisk {
     if (!run.leased || run.lost || run.paused || this.state.abandoned.has(name)) return false;
     if (spec.failover === "manual" || !this.intents.of(name).run || this.local.pins.holder(name)) return false;
     if (this.replicas.seen.get(name)?.held !== undefined) return false;
-    const answers = this.monitors.some(({ spec, state }) =>
+    const answers = this.monitors.monitors.some(({ spec, state }) =>
       state.running && spec.service?.group === name &&
       (this.state.checks.get(spec.name)?.answeredMs ?? -Infinity) > this.local.nowMs - waitingMs
     );
@@ -143,7 +152,9 @@ export class HungDisk {
   }
 
   #failedCheck({ name }: GroupRun): string | undefined {
-    return this.monitors.find(({ spec }) => spec.service?.group === name && this.state.checks.get(spec.name)?.hasFailed)
+    return this.monitors.monitors.find(({ spec }) =>
+      spec.service?.group === name && this.state.checks.get(spec.name)?.hasFailed
+    )
       ?.spec.name;
   }
 
@@ -159,9 +170,10 @@ export class HungDisk {
   /** Counts the votes that a standby could get without a write to a disk that hangs. */
   #votesFor(standby: string, { name }: GroupRun): number {
     const { peers } = this;
-    const voters = this.local.others.filter((server) =>
-      peers.isReachable(server) && !peers.left(server) && !peers.groupReport(server, name)?.hangs
-    );
+    const voters = this.local.others.filter((server) => {
+      const { hangs, slow } = peers.groupReport(server, name) ?? {};
+      return peers.isReachable(server) && !peers.left(server) && !hangs && slow?.kind !== "disk-waits";
+    });
     return new Set(voters.flatMap((server) => peers.heartbeat(server)?.votes ?? [])).size +
       (peers.heartbeat(standby)?.third ? 1 : 0);
   }
