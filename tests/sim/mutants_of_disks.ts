@@ -62,6 +62,15 @@ export const MUTANTS_OF_DISKS: readonly Mutant[] = [
     to: "",
   },
   {
+    name: "a stopped group waits forever for a vote on a hung disk",
+    within: 100,
+    recovery: true,
+    kind: "two-and-fence",
+    file: "recovery/hung_disk.ts",
+    from: "return !active && ",
+    to: "return false && !active && ",
+  },
+  {
     name: "a standby waits for the cleanup on a hung disk",
     within: 100,
     recovery: true,

@@ -29,7 +29,7 @@ Deno.test("simulator: a broken service fails over in time, and one with a broken
 
 Deno.test("simulator: a group leaves a hung disk with the help of a fence, and stays without any third vote", () => {
   for (const kind of ["two", "two-and-fence", "two-and-tie-breaker-and-fence"] as const) {
-    for (let seed = 1; seed <= 6; seed++) {
+    for (let seed = 1; seed <= 8; seed++) {
       const { violation } = history(seed, { recovery: true, kind });
       assert.equal(violation, undefined, `deno task sim --recovery --kind ${kind} --trace ${seed}`);
     }

@@ -19,6 +19,7 @@
  *
  * The standby fences only a silent server, and that ends all its groups. So the server abandons all of them or none,
  * and sends no heartbeat while the write hangs and a standby is heard. To the others, that is a loss of packets.
+ * It also falls silent for a group that an ordinary recovery has already stopped, and that now waits for its vote.
  *
  * @module
  */
@@ -96,7 +97,7 @@ export class HungDisk {
     const due = groups.filter((run) => this.#isDue(run, waitingMs) && this.#standbys(run).length > 0);
     const mayBeFenced = this.fencing.countsVotes &&
       groups.every((run) => !run.active || due.includes(run) || state.abandoned.has(run.name));
-    for (const run of due) {
+    for (const run of [...due, ...groups.filter((run) => this.#waitsForVote(run))]) {
       const standbys = this.#standbys(run);
       if (!standbys.some((server) => this.#votesFor(server, run) >= local.majority)) {
         const canFence = (server: string): boolean =>
@@ -104,6 +105,7 @@ export class HungDisk {
         if (!mayBeFenced || !standbys.some(canFence)) continue;
         state.awaitsFence = true;
       }
+      if (!due.includes(run)) continue;
       const { name: group, epoch } = run, forMs = Math.round(waitingMs), monitor = this.#failedCheck(run);
       state.abandoned.add(group);
       local.log(
@@ -149,6 +151,13 @@ export class HungDisk {
       (this.state.checks.get(spec.name)?.answeredMs ?? -Infinity) > this.local.nowMs - waitingMs
     );
     return !answers && (waitingMs >= MAX_HANG_MS || this.#failedCheck(run) !== undefined);
+  }
+
+  /** Returns whether the group is down here, and this server's vote for another one waits for the disk. */
+  #waitsForVote({ name, active }: GroupRun): boolean {
+    const vote = this.local.durable.voteRecords[name];
+    return !active && this.intents.of(name).run && vote !== undefined && vote.holder !== this.local.me &&
+      !vote.won && vote.epoch > this.stateDisk.voteRecord(name).epoch;
   }
 
   #failedCheck({ name }: GroupRun): string | undefined {

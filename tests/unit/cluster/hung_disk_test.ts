@@ -16,7 +16,16 @@ function abandons(waitingMs, { verdict = TIMEOUT, isSuspended = false, reportOfC
   };
   const rule = new HungDisk(
     state,
-    { me: "a", others: ["b", "c"], majority: 2, nowMs: 0, spec: { timing }, pins: { holder() {} }, log() {} },
+    {
+      me: "a",
+      others: ["b", "c"],
+      majority: 2,
+      nowMs: 0,
+      durable: { voteRecords: {} },
+      spec: { timing },
+      pins: { holder() {} },
+      log() {},
+    },
     { waitingMs, test() {} },
     {
       isReachable: () => true,
