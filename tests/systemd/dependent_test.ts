@@ -18,6 +18,19 @@ const UNITS = {
   "bound.service": tied("BindsTo"),
   "worker.service": tied("PartOf", "ExecReload=true\nRestart=always"),
   "boxed.service": tied("Requires", "ExecStart=\nExecStart=/opt/kubectl 7000"),
+  "flush.service": tied("BindsTo", 'ExecStop=sh -c "systemctl is-active web >/run/flushed"'),
+  "rooted.service": tied("Requires", `${DEAF}\nRootDirectory=/\nRestart=always`),
+  "remote.service": tied(
+    "Requires",
+    "Type=oneshot\nRemainAfterExit=yes\nExecStart=\nExecStart=touch /run/remote\nExecStop=rm /run/remote",
+  ),
+  "api.service": tied("PartOf"),
+  "api.socket": "[Socket]\nListenStream=/run/api.sock",
+  "db.service": "[Unit]\nWants=dump.timer\n[Service]\nExecStart=sleep infinity",
+  "dump.timer": "[Unit]\nPartOf=db.service\n[Timer]\nOnActiveSec=1d",
+  "dump.service": `[Service]\nExecStart=sleep 7000\n${DEAF}`,
+  "pg.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true",
+  "pg@.service": "[Unit]\nPartOf=pg.service\nBefore=pg.service\n[Service]\nExecStart=sleep 7000",
   "job@.service": tied("Requires"),
   "shop.service": "[Service]\nExecStart=sh /opt/shop\nPIDFile=/run/shop.pid\nKillSignal=SIGUSR1\nTimeoutStopSec=2",
 };
@@ -69,6 +82,30 @@ Deno.test("systemd: a dependent is fenced with its service, and never harms it",
     ...start("worker boxed"),
     ...does("pause web", isSecured("worker"), "sh systemctl reload --no-block worker"),
     ...does(awaits("! systemctl -q is-active worker boxed"), "resume web", runs("worker"), runs("boxed"), "stop web"),
+  );
+  const socketRun = "systemctl show -P InvocationID api.socket";
+  await calls(
+    "a restart lets them stop while the service runs, kills none, and leaves their sockets open",
+    ...start("api.socket api flush backup"),
+    ...does(`sh (${socketRun}; ${pid("backup")}) >/run/pids`, "stopToRestartWithin12s web", "activate web"),
+    ...does(runs("flush"), runs("api"), "sh grep -qx active /run/flushed"),
+    ...does(`sh (${socketRun}; ${pid("backup")}) | cmp /run/pids`, "stopWithin6s web", NONE_LEFT),
+  );
+  await calls(
+    "a pause ends those that the freezer does not reach, even if they are slow or have no process",
+    ...start("rooted remote"),
+    ...does("pause web", awaits(`[ $(${pid("rooted")}) = 0 -a ! -e /run/remote ]`)),
+    ...does("resume web", runs("rooted"), runs("remote"), "stopWithin6s web"),
+  );
+  await calls(
+    "the job of the service's timer is a dependent",
+    ...does("activate db", `sh systemctl start dump; ${pid("dump")} >/run/pids`, "stopToRestartWithin12s db"),
+    ...does("activate db", runs("dump.timer"), `sh ${pid("dump")} | cmp /run/pids`, "stopWithin6s db", NONE_LEFT),
+  );
+  await calls(
+    "a restart brings back a part that was started by hand",
+    ...does("activate pg", "sh systemctl start pg@manual", "stopToRestart pg", "activate pg"),
+    ...does(runs("pg@manual"), "stop pg", NONE_LEFT),
   );
   await calls(
     "instances and transient units are fenced without files of their own",

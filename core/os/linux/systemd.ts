@@ -60,7 +60,14 @@ import {
   expectContainers,
   withContainers,
 } from "./unit_containers.ts";
-import { overtakeDependents, RestartMemory, restoreUnits, stopWithDependents } from "./unit_dependents.ts";
+import {
+  endAlone,
+  overtakeDependents,
+  RestartMemory,
+  restoreUnits,
+  stopBeforeRestart,
+  stopWithDependents,
+} from "./unit_dependents.ts";
 import { killFamily } from "./unit_kill.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { endedUnits, UnitStarts } from "./unit_starts.ts";
@@ -155,7 +162,7 @@ export class Systemd implements ServiceControl {
     const fences = this.#fences.get(service) ?? new Map<string, UnitFence>();
     const fence = fences.get(mark) ?? new UnitFence(service, mark, {
       show: (names, signal) => unitQuery(signal)(names),
-      stop: (names, signal) => systemctl(commands.queueAlone("stop", names), signal),
+      stop: endAlone,
       restore: restoreUnits,
       family: async (signal) => {
         const family = await this.#withDropIns(service, await this.#recentFamily(service, signal), signal);
@@ -428,8 +435,9 @@ export class Systemd implements ServiceControl {
       runningPackageManager(),
     ]);
     const memory = this.#memoryOf(service);
+    const isRunning = healthOf(family).state === "running";
     if (!isRestart) this.#memories.delete(service);
-    else if (!memory.hasSpared) memory.stopping(family, healthOf(family).state !== "running");
+    else if (!memory.hasSpared) memory.stopping(family, !isRunning, (name) => this.#isManaged(name, service));
     const spared = isRestart && !memory.hasSpared && !this.#isFenced(service) ? dependentsOf(family) : [];
     const cleaning = this.#fencesOf(service).flatMap((fence) => fence.cleaning);
     // A clean-up has its own time limit.
@@ -460,6 +468,7 @@ export class Systemd implements ServiceControl {
       await Promise.all([endLeftovers(processes, signal), ...clients.map((unit) => endContainers(unit, signal))]);
     };
     const ending = family.filter((unit) => !unit.isDependent || !parts.includes(unit));
+    if (spared.length > 0 && isRunning) await stopBeforeRestart(family, signal);
     if (spared.length > 0) await stopParts();
     else await stopWithDependents(ending, stopParts, { isShutdown, keepsLeftovers }, signal);
     if (keepsLeftovers) {

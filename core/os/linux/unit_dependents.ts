@@ -4,7 +4,8 @@
  *
  * - When the group leaves, they get a part of the stop's time, and are then killed. The stop ends only when each is
  *   seen down and without a process, so one that a kill does not reach prevents the release.
- * - A restart in place neither stops nor awaits them. The service's fence covers them meanwhile, and the resource does
+ * - A restart in place kills none of them. After a crash, it neither stops nor awaits them; a service that still runs
+ *   lets them stop first, for a limited time. The service's fence covers them meanwhile, and the resource does
  *   not count as down (`awaitsStart`), so an ordinary stop follows if the restart is abandoned. A second stop
  *   within the restart ends them too: the agent orders it before it takes their storage away.
  * - After a restart or a pause, those that ran before it are started again.
@@ -21,9 +22,12 @@ import {
   inStopOrder,
   isDown,
   isMeantToRun,
+  isTrigger,
   isUp,
   loadedNames,
+  neededBy,
   partsOf,
+  stoppedWith,
   suppliersOf,
   type Unit,
 } from "./unit_family.ts";
@@ -40,6 +44,25 @@ const POLL_MS = 100;
 interface Ending {
   isShutdown: boolean;
   keepsLeftovers: boolean;
+}
+
+function graceOf(timeMs = SELF_FENCING_MS): number {
+  return Math.min(GRACE.mostMs, GRACE.share * timeMs);
+}
+
+function isBusy(unit: Unit): boolean {
+  return !isDown(unit) || unit.Job !== "";
+}
+
+function isJob({ Type, RemainAfterExit }: Unit): boolean {
+  return Type === "oneshot" && RemainAfterExit !== "yes";
+}
+
+/** Returns the dependents that restart with their service. A socket would fail to, and a timer might fire again. */
+function restartedWith(family: readonly Unit[]): Unit[] {
+  const tied = family.flatMap(stoppedWith);
+  return dependentsOf(family)
+    .filter((unit) => isMeantToRun(unit) && !unit.isSupplier && !isTrigger(unit) && tied.includes(unit.Id));
 }
 
 /** Runs `stopParts`, and ends the dependents of `family` in systemd's order. */
@@ -71,14 +94,40 @@ export async function stopWithDependents(
   );
 }
 
+/**
+ * Before the restart of a running service, stops the dependents that are ordered after it, as systemd would. They may
+ * need it to finish their work, and its own stop may wait for their connections. Slow ones are left to finish.
+ */
+export async function stopBeforeRestart(family: readonly Unit[], signal: AbortSignal): Promise<void> {
+  const earlier = new Set(partsOf(family).filter(({ SubState }) => SubState === "running"));
+  for (const { Before } of earlier) for (const unit of family) if (Before.includes(unit.Id)) earlier.add(unit);
+  // Once stopped, a transient unit is gone, and a job looks finished. Both are restarted afterwards instead.
+  const names = loadedNames(
+    inStopOrder(restartedWith(family)).filter((unit) =>
+      earlier.has(unit) && !isJob(unit) && unit.Transient !== "yes" && unit.RefuseManualStop !== "yes"
+    ),
+  );
+  if (names.length === 0) return;
+  await systemctl(commands.queueAlone("stop", names), signal);
+  const stopping = async () => (await unitQuery(signal)(names)).filter(({ Job }) => Job !== "");
+  await awaitExit(stopping, graceOf(remainingMs(signal)), signal);
+}
+
+/** Ends these units and no others, as fast as self-fencing does. */
+export async function endAlone(names: readonly string[], signal: AbortSignal): Promise<void> {
+  const query = () => unitQuery(signal)(names);
+  // As in a shutdown, the stops neither spread nor wait for other units.
+  await end(await query(), query, { isShutdown: true, keepsLeftovers: false }, signal, graceOf());
+}
+
 /** Asks `units` to stop. `query` returns the current state of all that must end. */
 async function end(
   units: readonly Unit[],
   query: () => Promise<Unit[]>,
   { isShutdown, keepsLeftovers }: Ending,
   signal: AbortSignal,
+  graceMs = graceOf(remainingMs(signal)),
 ): Promise<void> {
-  const isBusy = (unit: Unit) => !isDown(unit) || unit.Job !== "";
   // Containers, and login sessions without a tag, can be recognized only before the stop.
   const sessions = extraCgroupsOf(targetsOf(units));
   await withContainers(units);
@@ -97,7 +146,6 @@ async function end(
     leftovers = left.flat();
     return ending.filter((unit, at) => isBusy(unit) || left[at]!.length > 0);
   };
-  const graceMs = Math.min(GRACE.mostMs, GRACE.share * (remainingMs(signal) ?? SELF_FENCING_MS));
   // Each kill may make systemd run the next stop command. Only the next query tells whether it has worked.
   for (let slow = await awaitExit(running, graceMs, signal); slow.length > 0; slow = await running()) {
     send(leftovers, "SIGKILL");
@@ -141,8 +189,7 @@ export async function restoreUnits(
 ): Promise<void> {
   const names = [...new Set([...ran, ...stale])];
   if (names.length === 0) return;
-  const isDone = ({ Type, RemainAfterExit, ActiveState }: Unit) =>
-    Type === "oneshot" && RemainAfterExit !== "yes" && ActiveState === "inactive";
+  const isDone = (unit: Unit) => isJob(unit) && unit.ActiveState === "inactive";
   const units = inStopOrder(await unitQuery(signal)(names)).reverse()
     .filter((unit) => unit.LoadState === "loaded" && (isUp(unit) ? stale.includes(unit.Id) : !isDone(unit)));
   // Failed starts count against the start limit. A reset would make systemd forget a transient unit.
@@ -168,10 +215,13 @@ export class RestartMemory {
   }
 
   /** Notes a stop for a restart. As in systemd, the dependents restart with a running service, but survive a crash. */
-  stopping(family: readonly Unit[], hasCrashed: boolean): void {
-    const up = dependentsOf(family).filter(isMeantToRun);
+  stopping(family: readonly Unit[], hasCrashed: boolean, isForeign: (name: string) => boolean): void {
+    // The start would also miss a part that somebody has started by hand, such as a manual PostgreSQL cluster.
+    const started = partsOf(family).flatMap((unit) => [...neededBy(unit), ...unit.Triggers, ...unit.TriggeredBy]);
+    const up = family.slice(1).filter(isMeantToRun)
+      .filter(({ Id, isDependent }) => isDependent || (!started.includes(Id) && !isForeign(Id)));
     this.#ran = [...new Set([...this.#ran, ...loadedNames(up), ...hasCrashed ? this.#lastSeen : []])];
-    if (!hasCrashed) this.#stale = loadedNames(up.filter(({ isSupplier }) => !isSupplier));
+    if (!hasCrashed) this.#stale = loadedNames(restartedWith(family));
   }
 
   /** Call once the service runs again. Returns whether any dependent had run. */

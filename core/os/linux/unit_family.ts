@@ -147,7 +147,7 @@ export async function familyFrom(
   const next = (unit: Unit): string[] =>
     stoppedWith(unit).filter((name) => !NEVER_DEPENDENT.test(name) && !isForeign(name));
   const all = await reachableUnits(core, next, show);
-  const parts = partsAmong(all, isForeign);
+  const parts = partsAmong(all, core, isForeign);
   const members = all.map((unit): Unit => ({
     ...unit,
     ...!core.includes(unit) && { isLoose: true },
@@ -157,16 +157,26 @@ export async function familyFrom(
 }
 
 /** Returns the first of the units that stop together, and its parts. Another resource is never a mere dependent. */
-function partsAmong(units: readonly Unit[], isForeign: (name: string) => boolean): Set<Unit> {
+function partsAmong(units: readonly Unit[], core: readonly Unit[], isForeign: (name: string) => boolean): Set<Unit> {
   const parts = new Set(units.filter(({ Id }, at) => at === 0 || isForeign(Id)));
   for (const part of parts) {
     const pulled = [...part.Wants, ...part.Requires, ...part.BindsTo, ...part.Upholds];
-    // A wrapper that pulls in none of its units starts them with a command.
+    // A wrapper that pulls in none of its units starts them with a command, unless they have to wait for that command.
+    const mayStart = (name: string) => part.Type !== "oneshot" || !part.Before.includes(name);
     const wrapped = isWrapper(part) && !units.some(({ Id }) => pulled.includes(Id)) ? part.ConsistsOf : [];
-    const names = [...pulled, ...wrapped, ...part.TriggeredBy, ...part.Triggers];
+    // The job of a timer or path, such as a backup, is the service only where there is no other.
+    const hasService = [...parts].some((unit) =>
+      unit.Id.endsWith(".service") && core.includes(unit) && unit.TriggeredBy.every(isSocket)
+    );
+    const triggered = isSocket(part.Id) || !hasService ? part.Triggers : [];
+    const names = [...pulled, ...wrapped.filter(mayStart), ...part.TriggeredBy, ...triggered];
     for (const unit of units) if (names.includes(unit.Id)) parts.add(unit);
   }
   return parts;
+}
+
+function isSocket(name: string): boolean {
+  return name.endsWith(".socket");
 }
 
 function isWrapper({ Id, Type }: Unit): boolean {
@@ -203,7 +213,8 @@ export async function suppliersOf(
   }
 }
 
-function neededBy({ Requires, Requisite, Wants, BindsTo, Upholds }: Unit): string[] {
+/** Returns the units that a unit pulls in or expects to run. */
+export function neededBy({ Requires, Requisite, Wants, BindsTo, Upholds }: Unit): string[] {
   return [...Requires, ...Requisite, ...Wants, ...BindsTo, ...Upholds];
 }
 
@@ -211,7 +222,8 @@ function usersOf({ RequiredBy, RequisiteOf, WantedBy, BoundBy, UpheldBy }: Unit)
   return [...RequiredBy, ...RequisiteOf, ...WantedBy, ...BoundBy, ...UpheldBy];
 }
 
-function stoppedWith({ ConsistsOf, BoundBy, RequiredBy, RequisiteOf, PropagatesStopTo }: Unit): string[] {
+/** Returns the units to which systemd passes on the stop of a unit. */
+export function stoppedWith({ ConsistsOf, BoundBy, RequiredBy, RequisiteOf, PropagatesStopTo }: Unit): string[] {
   return [...ConsistsOf, ...BoundBy, ...RequiredBy, ...RequisiteOf, ...PropagatesStopTo];
 }
 
@@ -294,7 +306,7 @@ export function healthOf(family: readonly Unit[]): ServiceHealth {
   const vital = vitalUnits(family);
   const isAlive = partsOf(family).some((unit) =>
     isUp(unit) && (unit.SubState === "running" || unit.ActiveState !== "active" || Number(unit.TasksCurrent) > 0 ||
-      isTrigger(unit))
+      isSocket(unit.Id))
   );
   const all = vital.filter((unit, at) => at === 0 || !isAlive || !hasFinished(unit)).map((unit) => ({
     unit: unit.Id,
@@ -314,6 +326,8 @@ export function healthOf(family: readonly Unit[]): ServiceHealth {
 function hasFinished(unit: Unit): boolean {
   const { Id, Job, Result, PIDFile, ExecStart, ExecMainCode, ExecMainStatus, RemainAfterExit } = unit;
   if (!Id.endsWith(".service") || isUp(unit) || Job + PIDFile !== "" || RemainAfterExit === "yes") return false;
+  // Such a unit is never meant to end, so somebody has stopped it.
+  if (unit.Restart === "always") return false;
   // With `ExecStart=-...`, systemd calls even a crash a success. The codes above 1 stand for signals.
   return Result === "success" && Number(unit.ConditionTimestampMonotonic) > 0 && Number(ExecMainCode) <= 1 &&
     (Number(ExecMainStatus) === 0 || !ExecStart.includes("ignore_errors=yes"));

@@ -72,7 +72,7 @@ export interface UnitSource {
   /** Returns the family of the service, with its drop-ins installed if possible. */
   family(signal: AbortSignal): Promise<Unit[]>;
   show(names: readonly string[], signal: AbortSignal): Promise<Unit[]>;
-  /** Queues a stop of these units alone. */
+  /** Stops these units alone, and kills them if they are slow. */
   stop(names: readonly string[], signal: AbortSignal): Promise<unknown>;
   /** Starts those of the units `ran` that have ended, and restarts the units `stale`. */
   restore(ran: readonly string[], stale: readonly string[], signal: AbortSignal): Promise<unknown>;
@@ -357,8 +357,11 @@ export class UnitFence implements ServiceFence {
 
   /** Stops the running units that the freezer does not reach, such as a dependent's container. */
   async #stopUnreached(signal: AbortSignal): Promise<void> {
-    const names = targetsOf(this.#expendable).filter(({ Id, cgroup }) =>
-      !this.#targets.some((one) => one.Id === Id) && (freezer.isPopulated(cgroup) || recordOf(Id))
+    // Without a process, only a stop command can end what a dependent has started.
+    const hasWorkOutside = ({ Id, isDependent, isSupplier, ExecStop }: Unit) =>
+      recordOf(Id) || (isDependent && !isSupplier && ExecStop !== "" && this.#ran.includes(Id));
+    const names = targetsOf(this.#expendable).filter((unit) =>
+      !this.#targets.some(({ Id }) => Id === unit.Id) && (freezer.isPopulated(unit.cgroup) || hasWorkOutside(unit))
     ).map(({ Id }) => Id);
     for (const name of names) this.#lost.add(name);
     if (names.length > 0) await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source!.stop(names, within));

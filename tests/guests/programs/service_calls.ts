@@ -25,6 +25,8 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   stop: (name, signal) => systemd.stopService(name, signal),
   stopWithin6s: (name, signal) => withDeadline(signal, 6_000, (within) => systemd.stopService(name, within)),
   stopToRestart: (name, signal) => systemd.stopService(name, signal, { isRestart: true }),
+  stopToRestartWithin12s: (name, signal) =>
+    withDeadline(signal, 12_000, (within) => VERBS.stopToRestart!(name, within)),
   stopAndKeep: (name, signal) => systemd.stopService(name, signal, { keepsLeftovers: true }),
   switchStop: (name, signal) => asSwitch(name, systemd.stopServiceCommand(name), signal),
   switchStopWithin3s: (name, signal) =>

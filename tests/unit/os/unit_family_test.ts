@@ -102,6 +102,24 @@ Deno.test("units: a tied unit is a part only if the service pulls it in", async 
     ids((await familyFrom([unit("x", lines)], showing(), () => false)).filter(({ isDependent }) => isDependent));
   assert.equal(await dependents("ConsistsOf=a b; BoundBy=c d; Wants=a c; TriggeredBy=x.socket"), "b d");
   assert.equal(await dependents("Type=oneshot; ConsistsOf=a; RequiredBy=b"), "b");
+  assert.equal(await dependents("Type=oneshot; ConsistsOf=a b; Before=b"), "b");
+});
+
+Deno.test("units: the job of a timer is a part only if there is no other service", async () => {
+  const show = showing(unit("j.timer", "Triggers=j.service"), unit("j.service", "TriggeredBy=j.timer"));
+  for (const [name, expected] of [["x.service", "j.service"], ["x.target", ""]] as const) {
+    const family = await familyFrom([unit(name, "Wants=j.timer; ConsistsOf=j.timer")], show, () => false);
+    assert.equal(ids(family.filter(({ isDependent }) => isDependent)), expected);
+  }
+});
+
+Deno.test("units: a timer does not hide the exit of the only daemon", () => {
+  const family = [
+    unit("x.target", "ActiveState=active; ConsistsOf=a.service j.timer; Wants=a.service j.timer"),
+    unit("a.service", "ActiveState=inactive; ConditionTimestampMonotonic=5; ExecMainCode=1; ExecMainStatus=0"),
+    unit("j.timer", "ActiveState=active; SubState=waiting; Triggers=j.service"),
+  ];
+  assert.equal(healthText(...family), "down: a.service stopped");
 });
 
 Deno.test("units: a helper's success is no crash, unless nothing else is left", () => {
@@ -113,7 +131,7 @@ Deno.test("units: a helper's success is no crash, unless nothing else is left", 
   for (const helper of ["ExecMainStatus=0", "ActiveState=deactivating"]) assert.equal(state(RUNS, helper), "running");
   assert.equal(state("ActiveState=active; SubState=exited", "ExecMainStatus=0"), "down");
   const failures = ["Result=exit-code", "ExecMainCode=2", "ExecStart=ignore_errors=yes; ExecMainStatus=1"];
-  for (const helper of [...failures, "PIDFile=/run/a", "ConditionTimestampMonotonic=0"]) {
+  for (const helper of [...failures, "PIDFile=/run/a", "Restart=always", "ConditionTimestampMonotonic=0"]) {
     assert.equal(state(RUNS, helper), "down", helper);
   }
 });
