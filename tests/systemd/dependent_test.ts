@@ -150,3 +150,22 @@ Deno.test("systemd: a dry run names the dependents, and `lateCleanup: false` ski
     await one.run("! test -e /run/cleaned");
   });
 });
+
+Deno.test("systemd: a dependent's job does not hold up restarts of the agent", async () => {
+  await using guests = await startContainers();
+  const guest = guests.guest(1);
+  await guest.write("/etc/systemd/system/web.service", "[Service]\nExecStart=sleep infinity");
+  await guest.write("/etc/systemd/system/dump.service", tied("PartOf", "Type=oneshot"));
+  await install(
+    guests,
+    guest,
+    clusterFile([guest], "groups: { g: { resources: { r: { type: service, service: web } } } }"),
+  );
+  await guest.up("systemctl start baton && baton health", 120_000);
+  const before = await guest.run(`systemctl start --no-block dump; ${pid("web")}`);
+  for (let round = 0; round < 2; round++) {
+    await guest.run("systemctl stop held-for-baton-web; systemctl restart baton", 120_000);
+    await guest.up("systemctl -q is-active held-for-baton-web && baton health", 60_000);
+  }
+  assert.equal(await guest.run(pid("web")), before);
+});

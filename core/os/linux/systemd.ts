@@ -37,6 +37,7 @@ import {
   isUnchanged,
   loadedNames,
   mainProcessOf,
+  partsOf,
   type Unit,
   vitalUnits,
   workingUnits,
@@ -324,7 +325,8 @@ export class Systemd implements ServiceControl {
     const [[own], [former]] = await Promise.all([show([agent]), show([holdOf(service)])]);
     if (own === undefined || isDown(own)) return;
     if (former?.LoadState === "loaded") await systemctlOutput(commands.stopUnits([former.Id], true), signal);
-    const command = await holdCommand(service, coreOf(await this.#familyOf(service, signal)), agent, show);
+    // The hold would wait for a dependent's job, such as a backup, and the next start of the agent for the hold.
+    const command = await holdCommand(service, partsOf(await this.#familyOf(service, signal)), agent, show);
     if (command !== undefined) await systemctlOutput(command, signal);
   }
 
