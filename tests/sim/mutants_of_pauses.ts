@@ -93,7 +93,7 @@ export const MUTANTS_OF_PAUSES: readonly Mutant[] = [
     pauses: true,
     kind: "two-and-witness",
     file: "engine.ts",
-    from: "if (!this.#parts.leaseWaivers.keepsSilent) ",
+    from: "!this.#parts.leaseWaivers.keepsSilent && ",
     to: "",
   },
   {
