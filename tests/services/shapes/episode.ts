@@ -15,6 +15,7 @@ import { awaitNeighbors, startNeighbors } from "./neighbors.ts";
 import { Operator } from "./operator.ts";
 import type { Plan, Step } from "./plan.ts";
 import type { EpisodeRecord, Sample } from "./record.ts";
+import { GONE_MS } from "./impact.ts";
 import { commandOf, CONFIGURATION, editedText, Steps } from "./steps.ts";
 
 const START_MS = 90_000;
@@ -46,6 +47,7 @@ export async function playEpisode(
   const { watch, guests, groups, power } = cluster;
   const isJudged = cluster.control === undefined;
   await awaitStart(cluster);
+  await placeGroups(cluster);
   const { served: before, agents } = watch.samples.at(-1)!;
   const predictions = isJudged ? await cluster.predictions(Object.values(agents)) : {};
   await startNeighbors(cluster, before);
@@ -111,6 +113,22 @@ async function awaitStart({ watch, guests, groups }: Cluster): Promise<void> {
   const message = `the cluster did not start: ${watch.unhealthy(0)}`;
   const haveAnswered = guests.all.every(({ name }) => watch.samples.some(({ agents }) => name in agents));
   throw haveAnswered ? new NoStart(message) : new Error(message);
+}
+
+/** A slow boot can start a group on another server. The steps would then mean something else than in a control. */
+async function placeGroups(cluster: Cluster): Promise<void> {
+  const { watch, groups } = cluster;
+  if (cluster.control === SINGLE) return;
+  for (const { name: group, shape, servers: [server = ""] } of groups) {
+    if (shape.failsOnce || watch.servedBy(group) === server) continue;
+    await cluster.server(server).run(commandOf({ verb: "move", group, server, gapMs: 0 }), START_MS);
+    // The processes that this move has ended must not count as harmed by a step.
+    await sleep(GONE_MS);
+    const movedMs = nowMs();
+    if (!await until(START_MS, () => watch.unhealthy(movedMs) === undefined, POLL_MS)) {
+      throw new Error(`${group} did not settle on ${server}: ${watch.unhealthy(movedMs)}`);
+    }
+  }
 }
 
 async function awaitFailovers({ watch, power }: Cluster, plan: Plan): Promise<void> {
