@@ -17,7 +17,8 @@ import type { Command } from "./record.ts";
 export const CONFIGURATION = "/etc/baton/cluster.yaml";
 /** `sed -i` replaces the file, and would lose what a simultaneous step writes to it. The reloads still overlap. */
 const EXCLUSIVELY = "flock /etc";
-const WAIT = "--wait 40";
+/** Allows 40 s beyond the 30 s that a dependent gets to stop. */
+const WAIT = "--wait 70";
 /** Far longer than the `--wait` of the commands. */
 const COMMAND_MS = 120_000;
 const TIMED_OUT = 124;
