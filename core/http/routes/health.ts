@@ -19,6 +19,10 @@ const UNHEALTHY: readonly ProblemKind[] = ["no-majority", "state-folder", "leavi
 /** A server whose write has waited this long counts as unable to write its state. */
 const MAX_WRITE_WAIT_MS = 5_000;
 
+function isHungDisk({ kind }: Problem, { disk }: View): boolean {
+  return kind === "disk-slow" && (disk.waitingMs ?? 0) >= MAX_WRITE_WAIT_MS;
+}
+
 /**
  * Declares a health check. It responds 503 with the kind of the first problem for which `counts` is true, or else 200
  * with the word in `okWord`.
@@ -53,8 +57,7 @@ function healthRoute(
 const HEALTHY = {
   description: "Returns 503 if the agent is shutting down, has no quorum, or cannot write its state.",
   okWord: "healthy",
-  counts: ({ kind }: Problem, { disk }: View) =>
-    UNHEALTHY.includes(kind) || (kind === "disk-slow" && (disk.waitingMs ?? 0) >= MAX_WRITE_WAIT_MS),
+  counts: (problem: Problem, view: View) => UNHEALTHY.includes(problem.kind) || isHungDisk(problem, view),
 };
 
 const healthz = healthRoute({
@@ -69,9 +72,9 @@ const readyz = healthRoute({
   id: "getReadiness",
   path: "/readyz",
   summary: "check whether the cluster is serving its clients",
-  description: "Returns 503 if there is a critical problem on any server.",
+  description: "Returns 503 if there is a critical problem on any server, or this server cannot write its state.",
   okWord: "ready",
-  counts: ({ severity }) => severity === "critical",
+  counts: (problem, view) => problem.severity === "critical" || isHungDisk(problem, view),
 });
 
 const ACTIVE_BODY = z.object({

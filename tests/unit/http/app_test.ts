@@ -90,7 +90,7 @@ Deno.test("/healthz is 200 with quorum, and 503 without it or during a shutdown;
     [viewOf({ status: "offline" }), "healthy", "group-down"],
     [{ ...viewOf(), stateFolder: "nothing can be written there" }, "state-folder", "state-folder"],
     [waiting(2_000), "healthy", "ready"],
-    [waiting(6_000), "disk-slow", "ready"],
+    [waiting(6_000), "disk-slow", "disk-slow"],
   ];
   for (const [view, healthy, ready] of cases) {
     const { call } = endpoint(view);
