@@ -66,7 +66,7 @@ export class HungDisk {
 
   /** Takes a verdict that its monitor has just judged. */
   observe(monitor: MonitorRun, verdict: EngineVerdict): void {
-    const { spec: { name, service, retries }, state: { status, kept, forcedBy, failures } } = monitor;
+    const { spec: { name, service, retries, recovery }, state: { status, kept, forcedBy, failures } } = monitor;
     if (!service) return;
     const { group, isAutomatic, isShallow } = service;
     const isAnswer = (isPass(verdict) && verdict.symptom !== "overloaded") || isRefusal(verdict);
@@ -75,6 +75,7 @@ export class HungDisk {
     const isTimeout = verdict.timedOut && status === "unknown" && !isAutomatic && !this.replicas.seen.has(group);
     const timeouts = isTimeout ? (before?.timeouts ?? 0) + 1 : 0;
     const isError = status === "error" && forcedBy === null && !monitor.findsServiceAlive;
+    const hasTimedOut = timeouts > retries && (recovery.onTimeout ?? "recover") === "recover";
     if (!isPass(verdict) && failures + timeouts === 1) this.stateDisk.test();
     this.state.checks.set(name, {
       group,
@@ -82,7 +83,7 @@ export class HungDisk {
       timeouts,
       // A service that is working may be the load that slows the disk.
       hasFailed: !isAnswer && !isPass(verdict) && !kept && !showsProgress(verdict) &&
-        (isError || timeouts > retries || before?.hasFailed === true),
+        (isError || hasTimedOut || before?.hasFailed === true),
     });
   }
 

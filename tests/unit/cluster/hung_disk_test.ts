@@ -8,10 +8,10 @@ const timing = TIMING_PRESETS.standard;
 const TIMEOUT = { status: "unknown", timedOut: true };
 
 /** Returns whether server `a` of three gives its group to `b`, after one verdict and a write that has waited. */
-function abandons(waitingMs, { verdict = TIMEOUT, isSuspended = false, reportOfC = {} } = {}) {
+function abandons(waitingMs, { verdict = TIMEOUT, isSuspended = false, reportOfC = {}, recovery = {} } = {}) {
   const state = newHungDisk();
   const monitor = {
-    spec: { name: "check", service: { group: "g" }, retries: 0 },
+    spec: { name: "check", service: { group: "g" }, retries: 0, recovery },
     state: { status: verdict.status, forcedBy: null, failures: 0, running: !isSuspended },
   };
   const rule = new HungDisk(
@@ -58,6 +58,12 @@ Deno.test("hung disk: a voter that waits for its own disk is not counted on", ()
 Deno.test("hung disk: a service that is working under load, or on its start, gets the full minute", () => {
   for (const verdict of [{ ...TIMEOUT, activity: "busy" }, { status: "error", symptom: "starting" }]) {
     assert.deepEqual([abandons(15_000, { verdict }), abandons(60_000, { verdict })], [false, true]);
+  }
+});
+
+Deno.test("hung disk: a timeout that is configured to be no failure gets the full minute", () => {
+  for (const recovery of [{ onTimeout: "warn" }, { onTimeout: "ignore" }]) {
+    assert.deepEqual([abandons(15_000, { recovery }), abandons(60_000, { recovery })], [false, true]);
   }
 });
 
