@@ -581,11 +581,14 @@ export class Systemd implements ServiceControl {
       for (const unit of units) read.set(unit.Id, unit);
       return units;
     };
-    const family = await familyFrom(
+    const found = await familyFrom(
       shown.slice(0, 1),
       show,
       (name) => this.#isManaged(name, service),
       (name) => this.#isSibling(name, service),
+    );
+    const family = found.map((unit): Unit =>
+      this.#external.hasListened(unit.Id) ? { ...unit, hasListened: true } : unit
     );
     if (this.#families.has(service)) {
       this.#families.set(service, family);

@@ -67,6 +67,11 @@ export class ExternalProcesses {
     }
   }
 
+  /** Returns whether a listener of the unit has been recorded. */
+  hasListened(unit: string): boolean {
+    return this.#known.has(unit);
+  }
+
   /** For each unit that has no processes of its own, moves its external processes into the resource's cgroup. */
   async adopt(units: readonly Target[], signal: AbortSignal): Promise<void> {
     const extras = extraCgroupsOf(units);

@@ -61,6 +61,8 @@ export type Unit = Readonly<
     isDependent?: true;
     isSupplier?: true;
     isLoose?: true;
+    /** True if this agent has seen its main process listen on a TCP port. */
+    hasListened?: true;
     /** Absent if no command calls a container engine. */
     clientLines?: ClientLines;
   }
@@ -308,7 +310,9 @@ export function healthOf(family: readonly Unit[]): ServiceHealth {
     isUp(unit) && (unit.SubState === "running" || unit.ActiveState !== "active" || Number(unit.TasksCurrent) > 0 ||
       isSocket(unit.Id))
   );
-  const all = vital.filter((unit, at) => at === 0 || !isAlive || !hasFinished(unit)).map((unit) => ({
+  // A wrapper does not say which of its parts is the daemon, but one that has accepted clients is no mere helper.
+  const isDaemon = (unit: Unit) => unit === vital[0] || (unit.hasListened && isWrapper(vital[0]!));
+  const all = vital.filter((unit) => isDaemon(unit) || !isAlive || !hasFinished(unit)).map((unit) => ({
     unit: unit.Id,
     ...unitHealth(unit, family),
   }));

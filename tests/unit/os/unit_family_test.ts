@@ -122,6 +122,16 @@ Deno.test("units: a timer does not hide the exit of the only daemon", () => {
   assert.equal(healthText(...family), "down: a.service stopped");
 });
 
+Deno.test("units: under a wrapper, a sibling does not hide the exit of a daemon that has listened", () => {
+  const ended = unit("a.service", "ActiveState=inactive; ConditionTimestampMonotonic=5; ExecMainCode=1");
+  const state = (main: string, part: Unit) =>
+    healthOf([unit(main, "ActiveState=active; ConsistsOf=a.service b; Requires=a.service b"), part, unit("b", RUNS)])
+      .state;
+  assert.equal(state("x.target", ended), "running");
+  assert.equal(state("x.target", { ...ended, hasListened: true }), "down");
+  assert.equal(state("x.service", { ...ended, hasListened: true }), "running");
+});
+
 Deno.test("units: a helper's success is no crash, unless nothing else is left", () => {
   const state = (main: string, helper: string) =>
     healthOf([
