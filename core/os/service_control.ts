@@ -45,6 +45,8 @@ export interface ServiceControl extends Fencing {
   relatedUnits?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Returns the running units that are not a part of a service, but end when its group leaves. Linux only. */
   runningDependents?(service: string, signal: AbortSignal): Promise<string[]>;
+  /** Does the part of a restart during which the service still serves. Linux only. */
+  prepareRestart?(service: string, signal: AbortSignal): Promise<void>;
   /** Returns when the manager starts a service automatically. Absent if it never does. */
   selfStarts?(service: string, signal: AbortSignal): Promise<SelfStarts>;
   /** Returns the services that a stop of this one stops too, and that its start does not start. Windows only. */

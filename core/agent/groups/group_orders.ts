@@ -32,6 +32,7 @@ import type { Contexts } from "../contexts.ts";
 import { failureDetailsOf, rawMessageOf } from "../fault_text.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
 import { ScanBarrier } from "./scan_barrier.ts";
 import { CleanupQueue } from "./cleanup_queue.ts";
@@ -688,6 +689,7 @@ export class GroupOrders {
     try {
       await this.#overlaps.stop(signal);
       const planned = this.#stops.planned(resource);
+      if (cause === "recover" && planned.address) await this.#prepareRestart(resource, signal);
       // If this graceful stop takes over from self-fencing, the lease is back, so storage need not use force.
       const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
       const recordDuration = this.contexts.times.measure(resource.name, "stopMs");
@@ -712,6 +714,17 @@ export class GroupOrders {
     } catch (error) {
       return failureOf(error);
     }
+  }
+
+  /** Keeps an address up while the dependents of the service behind it stop. The service's own stop reports failures. */
+  async #prepareRestart(address: ResourceConfig, signal: AbortSignal): Promise<void> {
+    const restarted = this.group.resources.slice(this.extras.staysUp?.() ?? 0, this.group.resources.indexOf(address));
+    const next = restarted.findLast(({ plugin }) => !plugin.address && !plugin.cloudOnly);
+    const service = next && traitsOf(next, this.contexts.server).occupies;
+    if (!next || service?.kind !== "service") return;
+    const prepare = async (own: AbortSignal): Promise<void> =>
+      await this.contexts.os.prepareRestart?.(service.name, own);
+    await bounded(signal, next.deactivateTimeoutMs, prepare, 0).catch(() => {});
   }
 
   /**

@@ -423,6 +423,15 @@ export class Systemd implements ServiceControl {
     }
   }
 
+  async prepareRestart(service: string, signal: AbortSignal): Promise<void> {
+    // The recovery from a crash must not wait for a query.
+    if (this.#unhealthy.has(service) || dependentsOf(this.#families.get(service) ?? []).every(isDown)) return;
+    const family = await this.#familyOf(service, signal);
+    if (healthOf(family).state !== "running" || this.#isFenced(service)) return;
+    this.#memoryOf(service).stopping(family, false, (name) => this.#isManaged(name, service));
+    await stopBeforeRestart(family, signal);
+  }
+
   async stopService(
     service: string,
     signal: AbortSignal,

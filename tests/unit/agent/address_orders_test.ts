@@ -92,3 +92,30 @@ timerTest("connections are closed by planned stops, unless their service stays u
     assert.deepEqual(seen, [closes], JSON.stringify([names, stop, staysUp]));
   }
 });
+
+timerTest("in a restart, a service's dependents stop while clients still reach its address", async () => {
+  const cases: [cause: string, staysUp: number, expected: string[]][] = [
+    ["recover", 0, ["prepare shop", "down ip recover"]],
+    ["recover", 1, ["down ip recover"]],
+    ["move", 0, ["down ip move"]],
+  ];
+  for (const [cause, staysUp, expected] of cases) {
+    const calls: string[] = [];
+    const app = recording([], ["app"], {
+      stopTraits: () => ({ fencedBy: "stop", occupies: { kind: "service", name: "shop" } }),
+    });
+    const prepareRestart = (service: string) => {
+      calls.push(`prepare ${service}`);
+      return Promise.reject(new Error("a failure must not prevent the restart"));
+    };
+    await withOrders(
+      [...app, ...recording(calls, ["ip"])],
+      async ({ order }) => {
+        for (const one of [up("app"), up("ip"), { ...down("ip"), cause } as GroupOrder]) await order(one);
+      },
+      Object.assign(new FakeOs(), { prepareRestart }),
+      { staysUp: () => staysUp },
+    );
+    assert.deepEqual(calls.slice(1), expected);
+  }
+});
