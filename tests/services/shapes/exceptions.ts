@@ -25,6 +25,16 @@ export const EXCEPTIONS: readonly Exception[] = [
     },
   },
   {
+    events: ["resource-restart"],
+    // A restart by systemd 252 spares a part that is tied only by `StopPropagatedFrom=`.
+    reason: "A resource starts again only after all of its parts were seen down, so old and new ones never overlap.",
+    covers({ harm }, plan) {
+      const [group, role, kind] = harm.split(" ");
+      const neighbor = neighborOf(plan, group!, role!);
+      return neighbor !== undefined && neighbor.isTied && neighbor.isPulled && kind === "ended";
+    },
+  },
+  {
     events: RELEASING,
     reason: "The control was faster because it started the group while an old process still acted.",
     covers: ({ excessMs }, _, control) =>
