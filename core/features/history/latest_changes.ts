@@ -12,6 +12,7 @@ import type { WaitForLowLoad } from "../../agent/inbox.ts";
 import type { GroupChanges, LatestChange } from "../../agent/reports.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { View } from "../../cluster/view.ts";
+import { clearedBy } from "./outage/doubts.ts";
 import { groupOf, type HistoryRecord } from "./outage/record.ts";
 import type { Change } from "./outage/report.ts";
 import type { HistoryQuery } from "./store.ts";
@@ -93,6 +94,9 @@ export class LatestChanges {
     // A server that has returned can supply the records of its absence.
     else if (event.type === "reason" && /^peer-(heard|silent|left)$/.test(event.reason.kind)) {
       for (const known of this.#groups.values()) known.changedMs = nowMs;
+    } else if (event.type === "reason" && clearedBy(event.reason).length > 0) {
+      // Such an entry names no group, but may end an outage.
+      for (const known of this.#groups.values()) if (known.latest?.to === null) known.changedMs = nowMs;
     }
   }
 

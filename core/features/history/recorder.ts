@@ -296,7 +296,8 @@ export class Recorder {
 }
 
 function unservedIn(heartbeat: Heartbeat | undefined): Set<string> {
-  return new Set(heartbeat?.troubles?.filter(({ unserved }) => unserved).map(({ group }) => group));
+  const troubles = heartbeat?.troubles?.filter(({ unserved, kept }) => unserved || kept === "unrecovered");
+  return new Set(troubles?.map(({ group }) => group));
 }
 
 // The code below measures the clock offsets of other servers. A heartbeat has the time at which it was sent, and

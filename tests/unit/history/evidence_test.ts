@@ -148,8 +148,40 @@ Deno.test("evidence: a group that was stopped waits for the administrator, not f
   assert.equal(server.attribution, "stop 1, administrator 59, start 1");
 });
 
-Deno.test("evidence: the outage report says so if the check still fails at its end", () => {
-  const server = new Server().checks(100, "up", "monitor-failed").restarts(101)
-    .logs(110, "service-kept", { monitor: "up", because: "unrecovered", failedOn: ["a"], failure }).logs(110, "online");
-  assert.equal(server.story.because.at(-1)!.kind, "service-kept");
+const UP = { monitor: "up", group: undefined, failure };
+const KEPT = { ...UP, because: "unrecovered", failedOn: ["a"] };
+const doubted = () =>
+  new Server().checks(100, "up", "monitor-failed").restarts(101).logs(110, "service-kept", KEPT).logs(110, "online");
+
+Deno.test("evidence: an outage goes on while Baton only doubts the check", () => {
+  assert.deepEqual(doubted().outages, [null]);
+  assert.equal(doubted().story.phases.at(-1)!.reason?.kind, "service-kept");
+  assert.deepEqual(doubted().logs(150, "monitor-normal", { ...UP, monitor: "zone" }).outages, [null]);
+  const passed = doubted().logs(150, "monitor-normal", UP);
+  assert.equal(passed.attribution, "detection 2, restart 1, restart 1, check 7, unrecovered 40");
+  assert.equal(passed.story.began!.laterMs, null, "the length is an upper limit");
+  assert.deepEqual(passed.restarts(160).logs(162, "online").outages, [51, 2]);
+  assert.deepEqual(doubted().restarts(140).logs(142, "monitor-normal", UP).logs(143, "online").outages, [43]);
+  const inPlace = new Server().logs(100, "service-fails", { monitor: "up", passedAgoMs: 1_000, failedAgoMs: 0 })
+    .logs(103, "service-kept", KEPT).logs(103, "service-answers", { monitor: "up", again: true, agoMs: 0, kept: true });
+  assert.deepEqual(inPlace.outages, [null]);
+  assert.deepEqual(inPlace.logs(150, "monitor-normal", UP).outages, [51]);
+});
+
+Deno.test("evidence: a doubt also ends with a refused login, or when an operator withdraws the check", () => {
+  for (
+    const server of [
+      doubted().logs(150, "service-kept", { ...KEPT, because: "refused" }),
+      doubted().logs(150, "monitor-suspended", UP),
+      doubted().logs(150, "file-goes-on", { group: undefined, changes: { monitors: ["up"] } }),
+    ]
+  ) assert.deepEqual(server.outages, [51]);
+});
+
+Deno.test("evidence: only a doubt about the group's own check prolongs its outage", () => {
+  const outages = (kept: object) =>
+    new Server().restarts(101).logs(103, "service-kept", kept).logs(103, "online").outages;
+  assert.deepEqual(outages({ ...KEPT, group: "g" }), [null]);
+  assert.deepEqual(outages({ ...KEPT, group: "other" }), [2]);
+  assert.deepEqual(outages({ ...KEPT, monitor: "zone" }), [2]);
 });

@@ -7,6 +7,7 @@
  */
 import type { Failure } from "../../../cluster/events.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
+import { doubtsOf } from "./doubts.ts";
 import { interruptionsOf } from "./interruptions.ts";
 import { outcomeOf, reasonIn, type ServiceStart } from "./serving.ts";
 import type { Timeline } from "./timeline.ts";
@@ -79,6 +80,7 @@ export function stepsOf(
 ): Steps {
   const { placed } = timeline;
   const interruptions = interruptionsOf(timeline, group);
+  const doubts = doubtsOf(timeline, group);
   const first = placed.find(({ record }) => record.incarnation === next?.incarnation);
   const untilMs = next === undefined ? Infinity : Math.max(next.onlineMs, next.ms);
   const steps: Step[] = [];
@@ -98,6 +100,12 @@ export function stepsOf(
     if (toMs <= (before?.onlineMs ?? -Infinity)) continue;
     if (toMs > untilMs) break;
     if (record === first?.record) add({ kind: "agent-start", server, toMs });
+    const doubt = doubts.find(({ ms, untilMs }) => ms <= toMs && toMs <= untilMs);
+    if (doubt) {
+      if (record === doubt.record) endWait(toMs);
+      wait = { kind: "detection", cause: "unrecovered", server: doubt.record.server, reason: doubt.reason };
+      if (toMs === doubt.untilMs && toMs > idleMs) add({ ...wait, toMs });
+    }
     const found = interruptions.find((each) => each.record === record);
     if (found) {
       // A repair is logged only when it is done, so the fault was detected that much earlier.
@@ -135,7 +143,8 @@ export function stepsOf(
     // to acquire the group.
     if (reason.kind === "released" && steps.at(-1)?.server !== server) continue;
     const attribution = attributionOf(reason, before?.server, wait?.cause);
-    wait = waitAfter(reason, server, wait);
+    if (!doubt || toMs === doubt.untilMs) wait = waitAfter(reason, server, wait);
+    else if (reason.kind === "service-answers") continue;
     if (attribution === undefined) continue;
     if (attribution.cause === undefined && attribution.kind !== "votes") {
       // Every other server detects the failure, but only the one that takes over has to wait for that.

@@ -202,18 +202,8 @@ function outageReportOf(timeline: Timeline, gap: Gap, nowMs: number): OutageRepo
     ...change,
     onlineMs: next?.onlineMs ?? null,
     phases,
-    because: end === undefined
-      ? []
-      : [...causesOf(timeline, end, before!.onlineMs), ...distrustedCheckReason(timeline, end, next)],
+    because: end === undefined ? [] : causesOf(timeline, end, before!.onlineMs),
   };
-}
-
-/** If an outage ended only because Baton stopped trusting a failing check, returns the journal entry about that. */
-function distrustedCheckReason({ placed }: Timeline, end: ServiceEnd, next: ServiceStart | undefined): Reason[] {
-  return placed.flatMap(({ record, ms }) => {
-    const reason = record.server === next?.server && ms > end.ms && ms <= next.onlineMs ? reasonIn(record) : undefined;
-    return reason?.kind === "service-kept" && reason.monitor === end.evidence?.monitor ? [reason] : [];
-  }).slice(-1);
 }
 
 function causesOf({ placed }: Timeline, { how, record, evidence, stop }: ServiceEnd, sinceMs: number): Reason[] {

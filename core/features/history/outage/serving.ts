@@ -9,6 +9,7 @@ import type { Reason } from "../../../cluster/reasons.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
 import { NOTICE_HANG_MS } from "../../../cluster/recovery/hung_disk_state.ts";
 import type { OutageEvidence } from "../../../messages/outage.ts";
+import { type Doubt, doubtsOf } from "./doubts.ts";
 import { interruptionsOf } from "./interruptions.ts";
 import { type HistoryRecord, recordKey } from "./record.ts";
 import type { PlacedRecord, Timeline } from "./timeline.ts";
@@ -103,9 +104,23 @@ export function servedTimes(timeline: Timeline, group: string): ServiceStart[] {
     if (inheritances.some((inheritance) => inheritance.incarnation === incarnation && inheritance.ms === ms)) return [];
     return [{ server, epoch, onlineMs: ms, ms, incarnation, without: [] }];
   });
-  return [...own, ...reported, ...servedAgain(timeline, group), ...resumes(timeline, group)].sort((a, b) =>
-    a.onlineMs - b.onlineMs
+  const starts = [...own, ...reported, ...servedAgain(timeline, group), ...resumes(timeline, group)];
+  return doubtsOf(timeline, group).reduce(postponed, starts.sort(byOnlineTime));
+}
+
+function byOnlineTime(a: ServiceStart, b: ServiceStart): number {
+  return a.onlineMs - b.onlineMs;
+}
+
+/** Replaces the starts during a doubt with one at its clearing, if any. The first start ends no outage, and stays. */
+function postponed(starts: ServiceStart[], { record, ms, untilMs, cleared }: Doubt): ServiceStart[] {
+  const during = starts.slice(1).filter(({ server, onlineMs }) =>
+    server === record.server && onlineMs >= ms && onlineMs <= untilMs
   );
+  const others = starts.filter((start) => !during.includes(start));
+  if (during.length === 0 || cleared === undefined) return others;
+  const { server, epoch, without } = during.at(-1)!, { incarnation } = cleared.record;
+  return [...others, { server, epoch, without, incarnation, ms: untilMs, onlineMs: untilMs }].sort(byOnlineTime);
 }
 
 /** Returns when each agent was first known to have inherited the group, which its predecessor had left running. */
@@ -217,6 +232,19 @@ const STOPPED_END = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
  * next period of service.
  */
 export function endOf(
+  timeline: Timeline,
+  group: string,
+  served: ServiceStart,
+  next: ServiceStart | undefined,
+): ServiceEnd | undefined {
+  const end = earliestEnd(timeline, group, served, next);
+  // If the check really was broken, clients were served for a part of the outage.
+  const isDoubted = end &&
+    doubtsOf(timeline, group).some(({ ms }) => ms >= end.ms && ms < (next?.onlineMs ?? Infinity));
+  return isDoubted ? { ...end, laterMs: null } : end;
+}
+
+function earliestEnd(
   timeline: Timeline,
   group: string,
   served: ServiceStart,

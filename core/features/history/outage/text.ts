@@ -145,6 +145,7 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: OutageRepor
     case "script":
       return `${server} ran a recovery script for ${reason?.monitor}.`;
     case "unrecovered":
+      if (reason?.kind === "service-kept") return messageOf(reason);
       if (reason?.kind === "recovery-deferred" || (reason?.kind === "service-answers" && reason.kept)) {
         return messageOf(reason);
       }
