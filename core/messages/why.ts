@@ -57,8 +57,8 @@ const CLAUSES: Formatters<Whys> = {
   "restart-requested": ({ target, by }) => `${by} requested a restart of ${target}`,
   "asked-to-leave": ({ by }) => `the agent's exit was requested by ${by.replace(/,$/, "")}`,
   "leaves": ({ server }) => `${server} is leaving the cluster`,
-  "monitor-error": ({ monitor, failure, step }) =>
-    `monitor ${monitor} is in error ${quoted(failure)}` +
+  "monitor-error": ({ monitor, failure, step, condition }) =>
+    `monitor ${monitor} is in error ${quoted(failure)}${condition ? `, condition "${condition}"` : ""}` +
     (step === undefined
       ? ""
       : step.step === "finalAction"

@@ -192,6 +192,7 @@ export function monitorOf(words: ParsedCommand): MonitorSpec {
     ...(options.has("grace") ? { graceMs: durationOf(options.get("grace")) } : {}),
     ...(options.has("start-delay") ? { startDelayMs: durationOf(options.get("start-delay")) } : {}),
     ...(plain.includes("check") && target.kind === "resource" ? { checks: target } : {}),
+    ...(plain.includes("service") && "group" in target ? { service: { group: target.group } } : {}),
     ...(plain.includes("adaptive") ? { adaptive: { shortRestart: true, oneRestart: true, keepsService: true } } : {}),
     recovery: {
       target,

@@ -1,5 +1,17 @@
 import type { ReportedFailure } from "./kinds.ts";
 
+/** The condition of a service whose check does not simply pass. `recovery/assessment.ts` defines each. */
+export type ServiceCondition =
+  | "down"
+  | "hung"
+  | "wrong-answer"
+  | "busy"
+  | "stalled"
+  | "working"
+  | "mirror-wait"
+  | "refused"
+  | "in-doubt";
+
 /**
  * Why a group counts as serving although its check fails. `refused`: the check's own credentials or certificate trust
  * are wrong. `unrecovered`: recovery has not made the check pass.
@@ -10,7 +22,14 @@ export type KeepReason = "refused" | "unrecovered";
 export interface RecoveryJournalEvents {
   /** A local restart has used up its budget. `usualMs`: the time that the service normally needs. */
   "restart-given-up": { monitor: string; afterMs: number; usualMs: number };
-  "service-kept": { monitor: string; because: KeepReason; failedOn: readonly string[]; failure: ReportedFailure };
+  /** `group`: the group whose service the monitor checks, if any. */
+  "service-kept": {
+    monitor: string;
+    group?: string;
+    because: KeepReason;
+    failedOn: readonly string[];
+    failure: ReportedFailure;
+  };
   /** A failed check starts no recovery yet. */
   "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" | "progress" };
   /** A write has hung for `forMs`, so the server gives the group up. `monitor`: a check that has failed, if any. */

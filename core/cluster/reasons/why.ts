@@ -12,6 +12,7 @@ import type { ReplicaState } from "../replicas/replica.ts";
 import type { Obstacle } from "../protocol/obstacle.ts";
 import type { FailedStopWhys } from "./failed_stop.ts";
 import type { ReportedFailure, Union } from "./kinds.ts";
+import type { ServiceCondition } from "./recovery.ts";
 import type { PauseWhys } from "./pause.ts";
 import type { RestartWhys } from "./restart.ts";
 
@@ -169,7 +170,7 @@ interface GroupWhys {
   "restart-requested": { target: string; by: string };
   "asked-to-leave": { by: string };
   "leaves": { server: string };
-  "monitor-error": { monitor: string; failure: ReportedFailure; step?: Step };
+  "monitor-error": { monitor: string; failure: ReportedFailure; step?: Step; condition?: ServiceCondition };
   "lease-ended": { group: string; why: Why };
   "switch-fired": unknown;
   "stood-still": { forMs: number };

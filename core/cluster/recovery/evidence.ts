@@ -40,6 +40,11 @@ export function isPass({ status, symptom }: EngineVerdict): boolean {
   return status === "normal" || (status === "warning" && symptom !== "service-down");
 }
 
+/** Returns whether the service itself says that it is busy: at its limit, or waiting for a client's lock. */
+export function saysBusy({ status, symptom }: Pick<EngineVerdict, "status" | "symptom">): boolean {
+  return status === "warning" && (symptom === "overloaded" || symptom === "lock-wait");
+}
+
 /**
  * Returns whether an unscheduled check has failed. Such a failure does not count, because a starting service, and the
  * later steps of a recovery, get the whole check interval.

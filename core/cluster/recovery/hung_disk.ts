@@ -35,7 +35,7 @@ import type { ReplicasState } from "../replicas/replicas.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { Timing } from "../timing.ts";
 import { slowWriteMs, type StateDisk } from "../votes/state_disk.ts";
-import { isPass, isRefusal, showsProgress } from "./evidence.ts";
+import { isPass, isRefusal, saysBusy, showsProgress } from "./evidence.ts";
 import { type HungDiskState, NOTICE_HANG_MS } from "./hung_disk_state.ts";
 import type { MonitorRun } from "./monitor_run.ts";
 import type { Monitors } from "./monitors.ts";
@@ -69,7 +69,7 @@ export class HungDisk {
     const { spec: { name, service, retries, recovery }, state: { status, kept, forcedBy, failures } } = monitor;
     if (!service) return;
     const { group, isAutomatic, isShallow } = service;
-    const isAnswer = (isPass(verdict) && verdict.symptom !== "overloaded") || isRefusal(verdict);
+    const isAnswer = (isPass(verdict) && !saysBusy(verdict)) || isRefusal(verdict);
     const before = this.state.checks.get(name);
     // The timeout of an automatic monitor concerns the service manager, and that in a mirrored group may be a wait.
     const isTimeout = verdict.timedOut && status === "unknown" && !isAutomatic && !this.replicas.seen.has(group);
