@@ -174,6 +174,10 @@ export interface ResourceConfig extends ResourceSpec {
   explicitFinalAction?: true;
   /** True if `activation.timeout` is set explicitly, so that every restart gets the full timeout. */
   explicitTimeout?: true;
+  /** True if `deactivation.timeout` is set explicitly, so that a stop gets neither more nor less. */
+  explicitStopTimeout?: true;
+  /** `deactivation.killAfter`, if it is set explicitly. */
+  killAfterMs?: number;
 }
 
 /** A monitor. */

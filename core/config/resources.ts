@@ -68,7 +68,14 @@ const ACTIVATION_KEYS = {
 const DEACTIVATION_KEYS = {
   timeout: {
     ...DEADLINE,
-    description: "timeout for one attempt to stop the resource; default: the type's default, or else 60s",
+    description: "timeout for one attempt to stop the resource; default: the type's default, or else 60s. Baton " +
+      "may extend the default for a systemd unit that allows more time",
+  },
+  killAfter: {
+    ...DEADLINE,
+    description: "on Linux, how long the stop of a hung service may show no progress before Baton kills the service; " +
+      "default: 10s (2s for the type redis). The default does not apply if you set `timeout`, `finalAction`, " +
+      "`onTimeout` or `leftovers: keep`, or if the unit has SendSIGKILL=no",
   },
   retries: {
     type: "integer",
@@ -233,6 +240,8 @@ export async function readResource(
     deactivateTimeoutMs: deactivation?.timeout ?? plugin.defaults?.deactivateTimeoutMs ??
       RESOURCE_DEFAULTS.deactivateTimeoutMs,
     ...(activation?.timeout === undefined ? {} : { explicitTimeout: true }),
+    ...(deactivation?.timeout === undefined ? {} : { explicitStopTimeout: true }),
+    ...defined({ killAfterMs: deactivation?.killAfter }),
     ...(values.leftovers === "keep" ? { keepsLeftovers: true } : {}),
     ...(values.pausable ? { pausable: true } : {}),
     activateRetries: activation?.retries ?? plugin.defaults?.activateRetries ?? RESOURCE_DEFAULTS.activateRetries,

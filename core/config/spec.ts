@@ -47,6 +47,8 @@ const AGENT_ONLY_RESOURCE_KEYS = [
   "written",
   "activateTimeoutMs",
   "deactivateTimeoutMs",
+  "explicitStopTimeout",
+  "killAfterMs",
   "keepsLeftovers",
   "pausable",
   "explicitFinalAction",

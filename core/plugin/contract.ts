@@ -323,7 +323,12 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    */
   claims?: readonly Claim[];
   /** The default timeouts (in milliseconds) and retries, used where `cluster.yaml` sets no value. */
-  defaults?: { activateTimeoutMs?: number; deactivateTimeoutMs?: number; activateRetries?: number };
+  defaults?: {
+    activateTimeoutMs?: number;
+    deactivateTimeoutMs?: number;
+    activateRetries?: number;
+    killAfterMs?: number;
+  };
   /**
    * Validates what the option declarations can't express, and returns one sentence for each problem. Must work without
    * a network.

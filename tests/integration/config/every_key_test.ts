@@ -73,7 +73,7 @@ groups:
         dependsOn: [s]
         individually: { server2: { nic: eth1 } }
         activation: { timeout: 1m, retries: 1, failovers: 1, finalAction: none, onTimeout: fail }
-        deactivation: { timeout: 1m, retries: 1, finalAction: shutdown, onTimeout: fail }
+        deactivation: { timeout: 1m, killAfter: 5s, retries: 1, finalAction: shutdown, onTimeout: fail }
         monitor:
           interval: 10s
           timeout: 10s

@@ -1,0 +1,20 @@
+/**
+ * Derives from a resource's `deactivation` keys when its stop may be shortened or extended.
+ *
+ * @module
+ */
+import type { ResourceConfig } from "./config.ts";
+
+const DEFAULT_KILL_AFTER_MS = 10_000;
+
+/** Returns how long the stop of a hung resource may be idle before the kill; undefined if it gets its full timeout. */
+export function hungKillMs(resource: ResourceConfig): number | undefined {
+  const { killAfterMs, keepsLeftovers, plugin } = resource;
+  if (killAfterMs !== undefined || keepsLeftovers || hasFixedTimeout(resource)) return killAfterMs;
+  return plugin.defaults?.killAfterMs ?? DEFAULT_KILL_AFTER_MS;
+}
+
+/** Returns whether the user has chosen the timeout, or an action that follows it. */
+function hasFixedTimeout({ explicitStopTimeout, explicitFinalAction, deactivateStallAction }: ResourceConfig): boolean {
+  return Boolean(explicitStopTimeout || explicitFinalAction || deactivateStallAction);
+}
