@@ -31,8 +31,11 @@ export function failedStopMessages(
       "The machine is not shut down or rebooted, because the resource has never started successfully, " +
       "which suggests a configuration mistake.",
     "unblocked": ({ group }) => `${group} is no longer blocked.`,
-    "stop-killed": ({ resource, afterMs }) =>
-      `The resource "${resource}" did not stop within ${measured(afterMs)}, and was killed.`,
+    "stop-killed": ({ resource, afterMs, idleMs, message, processes }) => {
+      const failed = message === undefined ? `did not stop within ${measured(afterMs)}` : `failed to stop (${message})`;
+      const fact = idleMs === undefined ? failed : `was hung, made no progress in stopping for ${measured(idleMs)}`;
+      return `The resource "${resource}" ${fact}, and was killed.${processes ? ` Its processes: ${processes}.` : ""}`;
+    },
     "evacuating": ({ groups, action, withinMs }) =>
       `Before the ${action} of this server, Baton waits up to ${measured(withinMs)} for a graceful stop of ` +
       `${list(groups)}.`,

@@ -24,6 +24,7 @@ export function troubleProblems({ view, troubles = [] }: ObservedState): Problem
       // These are reported as part of the cause of an outage (`outage.ts`).
       case "awaited":
       case "restarting":
+      case "stopping":
         return [];
       case "not-listening": {
         const { is, port } = trouble;

@@ -16,6 +16,7 @@ import type { KeepReason } from "../reasons/recovery.ts";
  * - `maintenance`: it is waiting for outside work on the resource to finish.
  * - `unpausable`: the configuration promises a pause, but the running resource does not allow one.
  * - `restarting`: an operator's restart of the group or resource `name` is in progress.
+ * - `stopping`: the stop of the resource `name` is slow; `message` says what it waits for.
  */
 export const TROUBLE_KINDS = [
   "monitor-error",
@@ -27,13 +28,14 @@ export const TROUBLE_KINDS = [
   "maintenance",
   "unpausable",
   "restarting",
+  "stopping",
 ] as const;
 
 /** Something that is wrong with a group on one server. */
 export interface Trouble {
   /**
-   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening, maintenance, unpausable or
-   * restarting; later versions may add more.
+   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening, maintenance, unpausable,
+   * restarting or stopping; later versions may add more.
    *
    * @open
    */

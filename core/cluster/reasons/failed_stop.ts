@@ -19,8 +19,18 @@ export interface FailedStopJournalEvents<Why> {
   "blocked": { group: string; me: string; why: Why };
   "unblocked": { group: string };
   "operator-unblocks": { group: string; by: string };
-  /** A failed service has not stopped within its timeout, and was killed. */
-  "stop-killed": { group: string; resource: string; afterMs: number };
+  /**
+   * A service had not stopped after `afterMs`, and was killed. `idleMs`: it was hung, and its stop had made no progress
+   * for that long. `message`: its stop had failed with this error. `processes`: their states just before the kill.
+   */
+  "stop-killed": {
+    group: string;
+    resource: string;
+    afterMs: number;
+    idleMs?: number;
+    message?: string;
+    processes?: string;
+  };
   /** A power action waits until `groups` are down. */
   "evacuating": { groups: readonly string[]; action: string; withinMs: number };
   /** An earlier agent ordered a power action at `at` (ISO 8601). */

@@ -108,6 +108,7 @@ export function renderWhyReport(
   const summary = (verbose ? outageTitle : briefTitle)(outageReport, present?.certain);
   const title = `${beganMs === null ? "" : `${localTime(beganMs)}: `}${summary}`;
   const more = [
+    ...(outageReport.kills ?? []).flatMap((kill) => wrapped(messageOf(kill), "")),
     ...(outageReport.drill?.result ? wrapped(messageOf(outageReport.drill.result), "") : []),
     ...online.filter(({ group }) => group === outageReport.group)
       .flatMap(({ group, server, sinceMs }) =>

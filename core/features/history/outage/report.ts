@@ -39,6 +39,8 @@ export interface OutageReport {
   phases: Phase[];
   /** The journal entries that led to the change, the root cause first. */
   because: Reason[];
+  /** The journal entries about services that Baton killed, with the states of their processes; absent if none. */
+  kills?: Reason[];
 }
 
 /** Where a group moved, and how long the outage lasted: an outage report without its phases and causes. */
@@ -67,6 +69,8 @@ export interface WhyReport {
 
 /** The number of earlier changes that are listed with a report. */
 const MAX_EARLIER_CHANGES = 5;
+/** The number of kills in a report. A process that survives its kill is killed again and again. */
+const MAX_KILLS = 3;
 
 /** Selects the outage to report. */
 export interface ReportQuery {
@@ -198,8 +202,12 @@ function outageReportOf(timeline: Timeline, gap: Gap, nowMs: number): OutageRepo
   const server = next?.server ?? timeline.reference;
   if (servedMs === null) phases.push({ server, ...waiting, kind: "waiting", fromMs, toMs: Math.max(fromMs, nowMs) });
   else if (servedMs > fromMs) phases.push({ kind: "start", fromMs, toMs: servedMs, server });
+  const kills = timeline.placed.filter(({ ms }) => ms >= beganMs && ms <= (servedMs ?? Infinity))
+    .flatMap(({ record }) => reasonIn(record) ?? [])
+    .filter((reason) => reason.kind === "stop-killed" && reason.group === group).slice(0, MAX_KILLS);
   return {
     ...change,
+    ...(kills.length > 0 && { kills }),
     onlineMs: next?.onlineMs ?? null,
     phases,
     because: end === undefined ? [] : causesOf(timeline, end, before!.onlineMs),
