@@ -40,11 +40,15 @@ export interface EngineVerdict {
   /** How long the check took, and how long it was allowed to take, in milliseconds. */
   took?: { ms: number; ofMs: number };
   /**
-   * The activity of the service's processes after a failed check. `busy`: real I/O. `starved`: only competing for
-   * saturated CPUs. `blocked`: one waits for a disk, in a mirrored group. `absent`: there are none. Omitted if they are
-   * idle or can't be tracked.
+   * The activity of the service after a check that failed or found it busy. `serving`: it delivers data to clients.
+   * `busy`: real I/O. `starved`: only competing for saturated CPUs. `blocked`: a process waits for a disk, in a mirrored
+   * group. `absent`: it has no process. Omitted if it is idle or can't be tracked.
    */
-  activity?: "busy" | "starved" | "blocked" | "absent";
+  activity?: "serving" | "busy" | "starved" | "blocked" | "absent";
+  /** True if the service says that it is busy, and one of its threads is stuck in a single wait for a disk. */
+  isStorageHung?: true;
+  /** True if the check timed out, but the same request with a longer time limit got the right answer. */
+  answeredLate?: true;
   /** True for an unscheduled check during a start or a recovery, which only serves to detect a pass early. */
   isExtra?: true;
   /** True if only this machine was probed, between two checks. */
