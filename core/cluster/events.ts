@@ -84,6 +84,8 @@ export interface ServiceReport {
 /** A failure that has a numeric code. */
 export interface Failure extends ReportedFailure {
   code: number;
+  /** For a stop: a kill was not permitted. Otherwise it has failed, or can't fence the resource. */
+  isSpared?: true;
 }
 
 /** A group's record in a witness: a vote record, and who wrote it. */
@@ -362,6 +364,10 @@ export type Command =
     cause: Cause;
     attempt: number;
     confirmed?: true;
+    /** True if a check has found this resource hung. */
+    isHung?: true;
+    /** True if an operator has confirmed that the resource is down, so that a failure counts as a success. */
+    isExcused?: true;
     isKept?: true;
   }
   /**

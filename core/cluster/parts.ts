@@ -272,7 +272,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
 
   // Final actions, such as a reboot, and the facts on which they depend, such as whether another server could run the
   // groups.
-  const takeoverAssessment = new TakeoverAssessment(local, peers, candidateServers, groups, leases);
+  const takeoverAssessment = new TakeoverAssessment(local, peers, candidateServers, groups, leases, intents, fencing);
   const finalActions = new FinalActions(
     state.finalActions,
     local,
@@ -420,6 +420,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
       serviceMaintenance,
       servingTracker,
       monitors.monitors,
+      takeoverAssessment,
     ),
   };
 }

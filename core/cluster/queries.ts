@@ -19,6 +19,7 @@ import type { EngineVerdict } from "./events.ts";
 import type { Trouble } from "./protocol/trouble.ts";
 import type { ServiceMaintenance, ServiceQuery } from "./recovery/service_maintenance.ts";
 import type { MonitorRun } from "./recovery/monitor_run.ts";
+import type { TakeoverAssessment } from "./recovery/takeover_assessment.ts";
 import type { ServingTracker } from "./recovery/serving_tracker.ts";
 
 /** The facts from the latest heartbeat of a peer. */
@@ -44,6 +45,7 @@ export class Queries {
     private readonly serviceMaintenance: ServiceMaintenance,
     private readonly servingTracker: ServingTracker,
     private readonly monitors: readonly MonitorRun[],
+    private readonly takeoverAssessment: TakeoverAssessment,
   ) {}
 
   /** Returns the state of a group here; undefined if there is no such group. */
@@ -98,6 +100,12 @@ export class Queries {
       this.monitors.some(({ spec: { checks }, findsServiceAlive }) =>
         checks?.group === group && checks.resource === resource && findsServiceAlive
       );
+  }
+
+  /** Returns whether another server would serve the group as soon as it has stopped here. */
+  isAwaited(group: string): boolean {
+    const run = this.groups.find(({ name }) => name === group);
+    return run !== undefined && this.takeoverAssessment.whyNoTakeover(run, "release") === undefined;
   }
 
   /** Returns whether a server other than `me` could take the group over now. */

@@ -146,10 +146,10 @@ export interface ResourceSpec {
   activateStallAction?: PowerAction;
   /** The number of retries of a failed deactivation before the final action. */
   deactivateRetries: number;
-  /**
-   * The action for a deactivation that failed with no retries left. The default is a shutdown, as in EXPRESSCLUSTER.
-   */
+  /** The action for a deactivation that failed with no retries left. */
   deactivateFinalAction: GroupFinalAction;
+  /** True if that action is not configured, so that it is taken only if it helps (`stopping/failed_stops.ts`). */
+  hasDefaultFinalAction?: true;
   /** The action for a deactivation that timed out. By default it counts as failed, like any other. */
   deactivateStallAction?: PowerAction;
   /** By server. Absent if the resource is not a service of a service manager. */

@@ -83,6 +83,7 @@ function monitorSpec(monitor: MonitorConfig, config: ClusterConfig): MonitorSpec
 function groupSpec(group: GroupConfig, { monitors }: ClusterConfig, needingService: readonly MonitorSpec[]): GroupSpec {
   const resources = group.resources.map((resource, index) => ({
     ...without(resource, AGENT_ONLY_RESOURCE_KEYS),
+    ...!resource.explicitFinalAction && { hasDefaultFinalAction: true as const },
     ...defined({ service: managedService(resource, needingService) }),
     ...resource.plugin.preactivate &&
       { preactivatedFrom: group.resources.slice(0, index).findLastIndex(isBarrier) + 1 },
@@ -92,12 +93,19 @@ function groupSpec(group: GroupConfig, { monitors }: ClusterConfig, needingServi
 
 function managedService(resource: ResourceConfig, needingService: readonly MonitorSpec[]): ResourceSpec["service"] {
   const monitors = needingService.filter(({ covers }) => covers?.includes(resource.name)).map(({ name }) => name);
-  const entries = [...resource.options].flatMap(([server, { maintenanceWait = 0 }]) => {
-    const { occupies } = traitsOf(resource, server), waitMs = Number(maintenanceWait);
+  const entries = [...resource.options].flatMap(([server]) => {
+    const { occupies } = traitsOf(resource, server), waitMs = maintenanceWaitMs(resource, server);
     if (occupies?.kind !== "service") return [];
     return [[server, { unit: occupies.name, waitMs, waitText: duration(waitMs), monitors }] as const];
   });
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+/** By default, an administrator's restart gets at least as long as one by Baton. */
+function maintenanceWaitMs(resource: ResourceConfig, server: string): number {
+  const waitMs = Number(resource.options.get(server)?.["maintenanceWait"] ?? 0);
+  if (waitMs === 0 || resource.written.get(server)?.has("maintenanceWait")) return waitMs;
+  return Math.max(waitMs, resource.deactivateTimeoutMs + resource.activateTimeoutMs);
 }
 
 /** Returns the addresses whose preactivation waits for no other resource. */

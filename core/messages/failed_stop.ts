@@ -7,13 +7,18 @@ import { type Formatters, list } from "./format.ts";
 /** The clauses for these reasons; see `why.ts`. */
 export const FAILED_STOP_CLAUSES: Formatters<FailedStopWhys> = {
   "blocked": ({ group, server }) =>
-    `a resource of ${group} failed to start and then failed to stop on ${server}. ` +
+    `a resource of ${group} failed to stop on ${server}. ` +
     "No server may start the group until that resource is confirmed stopped",
   "unblocked": () => "the group is no longer blocked by a failed stop",
   "is-blocked": ({ group, server }) =>
     `${group} is blocked on ${server}, because a resource failed to stop there. Run baton status for the next steps.`,
   "unstoppable": ({ group, monitor }) =>
     `${group} keeps running, because Baton could not confirm its stop (see the warning of the monitor ${monitor})`,
+  "still-serves": () => "the group still serves its clients",
+  "not-killed": () => "no kill of the resource has failed",
+  "no-power": () => "the agent runs with --no-power",
+  "vote-needed": ({ server }) => `the other servers would have no quorum without ${server}`,
+  "would-strand": ({ group }) => `it also runs ${group}, which no other server could take over`,
   "not-blocked": ({ group }) => `${group} is not blocked.`,
   "block-unconfirmed": ({ group }) =>
     `${group} failed to stop, and is therefore blocked from starting. You can't lift the block until a majority ` +
@@ -28,8 +33,10 @@ export function failedStopMessages(
   return {
     "blocked": ({ group, me, why }) =>
       `${group} is blocked on ${me}: ${clause(why)}. ` +
-      "The machine is not shut down or rebooted, because the resource has never started successfully, " +
-      "which suggests a configuration mistake.",
+      "The machine is not shut down or rebooted, because " +
+      (why.kind === "stop-failed" && why.staysOn
+        ? `${clause(why.staysOn)}.`
+        : "the resource has never started successfully, which suggests a configuration mistake."),
     "unblocked": ({ group }) => `${group} is no longer blocked.`,
     "stop-killed": ({ resource, afterMs, idleMs, message, processes }) => {
       const failed = message === undefined ? `did not stop within ${measured(afterMs)}` : `failed to stop (${message})`;

@@ -49,6 +49,13 @@ export interface FailedStopWhys {
   "unstoppable": { group: string; monitor: string };
   "not-blocked": { group: string };
   "block-unconfirmed": { group: string };
+  "still-serves": Record<never, never>;
+  "not-killed": Record<never, never>;
+  "no-power": Record<never, never>;
+  /** The other servers would have no quorum without `server`. */
+  "vote-needed": { server: string };
+  /** Another group of this server could run nowhere else. */
+  "would-strand": { group: string };
 }
 
 /** The codes of these events for `baton explain`. */

@@ -159,7 +159,8 @@ interface GroupWhys {
   /** Placement chose this server. `before`: what happened to the previous active server. */
   "chosen": { placement: Why; before: Why | null };
   "start-failed": { resource: string; failure: ReportedFailure };
-  "stop-failed": { resource: string; failure: ReportedFailure };
+  /** `staysOn`: why the group is blocked, and its server is not powered off. */
+  "stop-failed": { resource: string; failure: ReportedFailure; staysOn?: Why };
   "left-over": { group: string; failure: ReportedFailure };
   "stop-timeout": { group: string; withinMs: number };
   /** Self-fencing has failed. `again`: why it is retried. */
