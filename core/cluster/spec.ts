@@ -204,6 +204,8 @@ export interface MonitorSpec {
    * True if an unknown result also ends its grace period, because the resource's program may not implement the check.
    */
   trustsStart?: true;
+  /** True if `recovery.onTimeout` is `recover` only because that is the default of a `check`. */
+  hasDefaultOnTimeout?: true;
   /** If absent, every recovery step is taken as configured, with the full grace period. */
   adaptive?: AdaptiveRecovery;
   /**

@@ -21,6 +21,7 @@ import type { Trouble } from "../protocol/trouble.ts";
 import { info, warning } from "../reasons.ts";
 import type { MaintenanceOutcome } from "../reasons/service.ts";
 import type { ManagedService } from "../spec.ts";
+import { keptBecause } from "./assessment.ts";
 import { isFailedExtraCheck, isPass, isRefusal } from "./evidence.ts";
 import type { MonitorState } from "./monitor_run.ts";
 
@@ -278,14 +279,14 @@ class Service {
     return { kind: "maintenance", group: this.run.name, name: this.resource, message: this.#job() };
   }
 
-  #isExplained({ name, status, kept }: MonitorState): boolean {
+  #isExplained(monitor: MonitorState): boolean {
     const { report, jobSeenMs, passedMs } = this.tracking!;
     if (report?.work !== undefined) return true;
     const agoMs = this.local.nowMs - jobSeenMs;
     if (report?.state !== "running") return report?.detail === "stopped" && agoMs < JOB_GAP_MS;
     // A recovery in progress is not delayed, even if its own script has restarted the service.
-    if (status === "error" && kept === null) return false;
-    return agoMs < this.spec.waitMs && (passedMs.get(name) ?? -Infinity) < jobSeenMs;
+    if (monitor.status === "error" && !keptBecause(monitor)) return false;
+    return agoMs < this.spec.waitMs && (passedMs.get(monitor.name) ?? -Infinity) < jobSeenMs;
   }
 
   /** Describes the job for the journal and the status. */
