@@ -146,7 +146,8 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     const group = groupView.name;
     const recorded = status.changes?.[group]?.latest;
     if (!recorded) return null;
-    const latest = serves(status, groupView)
+    const isInDoubt = status.troubles?.some((one) => one.group === group && one.kept === "unrecovered");
+    const latest = serves(status, groupView) && !isInDoubt
       ? upToDate(recorded, groupView.carrier, forMsOf(groupView) ?? 0)
       : recorded;
     const { from, to, agoMs, outageMs, laterMs, cutOffMs, how, drill } = latest;
