@@ -63,6 +63,11 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     // After lost leases in earlier cells, a server is refused as the target of a move for the detection time.
     return group!.state === "online" && hasStandby && !problems.some(({ kind }) => kind === "server-late");
   };
+  const useLogin = async (keys: string): Promise<void> => {
+    await Promise.all(guests.all.map((guest) => guest.write(PASSWORD_FILE, "secret", "600")));
+    await first.write(NEW_FILE, yaml.replace(CHECK, `check: { ${service.scored!.login}, ${keys} }`));
+    await first.run(`baton apply ${NEW_FILE} --allow-restart --wait 180`, 200_000);
+  };
   return {
     thirdPort: etcd.port,
     reset: () => first.try("baton reset main"),
@@ -72,11 +77,14 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     },
     signal: (name) => `systemctl kill --kill-whom=main --signal=${name} baton`,
     move: ({ standby }) => standby!.run(`baton move main ${standby!.name} --wait 180`, 200_000),
+    useQueryCheck: (query) => useLogin(`role: primary, query: ${query}, interval: 1s, timeout: 3500ms, retries: 1`),
     baton: {
-      async useLoginCheck() {
-        await Promise.all(guests.all.map((guest) => guest.write(PASSWORD_FILE, "secret", "600")));
-        await first.write(NEW_FILE, yaml.replace(CHECK, `check: { ${service.scored!.login}, interval: 2s }`));
-        await first.run(`baton apply ${NEW_FILE} --allow-restart --wait 180`, 200_000);
+      useLoginCheck: () => useLogin("interval: 2s"),
+      async predictedHangMs() {
+        const output = await first.run("baton check");
+        const seconds = /service hang .*?(?:to|within) ([\d.]+) s/.exec(output)?.[1];
+        // Releases up to 0.4.0 have no such line.
+        return seconds === undefined ? 0 : 1_000 * Number(seconds);
       },
       async addBrokenGroup(active) {
         const standby = guests.all.find((guest) => guest !== active)!;

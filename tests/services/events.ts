@@ -6,16 +6,20 @@
  * @module
  */
 import { sleep, until } from "../lab/commands.ts";
+import { endHang, hang } from "../guests/hang.ts";
 import { OUTSIDE } from "../guests/network.ts";
+import { crowd } from "./crowd.ts";
 import { DNS_PORT } from "./dns.ts";
 import { BROKEN_SCRIPT, type Column, DETECTION_MS, type Roles } from "./manager.ts";
+import { ADDRESS, POSTGRES } from "./services.ts";
 import type { Site } from "./site.ts";
 
 /** An event. */
 export interface LabEvent {
-  kind: "failure" | "ordinary" | "quorum";
+  /** Only the services that list a `load` go through it. Its `play` returns how many of its clients were cut off. */
+  kind: "failure" | "ordinary" | "quorum" | "load";
   /** Runs before the measurement. */
-  prepare?(site: Site): Promise<unknown>;
+  prepare?(site: Site, roles: Roles): Promise<unknown>;
   play(site: Site, roles: Roles): Promise<unknown>;
   /** Removes the cause, after the measurement. */
   repair?(site: Site, roles: Roles): Promise<unknown>;
@@ -23,6 +27,8 @@ export interface LabEvent {
   basic?: true;
   /** The managers that it can happen to; default: all. */
   columns?: readonly Column[];
+  /** It takes so long that it runs only if it is named. */
+  isOptional?: true;
   /** It needs guests with kernels of their own. */
   needsKernel?: true;
   /** The event itself restarts the service gracefully. */
@@ -46,6 +52,7 @@ const LASTS_MS = 2 * DETECTION_MS;
  * 24 MB, a server without any cluster manager usually stalls for the whole event.
  */
 const SPARE_MEMORY_KB = 35_000;
+const PGBENCH_MS = 600_000;
 const HEARTBEAT_PORT = 7710;
 const CONFIGURATION = "/etc/baton/cluster.yaml";
 
@@ -88,6 +95,25 @@ async function crash(site: Site, roles: Roles): Promise<void> {
   await site.until("the service has ended", () => site.observers.get(active)!.pid !== pid);
   // Its children answer for a moment longer.
   await sleep(2_000);
+}
+
+/** Changes the connection limit on all servers, and has the running service reread its settings. */
+async function changeLimit({ service, guests, sessions, observers }: Site, change: "lower" | "restore"): Promise<void> {
+  if (service.limit === undefined) return;
+  // The reload would close them.
+  sessions?.[Symbol.dispose]();
+  for (const guest of guests.all) {
+    const { pid } = observers.get(guest)!;
+    await guest.run(`${service.limit[change]}${pid > 0 ? ` && kill -HUP ${pid}` : ""}`);
+  }
+}
+
+/** Runs a client program of PostgreSQL. Returns 1 if it has lost its connection after it printed `begun`, or else 0. */
+async function runClient({ active }: Roles, command: string, begun: string, forMs: number): Promise<number> {
+  const line = `PGHOST=${ADDRESS} PGUSER=postgres ${POSTGRES.bin}/${command} 2>&1`;
+  const { status, out } = await active.try(line, forMs + 60_000);
+  if (!out.includes(begun)) throw new Error(`${command} did not begin: ${out}`);
+  return status === 0 ? 0 : 1;
 }
 
 /** All events by their names. Those that leave the fewest traces come first. */
@@ -225,14 +251,20 @@ umount /mnt`,
       if (!out.includes("Setting up")) throw new Error(`the package was not unpacked: ${out}${err}`);
     },
   },
+  "limit": {
+    kind: "load",
+    prepare: (site) => changeLimit(site, "lower"),
+    play: ({ service }) => crowd(ADDRESS, service.crowd ?? service.protocol, LASTS_MS),
+    repair: (site) => changeLimit(site, "restore"),
+  },
   "hang": {
     kind: "failure",
     needsAlarm: true,
     async play({ manager }, roles) {
-      await roles.active.run(`kill -STOP ${roles.pid} $(pgrep -P ${roles.pid})`);
+      await hang(roles.active, roles.pid);
       await manager.tell?.("restart", roles);
     },
-    repair: (_, { active, pid }) => active.try(`kill -CONT ${pid} $(pgrep -P ${pid})`),
+    repair: (_, { active }) => endHang(active),
   },
   "broken": {
     kind: "failure",
@@ -259,6 +291,29 @@ umount /mnt`,
       const undo = `mv ${CONFIGURATION}.good ${CONFIGURATION} && systemctl start --no-block baton`;
       if (baton) await Promise.all(guests.all.map((guest) => guest.run(undo).then(() => guest.sync())));
     },
+  },
+  "lock": {
+    kind: "load",
+    spoilsSite: true,
+    // The sessions keep transactions open on `orders`, so a migration of that table would never get its lock.
+    prepare: async ({ manager }) => await manager.useQueryCheck?.("SELECT 1 FROM customers LIMIT 1"),
+    play(_, roles) {
+      const steps = `-c 'alter table customers add note text' -c 'select pg_sleep(${LASTS_MS / 1_000})'`;
+      return runClient(roles, `psql --single-transaction -v ON_ERROR_STOP=1 ${steps}`, "ALTER TABLE", LASTS_MS);
+    },
+  },
+  "pgbench": {
+    kind: "load",
+    isOptional: true,
+    spoilsSite: true,
+    prepare: (_, roles) => runClient(roles, "pgbench --initialize --scale 20", "done in", 120_000),
+    play: (_, roles) =>
+      runClient(
+        roles,
+        `pgbench --client 200 --jobs $(nproc) --time ${PGBENCH_MS / 1_000}`,
+        "actually processed",
+        PGBENCH_MS,
+      ),
   },
   "password": {
     kind: "ordinary",

@@ -20,6 +20,8 @@ const OUTAGE_ADDS_MS = 3_000;
 
 /** How long a hung service may go unnoticed. */
 const HANG_NOTICED_MS = 10_000;
+/** The tolerance between the time that `baton check` gives for a hang and the outage. */
+const PREDICTION_TOLERANCE_MS = 2_000;
 /** The downtime of a quick-starting service that breaks on one server. */
 const BROKEN_MS = 15_000;
 
@@ -43,6 +45,8 @@ export interface Figures {
   dropped?: number | undefined;
   /** The failed requests of a client that waits 30 s for each. Only for the services of the scorecard. */
   failedRequests?: number | undefined;
+  /** The clients of a load, such as a migration or downloads, that were cut off. */
+  cutOff?: number | undefined;
   /** True if the main process of the service has ended; `unclean` if it did so without a graceful shutdown. */
   stopped: boolean;
   unclean?: boolean | undefined;
@@ -60,6 +64,8 @@ export interface Figures {
   takeoverMs?: number | undefined;
   /** The outage according to `baton why`. */
   toldMs?: number | undefined;
+  /** The time that `baton check` gives for a hang. */
+  predictedMs?: number | undefined;
   /** After `kill -9`, for a group whose processes Baton tracks completely: the outage of a stop and a start by hand. */
   ownMs?: number | undefined;
   /** The mean load average of the host. */
@@ -82,8 +88,9 @@ export function find(results: readonly Result[], cell: Cell): Result | undefined
 
 /** Returns whether this combination can be run. */
 export function exists({ service, column, event }: Cell): boolean {
-  const { basic = false, columns } = EVENTS[event]!;
+  const { kind, basic = false, columns } = EVENTS[event]!;
   const { scored, mirrorMb, events = [] } = SERVICES[service]!;
+  if (kind === "load" && !events.includes(event)) return false;
   if (!scored) return (basic || events.includes(event)) && column === "baton";
   if (mirrorMb !== undefined && (column === "single" || column === "pacemaker")) return false;
   return columns?.includes(column) ?? true;
@@ -114,17 +121,22 @@ export function judge(result: Result, others: readonly Result[]): Findings {
   if (result.column !== "baton") return { failed: [], missed: [] };
   const { event, downMs, longestMs, dropped = 0, stopped, lostAddress, toldMs, ownMs, health = "right" } = result;
   const { kind, lengthMs, restarts } = EVENTS[event]!;
-  const { scored, ridesOutBlips, mirrorMb } = SERVICES[result.service]!;
+  const { scored, ridesOutBlips, mirrorMb, elects } = SERVICES[result.service]!;
+  const { cutOff = 0, predictedMs } = result;
   const ridesOut = lengthMs !== undefined && ridesOutBlips;
-  const isHarmless = ridesOut || kind === "ordinary";
+  const isHarmless = ridesOut || kind === "ordinary" || kind === "load";
+  // At its limit, nginx itself closes idle connections.
+  const mayDrop = restarts || (event === "limit" && result.service === "nginx");
   const unsafe = those(
     result.overlapMs > 0 && `active on two servers for ${result.overlapMs} ms`,
-    result.powerActions > 0 && (scored !== undefined || ridesOut) && "a power action",
+    result.powerActions > 0 && (scored !== undefined || isHarmless || event === "hang") && "a power action",
   );
   const harm = those(
     result.error,
     !result.recovered && "no recovery",
-    isHarmless && !restarts && dropped > 0 && `${dropped} dropped connections`,
+    cutOff > 0 && `${cutOff} clients were cut off`,
+    kind === "load" && lostAddress && "a load removed the address",
+    isHarmless && !mayDrop && dropped > 0 && `${dropped} dropped connections`,
     isHarmless && !restarts && stopped && "the service was stopped",
     isHarmless && result.unclean && "an unclean stop",
     ridesOut && kind === "failure" && lostAddress && "a blip removed the address",
@@ -141,7 +153,12 @@ export function judge(result: Result, others: readonly Result[]): Findings {
   const cutMs = event === "cut-heartbeats" ? find(others, { ...result, event: "cut" })?.takeoverMs : undefined;
   // Otherwise Baton has no outage to report: the client has waited for a busy machine or disk.
   const causedMs = stopped || lostAddress ? longestMs : 0;
+  // `baton check` excludes the start, which a crash measures. It knows nothing of a service's own election.
+  const startMs = find(others, { ...result, event: "crash" })?.longestMs ?? 0;
+  const isMispredicted = predictedMs !== undefined && !elects &&
+    Math.max(predictedMs - longestMs, longestMs - startMs - predictedMs) > PREDICTION_TOLERANCE_MS;
   const missed = those(
+    isMispredicted && `baton check predicts ${seconds(predictedMs)} s`,
     downMs > allowedMs && `down for more than ${seconds(allowedMs)} s`,
     cutMs !== undefined && (result.takeoverMs ?? 0) > cutMs + OUTAGE_ADDS_MS &&
       `the takeover after a full cut takes only ${seconds(cutMs)} s`,

@@ -20,7 +20,7 @@ Debian packages, and builds an image once (~/.cache/baton-lab).
 
   --only NAMES       these services, with commas between them; default: all
   --columns NAMES    ${COLUMNS.join(", ")}; default: baton
-  --events NAMES     in this order; NAME* is a prefix; default: all
+  --events NAMES     in this order; NAME* is a prefix; default: all but pgbench
   --kernel           run the cells that need user-mode Linux (postgresql-mirror
                      and pressure), instead of those that run in containers
   --debian N         the containers' release, 12 or 13; default 12
@@ -39,7 +39,7 @@ Exit status: 0 all passed, 1 not all, 2 usage error.`;
 const options = taskOptions(USAGE, {
   only: { type: "string", default: "*" },
   columns: { type: "string", default: "baton" },
-  events: { type: "string", default: "*" },
+  events: { type: "string", default: Object.keys(EVENTS).filter((name) => !EVENTS[name]!.isOptional).join() },
   kernel: { type: "boolean", default: false },
   debian: { type: "string", default: "12" },
   executable: { type: "string" },

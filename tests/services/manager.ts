@@ -33,6 +33,8 @@ export interface Manager {
   tell?(remedy: "restart" | "take over" | "move", roles: Roles): Promise<unknown>;
   /** Returns a command that sends a signal to its daemons on a server. */
   signal?(name: "KILL" | "STOP" | "CONT"): string;
+  /** Has the check of PostgreSQL run a query, with the same interval and timeout. */
+  useQueryCheck?(query: string): Promise<unknown>;
   readonly baton?: BatonOperations;
   /** Returns the verdict of `baton health` on a server. */
   health?(guest: Guest): Promise<Verdict>;
@@ -50,6 +52,8 @@ export const BROKEN_SCRIPT = "/opt/lab/broken";
 export interface BatonOperations {
   /** Replaces the check by one that logs in with a password. */
   useLoginCheck(): Promise<unknown>;
+  /** Returns the longest time from a hang to its restart or failover according to `baton check`, in milliseconds. */
+  predictedHangMs(): Promise<number>;
   /** Adds a group that runs {@linkcode BROKEN_SCRIPT}, preferably on `active`. */
   addBrokenGroup(active: Guest): Promise<unknown>;
 }

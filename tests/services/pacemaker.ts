@@ -85,6 +85,8 @@ export async function startPacemaker(guests: Guests, service: Service, parts: As
   return {
     thirdPort: power.addr.port,
     reset: () => first.run("crm_resource --cleanup"),
+    useQueryCheck: (query) =>
+      first.run(`crm_resource -r app -p monitor_sql -v '${query}' && crm_resource --wait`, 180_000),
     // Together they do what Baton's agent does.
     signal: (name) => `pkill -${name} '^(corosync|pacemaker)'`,
     move({ standby }) {

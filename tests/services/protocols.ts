@@ -77,6 +77,16 @@ export const HTTP: Protocol = {
   refused: /^HTTP\/1.. [^2]/,
 };
 
+/** The path of a download that outlasts any event, at 10 kB/s. BusyBox runs programs only from this directory. */
+export const DOWNLOAD_PATH = "/cgi-bin/download";
+
+/** The beginning of that download. */
+export const DOWNLOAD: Protocol = {
+  ...HTTP,
+  request: () => Buffer.from(`GET ${DOWNLOAD_PATH} HTTP/1.1\r\nHost: lab\r\n\r\n`),
+  served: /^HTTP\/1.. 200 /,
+};
+
 /** NEGOTIATE for SMB 2.1, then ECHO. */
 export const SMB: Protocol = {
   port: 445,

@@ -7,7 +7,18 @@ import { RECIPES } from "../../core/features/setup/init/recipes.ts";
 import type { Guest } from "../guests/guest.ts";
 import { RELEASE, RELEASES } from "../guests/image.ts";
 import { addressOf } from "../guests/network.ts";
-import { HTTP, INSERT, MYSQL, type Protocol, query, SMB, SQL, SQL_WRITES } from "./protocols.ts";
+import {
+  DOWNLOAD,
+  DOWNLOAD_PATH,
+  HTTP,
+  INSERT,
+  MYSQL,
+  type Protocol,
+  query,
+  SMB,
+  SQL,
+  SQL_WRITES,
+} from "./protocols.ts";
 import { SESSIONS, type Workload } from "./sessions.ts";
 
 /** The address that moves. */
@@ -39,8 +50,12 @@ export interface Service {
   elects?: { isReady: string; takeOver: string };
   /** The size of its mirror disk, which needs guests with kernels of their own. */
   mirrorMb?: number;
-  /** The events that it goes through besides the basic ones. */
+  /** The events that it goes through besides the basic ones, or besides those of all scored services. */
   events?: readonly string[];
+  /** The clients that fill it in the event `limit`; default: idle ones of its `protocol`. */
+  crowd?: Protocol;
+  /** If its usual connection limit is out of the lab's reach: the commands that lower and restore it for a SIGHUP. */
+  limit?: { lower: string; restore: string };
   /** Present if it goes through all events of the scorecard. */
   scored?: Scored;
 }
@@ -71,6 +86,13 @@ export const POSTGRES = {
 
 const UNITS = "/etc/systemd/system";
 const PAGE = "mkdir -p /srv/web && echo '<html></html>' >/srv/web/index.html";
+
+/** Every recipe goes through these events. */
+const OF_RECIPES = ["limit", "hang"];
+
+/** The part of nginx's settings that serves the download, and a command that creates it below `root`. */
+const SLOW_LOCATION = `location ${DOWNLOAD_PATH} { limit_rate 10k; sendfile off; }`;
+const makeDownload = (root: string): string => `mkdir -p ${root}/cgi-bin && truncate -s 10M ${root}${DOWNLOAD_PATH}`;
 
 /** Returns a check that only connects. */
 function check({ port }: Protocol): string {
@@ -105,6 +127,7 @@ const scoredPostgresql: Service = {
   ...postgresql,
   // Each server has a database of its own, so the recipe loses its mirror and the commands that prepare it.
   recipe: RECIPES.postgresql!.replace(/^(?:#|.*mirror-disk).*\n/gm, ""),
+  events: [...OF_RECIPES, "lock", "pgbench"],
   async prepare(guest) {
     await postgresql.prepare(guest);
     await guest.run(
@@ -114,6 +137,8 @@ create table orders (placed timestamptz)
 create table stock with (fillfactor = 10) as select repeat('x', 500) from generate_series(1, ${PAGES * SESSIONS})
 vacuum freeze analyze stock
 create role checker login password 'secret'
+create table customers (name text)
+grant select on customers to checker
 END`,
       300_000,
     );
@@ -141,6 +166,7 @@ END`,
       values: {
         pgctl: `${POSTGRES.bin}/pg_ctl`,
         pgdata: POSTGRES.data,
+        pgdb: "postgres",
         socketdir: "/var/run/postgresql",
         config: `${POSTGRES.settings}/postgresql.conf`,
       },
@@ -154,12 +180,19 @@ const scoredNginx: Service = {
   ...unit("nginx", HTTP),
   recipe: RECIPES.nginx,
   processes: /^nginx: master/,
+  events: OF_RECIPES,
+  crowd: DOWNLOAD,
+  limit: {
+    lower: `${makeDownload("/var/www/html")} && sed -Ei.usual 's/(worker_processes) .*/\\1 1;/
+      s/(worker_connections) .*/\\1 128;/' /etc/nginx/nginx.conf`,
+    restore: "mv /etc/nginx/nginx.conf.usual /etc/nginx/nginx.conf",
+  },
   // With its default limits, nginx itself would close connections during a long event.
   prepare: (guest) =>
     guest.run(`cd /etc/nginx && echo 'checker:{PLAIN}secret' >users &&
     echo 'keepalive_timeout 1h; keepalive_requests 1000000;' >conf.d/lab.conf &&
     echo 'error_log syslog:server=unix:/dev/log notice;' >>nginx.conf && echo ok >/var/www/html/private &&
-    sed -i 's|^\\sserver_name _;|& location /private { auth_basic lab; auth_basic_user_file users; }|' sites-available/default`),
+    sed -i 's|^\\sserver_name _;|& location /private { auth_basic lab; auth_basic_user_file users; } ${SLOW_LOCATION}|' sites-available/default`),
   scored: {
     unit: "nginx",
     package: "nginx",
@@ -190,20 +223,30 @@ async function makeContainer(guest: Guest): Promise<void> {
     ociVersion: "1.0.0",
     root: { path: "/srv", readonly: true },
     process: {
-      args: ["/busybox", "httpd", "-f", "-h", "/web"],
+      args: ["/usr/sbin/nginx", "-c", "/nginx.conf", "-e", "stderr"],
       cwd: "/",
       user: { uid: 0, gid: 0 },
       capabilities: { bounding: mayBind, effective: mayBind, permitted: mayBind },
     },
-    mounts: [{ destination: "/proc", type: "proc", source: "proc" }, { destination: "/dev", type: "tmpfs" }],
+    mounts: [
+      { destination: "/proc", type: "proc", source: "proc" },
+      ...["/dev", "/var/lib/nginx"].map((destination) => ({ destination, type: "tmpfs" })),
+      ...["/usr", "/etc"].map((source) => ({ destination: source, source, type: "bind", options: ["rbind"] })),
+    ],
     linux: { cgroupsPath: "/containers/web", namespaces: ["pid", "ipc", "uts", "mount"].map((type) => ({ type })) },
   };
   await guest.write("/opt/web/config.json", JSON.stringify(bundle));
-  await guest.run(`${PAGE} && cp /bin/busybox /srv`);
+  await guest.write(
+    "/srv/nginx.conf",
+    `user root; daemon off; master_process off; pid /dev/nginx.pid;
+events { worker_connections 128; }
+http { access_log off; server { listen 80; root /web; ${SLOW_LOCATION} } }\n`,
+  );
+  await guest.run(`${PAGE} && ${makeDownload("/srv/web")} && cp -P /lib* /srv`);
 }
 
 const REMOVE_CONTAINER = "! crun state web || crun delete --force web";
-const IN_CONTAINER = /^\/busybox /;
+const IN_CONTAINER = /^\/usr\/sbin\/nginx -c/;
 
 /** The first server starts with the database of the package. */
 async function startPatroni(guest: Guest, etcd: string): Promise<void> {
@@ -254,6 +297,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     processes: postgresql.processes,
     prepare: startPatroni,
     recipe: RECIPES.patroni,
+    events: OF_RECIPES,
     ridesOutBlips: true,
     elects: {
       isReady: `${patroniCheck("replica")} && pgrep -f "^postgres: .*walreceiver"`,
@@ -271,7 +315,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     },
   },
   "postgresql": scoredPostgresql,
-  "postgresql-mirror": { ...scoredPostgresql, recipe: RECIPES.postgresql, mirrorMb: 320 },
+  "postgresql-mirror": { ...scoredPostgresql, recipe: RECIPES.postgresql, mirrorMb: 320, events: [] },
   "postgresql-su": {
     ...script(
       asPostgres("pg_ctl -l /var/log/postgresql/su.log start"),
@@ -287,15 +331,23 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     byHand: undefined,
     recipe: RECIPES.container,
     processes: IN_CONTAINER,
+    events: OF_RECIPES,
+    crowd: DOWNLOAD,
     async prepare(guest) {
       await makeContainer(guest);
       // The lab's containers share one quota of kernel keyrings.
       const commands =
-        `ExecStart=crun run --no-new-keyring -b /opt/web web\nExecStop=-crun kill web KILL\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
+        `ExecStart=crun run --no-new-keyring -b /opt/web web\nExecStop=-crun kill web TERM\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
       await guest.write(`${UNITS}/web.service`, `[Service]\n${commands}\n`);
     },
   },
-  "samba": { ...unit("smbd", SMB), recipe: RECIPES.samba, processes: /^(\/usr\/sbin\/smbd|smbd: )/ },
+  "samba": {
+    ...unit("smbd", SMB),
+    recipe: RECIPES.samba,
+    processes: /^(\/usr\/sbin\/smbd|smbd: )/,
+    events: OF_RECIPES,
+    prepare: (guest) => guest.run("sed -i '/^.global.$/a max smbd processes = 100' /etc/samba/smb.conf"),
+  },
   "mariadb": {
     ...unit("mariadb", MYSQL),
     // It can't serve before the commands of its recipe have run.
@@ -303,7 +355,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     // Each server has a database of its own, so the recipe loses its mirror and the commands that prepare it.
     recipe: RECIPES.mysql!.replace(/^.*(?:\/var\/lib\/mysql|mirror create).*\n/gm, "").replace(" drbd-utils", ""),
     processes: /^\/usr\/sbin\/mariadbd/,
-    events: ["hang"],
+    events: OF_RECIPES,
     prepare: (guest) =>
       guest.run(
         `systemctl start mariadb && mariadb -e 'create database lab; create table lab.orders (placed datetime);
@@ -317,7 +369,8 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     byHand: undefined,
     recipe: RECIPES.haproxy!.replace("10.0.3.10:8080", "127.0.0.1:8080"),
     processes: /^\/usr\/sbin\/haproxy /,
-    events: ["hang"],
+    events: OF_RECIPES,
+    crowd: DOWNLOAD,
     async prepare(guest) {
       const backend =
         "[Service]\nExecStart=busybox httpd -f -p 8080 -h /srv/web\n[Install]\nWantedBy=multi-user.target\n";
@@ -325,6 +378,9 @@ export const SERVICES: Readonly<Record<string, Service>> = {
       // The probe for an overlap asks each server at its own address.
       const probe = `frontend probe\n  bind ${addressOf(guest.number, "shell")}:80\n  default_backend app`;
       await guest.run(`${PAGE} && echo '${probe}' >>/etc/haproxy/haproxy.cfg`);
+      await guest.run("sed -i '/^global$/a maxconn 64' /etc/haproxy/haproxy.cfg");
+      const download = `$| = 1; print "Content-Type: text/plain\\r\\n\\r\\n"; sleep 1 while print "x" x 10_000`;
+      await guest.write(`/srv/web${DOWNLOAD_PATH}`, `#!/usr/bin/perl\n${download}\n`, "755");
       await guest.enable("backend");
     },
   },

@@ -9,6 +9,7 @@ export function summary(result: Result): string {
   const { recovered, downMs, dropped, stopped, unclean, powerActions, overlapMs, health = "right", error } = result;
   const marks = [
     stopped && (unclean ? "U" : "S"),
+    result.cutOff && "C",
     powerActions && "P",
     overlapMs && "O",
     health !== "right" && "H",

@@ -43,9 +43,11 @@ export async function* play(cells: readonly Cell[], endsWhenServed = false): Asy
           ...EVENTS[cell.event]!,
           ...endsWhenServed && left.length === 0 && { spoilsSite: true },
         };
-        const before: Roles = event.prepare ? await event.prepare(site).then(() => site.rest()) : roles;
+        const before: Roles = event.prepare ? await event.prepare(site, roles).then(() => site.rest()) : roles;
+        const predictedMs = cell.event === "hang" ? await site.manager.baton?.predictedHangMs() : undefined;
         const { figures, after, timeline }: Measured = await measure(site, before, event);
         if (cell.event === "kill") figures.ownMs = ownMs;
+        figures.predictedMs = predictedMs;
         yield { cell, figures, logs: { ...await logsOf(site.guests), timeline } };
         cell = left.shift();
         // A process that is left on the standby would distort the next cell. Pacemaker's agent leaves nginx's workers.
@@ -117,7 +119,7 @@ async function measure(site: Site, roles: Roles, event: LabEvent): Promise<Measu
   using samples = sample(site);
   using patient = service.scored && new PatientClient(ADDRESS, service.scored.workload.protocol, client.pace);
   const fromMs = nowMs();
-  await event.play(site, roles).catch((error) => {
+  const played = await event.play(site, roles).catch((error) => {
     // A command is lost with its machine, and that is a result.
     if (power.actions.length === before.actions) throw error;
   });
@@ -146,6 +148,7 @@ async function measure(site: Site, roles: Roles, event: LabEvent): Promise<Measu
     recovered,
     dropped,
     failedRequests,
+    cutOff: event.kind === "load" ? Number(played ?? 1) : undefined,
     stopped,
     unclean: service.scored && stopped &&
       !service.scored.stoppedCleanly((await readJournal()).slice(before.journal), pid),

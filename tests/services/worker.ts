@@ -1,7 +1,7 @@
 /** The program that runs one cluster in its network namespace, and reports and stores each cell as it ends. */
 import { join } from "node:path";
 import { saveLogs } from "./journal.ts";
-import { judge, nameOf, type Result } from "./judge.ts";
+import { judge, nameOf, type Result, seconds } from "./judge.ts";
 import type { Job } from "./run.ts";
 import { summary } from "./summary.ts";
 import { play } from "./trial.ts";
@@ -20,6 +20,7 @@ for await (const { cell, figures, logs } of play(job.cells, job.endsWhenServed))
     const notes = Object.entries({ FAILED: failed, missed }).flatMap(([kind, texts]) =>
       texts.map((text) => `\n  ${kind}: ${text}`)
     );
+    if (result.predictedMs) notes.unshift(`; baton check: ${seconds(result.predictedMs)} s`);
     console.log(`${nameOf(cell).padEnd(42)}${summary(result).padEnd(16)}load ${result.load}${notes.join("")}`);
     hasFailed = failed.length > 0;
   }

@@ -22,13 +22,16 @@ Deno.test("matrix: three events get every shape, the others at least three, and 
   }
 });
 
-Deno.test("campaign: the default seeds use every shape, both sizes, and every verb but manual-start", () => {
-  assert.deepEqual(new Set(DRAWN.flatMap(({ shapes }) => shapes)), new Set(Object.keys(SHAPES)));
+Deno.test("campaign: the default seeds use both sizes, and every shape and verb that is not for the matrix", () => {
+  assert.deepEqual(
+    new Set(DRAWN.flatMap(({ shapes }) => shapes)),
+    new Set(Object.keys(SHAPES)).difference(new Set(shapesOf("stall"))),
+  );
   assert.deepEqual(new Set(DRAWN.map(({ servers }) => servers)), new Set([2, 3]));
   const used = [...DRAWN, ...DRAWN.map((_, index) => drawUnitsPlan(index + 1))].flatMap(({ steps }) =>
     steps.map(({ verb }) => verb)
   );
-  assert.deepEqual(Object.keys(VERBS).filter((verb) => !used.includes(verb)), ["manual-start"]);
+  assert.deepEqual(Object.keys(VERBS).filter((verb) => !used.includes(verb)), ["stall", "manual-start"]);
 });
 
 Deno.test("campaign: a plan survives its text, and a wrong text is named", () => {

@@ -51,6 +51,8 @@ export interface Shape {
   outlivesUnit?: true;
   /** A crash ends only a child of the main process, which then recovers by itself. */
   recoversInPlace?: true;
+  /** Its condition after the step `stall` (see `stalls.pl`). */
+  stalls?: "busy" | "working" | "hung";
 }
 
 export const service = (lines: string, unit = ""): string => `[Unit]\n${unit}\n[Service]\n${lines}\n`;
@@ -130,6 +132,13 @@ const LOGINS = {
 
 function withLogins(suffix: string, shapeOf: (login: string) => Shape): Record<string, Shape> {
   return Object.fromEntries(Object.entries(LOGINS).map(([name, login]) => [`${name}-${suffix}`, shapeOf(login)]));
+}
+
+const STALLS = await Deno.readTextFile(new URL("stalls.pl", import.meta.url));
+
+function stalling(stalls: NonNullable<Shape["stalls"]>): Shape {
+  const unit = service(`ExecStart=/opt/NAME/stalls ${stalls} DAEMON`);
+  return { files: { "NAME.service": unit, "/opt/NAME/stalls": STALLS }, stalls };
 }
 
 /** All shapes by their names. */
@@ -246,4 +255,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
     check: 'type: script, command: [busybox, wget, -qO-, "http://127.0.0.1:PORT/"], interval: 1s, timeout: 3500ms',
     recoversInPlace: true,
   },
+  "busy": { ...stalling("busy"), check: "type: postgresql, port: PORT, interval: 1s, timeout: 3500ms, retries: 1" },
+  "working": stalling("working"),
+  "hung": stalling("hung"),
 };

@@ -27,8 +27,9 @@ const LONGEST_GAP_MS = 12_000;
 /** Returns whether a verb makes sense for a shape. */
 export function applies(verb: Verb, name: string): boolean {
   const group = groupsOf({ servers: 2, shapes: [name] }).at(-1)!;
-  const { check, isPeriodic, files } = group.shape;
+  const { check, isPeriodic, files, stalls } = group.shape;
   if (verb === "hang" || verb === "edit") return check !== false;
+  if (verb === "stall") return stalls !== undefined;
   if (verb === "crash") return !isPeriodic;
   if (verb === "service-restart") return unitOf(group) !== undefined;
   return verb !== "manual-start" || unitOf(group) === name && "NAME.service" in files;
@@ -40,7 +41,8 @@ export function applies(verb: Verb, name: string): boolean {
 export function drawPlan(seed: number): Plan {
   const random = randomOf(seed);
   const pick = pickerOf(random);
-  const names = Object.keys(SHAPES);
+  // Without the step `stall`, which only the matrix takes, those shapes are like `simple`.
+  const names = Object.keys(SHAPES).filter((name) => !SHAPES[name]!.stalls);
   const cluster = {
     release: pick([12, 13] as const),
     servers: pick([2, 2, 3] as const),

@@ -46,6 +46,7 @@ export function justifiesRestart({ plan, before, predictions }: EpisodeRecord, n
   const { toleratesMs, pauses } = predictions[name]!;
   return mayCombine(plan, before[name]!) || plan.steps.some((step) => {
     if (step.verb === "crash" && shape.recoversInPlace) return false;
+    if (step.verb === "stall") return step.group === name && shape.stalls === "hung";
     if (RESTARTING.includes(step.verb)) return step.group === name;
     if (EVICTING.includes(step.verb)) return step.server === before[name];
     return !pauses && (outageMs(step) ?? 0) > toleratesMs;

@@ -19,6 +19,7 @@ export const EVENTS: Readonly<Record<string, { steps: string; shapes?: readonly 
     shapes: ["forking", "restart-always", "lock", "required-daemon", "init-script", "ocf", "recovers-in-place"],
   },
   "hang": { steps: "hang NAME +0", shapes: ["notify", "part-of", "su-login-script"] },
+  "stall": { steps: "stall NAME +5", shapes: ["busy", "working", "hung"] },
   "agent-kill": {
     steps: "agent-kill n1 +0",
     shapes: ["simple", "slow-stop", "binds-to", "unneeded-required", "runuser-script", "pausable-script"],

@@ -31,6 +31,7 @@ export const VERBS = {
   "long-outage": [],
   "crash": ["group"],
   "hang": ["group"],
+  "stall": ["group"],
   // Requests to the cluster.
   "move": ["group", "server", "on"],
   "drain": ["server", "on"],

@@ -74,6 +74,8 @@ export class Steps {
       }
       case "hang":
         return await this.everywhere(`pkill -STOP ${app}`);
+      case "stall":
+        return await this.everywhere(`pkill -USR2 ${app}`);
       case "daemon-reload":
       case "daemon-reexec":
         return void await attempt(guest, `systemctl ${verb}`);
