@@ -196,6 +196,7 @@ const trouble = schemaOf<Trouble>()(z.object({
   name,
   unserved: z.exactOptional(z.literal(true)),
   kept: z.exactOptional(z.enum(["refused", "unrecovered"])),
+  condition: z.exactOptional(text(64)),
   optional: z.exactOptional(z.literal(true)),
   code: z.exactOptional(z.int()),
   message: z.exactOptional(operatorText),

@@ -16,7 +16,9 @@ import { type StandingKind, suspendedVia } from "./protocol/standing.ts";
 import type { MonitorSpec } from "./spec.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Condition, UnusableCause, Why } from "./reasons/why.ts";
-import type { MonitorStatus } from "./recovery/monitor_run.ts";
+import type { ServiceCondition } from "./reasons/recovery.ts";
+import { serviceCondition } from "./recovery/assessment.ts";
+import type { MonitorState, MonitorStatus } from "./recovery/monitor_run.ts";
 import { uncutStopMs } from "./stopping/stop_budget.ts";
 import type { VoteRecord } from "./votes/vote_record.ts";
 import { type GroupStatus, mayBeActive } from "./groups/status.ts";
@@ -320,6 +322,12 @@ export interface MonitorView {
   code: number | null;
   /** A machine-readable name for the result of the latest check. */
   symptom: string | null;
+  /**
+   * The condition of the service, which decides about its recovery. Absent if the check passes or tests no service.
+   *
+   * @open
+   */
+  condition?: ServiceCondition;
   /** The result of the latest check, as text. */
   message: string;
   /** The number of consecutive failed checks. */
@@ -387,6 +395,7 @@ export function view(parts: Parts): View {
       status: state.status,
       code: state.code ?? null,
       symptom: state.symptom ?? null,
+      ...conditionOf(spec, state),
       message: state.message,
       failures: state.failures,
       of: spec.retries + 1,
@@ -401,6 +410,11 @@ export function view(parts: Parts): View {
       ...suspensionOf(parts, spec),
     })),
   };
+}
+
+function conditionOf(spec: MonitorSpec, state: MonitorState): Pick<MonitorView, "condition"> {
+  const condition = serviceCondition(spec, state);
+  return condition ? { condition } : {};
 }
 
 function serverView(parts: Parts, name: string): ServerView {

@@ -103,6 +103,7 @@ export async function readCheck(
     graceMs: times.startDelayMs + resource.activateTimeoutMs,
     checks,
     recovery: { ...recovery, onTimeout: recovery.onTimeout ?? "recover" },
+    ...recovery.onTimeout === undefined && { hasDefaultOnTimeout: true },
     ...scripts,
   };
 }

@@ -11,9 +11,13 @@ export const RECOVERY_MESSAGES: Formatters<RecoveryJournalEvents> = {
   "service-kept": ({ monitor, because, failedOn, failure }) =>
     because === "refused"
       ? `Monitor ${monitor} fails because its credentials are rejected or it does not trust the service's ` +
-        `certificate. The fault is in the check, so nothing is restarted or moved. ${quoted(failure)}`
+        `certificate. The fault is in the check, so nothing is restarted or moved (condition "refused"). ` +
+        quoted(failure)
       : `Monitor ${monitor} has failed on ${list(failedOn)}. The check itself may be broken, so the service stays ` +
-        `up. ${quoted(failure)}`,
+        `up (condition "in-doubt"). ${quoted(failure)}`,
+  "service-stalled": ({ monitor, forMs, failure }) =>
+    `Monitor ${monitor} has found the service busy for ${measured(forMs)} without a sign of work ` +
+    `(condition "stalled"). ${quoted(failure)}`,
   "recovery-deferred": ({ monitor, because }) =>
     `Monitor ${monitor} fails while the service ${
       {
@@ -22,7 +26,7 @@ export const RECOVERY_MESSAGES: Formatters<RecoveryJournalEvents> = {
         overload: "is overloaded",
         progress: "is busy with I/O, as in a crash recovery",
       }[because]
-    }, so recovery is deferred.`,
+    }, so recovery is deferred (condition "${because === "mirror" ? "mirror-wait" : "working"}").`,
   "disk-hangs": ({ group, me, forMs, monitor }) =>
     `Stopping ${group} immediately, so that a standby can take over: the disk of ${me} has hung for ` +
     `${measured(forMs)}, and ${

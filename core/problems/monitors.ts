@@ -12,12 +12,14 @@ export function monitorProblems({ view: { me, monitors, groups }, troubles = [] 
   return monitors.flatMap((monitor) => {
     const { name, group, begun: recoveriesLastHour } = monitor;
     const subject: Subject = { kind: "monitor", name, ...(group ? { group } : {}) };
-    // An `unchecked` monitor is reported as a critical problem by `troubles.ts`.
-    const unchecked = troubles.some((one) => one.kind === "unchecked" && one.name === name && one.server === me);
+    // `troubles.ts` reports these as critical problems.
+    const isReported = troubles.some((one) =>
+      (one.kind === "unchecked" || one.kind === "stalled") && one.name === name && one.server === me
+    );
     const isGroupActiveHere = groups.some((one) => one.name === group && one.status !== "offline");
     const kept = troubles.find((one) => one.name === name && one.server === me)?.kept;
     return [
-      ...(unchecked ? [] : resultProblems(monitor, subject, isGroupActiveHere, kept)),
+      ...(isReported ? [] : resultProblems(monitor, subject, isGroupActiveHere, kept)),
       ...((recoveriesLastHour ?? 0) >= RECOVERY_LOOP_THRESHOLD
         ? [problem("recovery-loop", subject, { times: recoveriesLastHour })]
         : []),
@@ -26,7 +28,7 @@ export function monitorProblems({ view: { me, monitors, groups }, troubles = [] 
 }
 
 function resultProblems(
-  { status, code, message, failures, forcedBy }: MonitorView,
+  { status, condition, code, message, failures, forcedBy }: MonitorView,
   subject: Subject,
   isGroupActiveHere: boolean,
   kept: KeepReason | undefined,
@@ -36,11 +38,11 @@ function resultProblems(
   // An error in a group that runs here affects clients now. Other errors may only impair a failover.
   if (status === "error") {
     return [
-      problem("monitor-error", subject, { failure, failures, ...kept && { kept } }, {
+      problem("monitor-error", subject, { failure, failures, ...kept && { kept }, ...condition && { condition } }, {
         severity: isGroupActiveHere ? "critical" : "warning",
       }),
     ];
   }
   if (status !== "warning" && status !== "unknown") return [];
-  return [problem("monitor-unsure", subject, { status, failure })];
+  return [problem("monitor-unsure", subject, { status, failure, ...condition && { condition } })];
 }

@@ -189,7 +189,15 @@ export interface Problems {
    * `server`: the active server, if the local server knows of the error only from it. Then there may have been more
    * `failures`. `kept`: why the group stays up anyway.
    */
-  "monitor-error": { failure: ReportedFailure; failures: number; server?: string; kept?: KeepReason };
+  "monitor-error": {
+    failure: ReportedFailure;
+    failures: number;
+    server?: string;
+    kept?: KeepReason;
+    condition?: string;
+  };
+  /** A service has been busy for longer than a start may take, without a sign of work. */
+  "service-stalled": { server: string; failure: ReportedFailure | null };
   /**
    * No check of the group has passed on its active server for a long time. `unserved`: the service does not respond to
    * this check.
@@ -252,7 +260,7 @@ export interface Problems {
   "timing-changes": { servers: readonly string[] };
   /** `asks`: a server on which the operator can confirm that the old machine is gone. */
   "replacement-waits": { asks: string | null };
-  "monitor-unsure": { status: "warning" | "unknown"; failure: ReportedFailure };
+  "monitor-unsure": { condition?: string; status: "warning" | "unknown"; failure: ReportedFailure };
   "monitor-forced": { by: string };
   "recovery-loop": { times: number };
   "drop-in-outdated": { why: string };
@@ -316,6 +324,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "resource-stray": "critical",
   "monitor-error": "critical",
   "group-unchecked": "critical",
+  "service-stalled": "critical",
   "resource-down": "critical",
   "no-reserve": "warning",
   "groups-together": "warning",

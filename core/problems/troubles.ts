@@ -35,6 +35,8 @@ export function troubleProblems({ view, troubles = [] }: ObservedState): Problem
         return [problem("maintenance-wait", resource, { server, work: trouble.message ?? null })];
       case "unpausable":
         return [problem("group-unpausable", resource, { server, cause: trouble.message ?? null })];
+      case "stalled":
+        return [problem("service-stalled", { kind: "monitor", name, group }, { server, failure })];
       case "unchecked": {
         const facts = { server, failure, unserved: trouble.unserved ?? false };
         return [problem("group-unchecked", { kind: "monitor", name, group }, facts)];
@@ -47,6 +49,7 @@ export function troubleProblems({ view, troubles = [] }: ObservedState): Problem
           failure: failure ?? { message: "" },
           failures: own?.of ?? 1,
           ...trouble.kept && { kept: trouble.kept },
+          ...trouble.condition && { condition: trouble.condition },
         };
         return [problem("monitor-error", { kind: "monitor", name, group }, facts)];
       }

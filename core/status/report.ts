@@ -117,6 +117,8 @@ export interface MonitorReport {
   group: string | null;
   status: string;
   code: number | null;
+  /** The condition of the service, such as busy or hung. Absent if the check passes or tests no service. */
+  condition?: string;
   /** The result of the latest check. */
   message: string;
   /** When that check ended; null if there is none. */
@@ -225,10 +227,11 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
         ...tieBreakers.map((one) => vote("tie-breaker", one)),
       ],
     },
-    monitors: view.monitors.map(({ name, group, status, code, message, failures, of, suspended }) => ({
+    monitors: view.monitors.map(({ name, group, status, condition, code, message, failures, of, suspended }) => ({
       name,
       group,
       status: suspended ? "suspended" : status,
+      ...condition && { condition },
       // The last result of a monitor that has stopped is stale.
       code: status === "offline" ? null : code,
       message: status === "offline" ? "" : message || (checks[name]?.verdict?.message ?? ""),

@@ -188,7 +188,7 @@ function voteLines({ votes, groups, servers }: StatusReport, style: Style): stri
 }
 
 function monitorRow(
-  { name, group, status, code, message, checkedAt, failures, of }: MonitorReport,
+  { name, group, status, condition = "", code, message, checkedAt, failures, of }: MonitorReport,
   report: StatusReport,
   style: Style,
 ): Cell[] {
@@ -202,7 +202,7 @@ function monitorRow(
     { text: name },
     state(status, style),
     {
-      text: [failing, value].filter((part) => part !== "").join("; ") ||
+      text: [condition, failing, value].filter((part) => part !== "").join("; ") ||
         (status === "offline" ? offlineText(group, report) : ""),
     },
   ];

@@ -6,7 +6,8 @@ import type { Machine } from "../../core/simulation/machine.ts";
 /** A few lines for each problem. */
 export function problemsAt({ name, engine }: Machine): string[] {
   if (!engine) return [`the agent of ${name} is down`];
-  const problems = problemsOf({ view: engine.view() }).map(describeProblem);
+  const troubles = engine.queries.troubles().map((trouble) => ({ ...trouble, server: name }));
+  const problems = problemsOf({ view: engine.view(), troubles }).map(describeProblem);
   if (problems.length === 0) return [`${name} knows of no problem`];
   return problems.flatMap(({ kind, severity, what, why, todo }) => [
     `${severity} ${kind}: ${what}`,

@@ -3,6 +3,7 @@
  * resource 10 ms, so a transcript changes only when a decision does.
  */
 import type { EngineVerdict, OperatorRequest } from "../../core/cluster/events.ts";
+import { saysBusy } from "../../core/cluster/recovery/evidence.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { partOfState, stateLines, stateNow } from "../../core/cluster/state_text.ts";
 import { type HeldHeartbeat, World } from "../../core/simulation/world.ts";
@@ -400,11 +401,15 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     };
     machine.deliver({ type: "verdict", monitor, verdict });
   },
-  /** `failing all tcpw1 20s SYMPTOM [ACTIVITY|died]`: the check fails every second for this time, where it runs. */
+  /**
+   * `failing all tcpw1 20s SYMPTOM [ACTIVITY|died|isStorageHung]`: the check fails every second for this time, where it
+   * runs. The symptoms of a busy service are warnings.
+   */
   failing: (world, { plain: [server, monitor = "", time, symptom = "", word] }) => {
-    const activity = (["busy", "starved", "blocked", "absent"] as const).find((one) => one === word);
-    const found = word === "died" ? { died: true } as const : activity && { activity };
-    const verdict: EngineVerdict = { status: "error", code: 6, message: symptom, symptom, ...found };
+    const activity = (["busy", "serving", "starved", "blocked", "absent"] as const).find((one) => one === word);
+    const found = word === "died" || word === "isStorageHung" ? { [word]: true } : activity && { activity };
+    const status = saysBusy({ status: "warning", symptom }) ? "warning" : "error";
+    const verdict: EngineVerdict = { status, code: 6, message: symptom, symptom, ...found };
     for (let leftMs = durationOf(time); leftMs > 0; leftMs -= 1_000) {
       for (const machine of machines(world, server)) {
         if (machine.monitors.has(monitor)) machine.deliver({ type: "verdict", monitor, verdict });

@@ -2,6 +2,8 @@
  * A simulated service whose check runs at its configured interval. The service and the check can break independently.
  */
 import type { Command, EngineVerdict } from "../../core/cluster/events.ts";
+import { keptBecause } from "../../core/cluster/recovery/assessment.ts";
+import { saysBusy } from "../../core/cluster/recovery/evidence.ts";
 import { GRACE_CHECK_DELAY } from "../../core/cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../../core/cluster/spec.ts";
 import type { Server, WorldView } from "../../core/simulation/world_view.ts";
@@ -11,7 +13,7 @@ import { Services } from "../../core/simulation/services.ts";
 export type TimedMonitor = MonitorSpec & { intervalMs: number; timeoutMs: number };
 
 /** The way in which a check fails. */
-export type CheckFault = Pick<EngineVerdict, "symptom" | "activity" | "timedOut">;
+export type CheckFault = Pick<EngineVerdict, "symptom" | "activity" | "timedOut" | "isStorageHung" | "answeredLate">;
 
 export const [GROUP, APP, VIP] = ["failover1", "app1", "vip1"];
 export const REFUSED: CheckFault = { symptom: "connection-refused" };
@@ -57,8 +59,8 @@ export class CheckedService extends Services {
   servedBy(): Server | undefined {
     return this.worldView.machines.find((machine) => {
       if (machine.engine?.queries.status(GROUP) !== "online" || !machine.isResourceUp(GROUP, VIP)) return false;
-      const { status, kept } = machine.engine.state().monitors[0]!;
-      return !this.#faultOn(machine) && (status !== "error" || kept || machine.isPrevious);
+      const { status, condition } = machine.engine.state().monitors[0]!;
+      return !this.#faultOn(machine) && (status !== "error" || keptBecause({ condition }) || machine.isPrevious);
     });
   }
 
@@ -73,7 +75,8 @@ export class CheckedService extends Services {
     const check = (): void => {
       const fault = this.#faultOn(machine) ?? this.checkFault;
       const took = { ms: fault?.timedOut ? timeoutMs : 0, ofMs: timeoutMs };
-      const status = !fault ? "normal" : fault.timedOut ? "unknown" : "error";
+      const isBusy = saysBusy({ status: "warning", ...fault });
+      const status = !fault ? "normal" : fault.timedOut ? "unknown" : isBusy ? "warning" : "error";
       machine.after(took.ms, () => {
         if (runId !== machine.runId || this.#loops.get(machine) !== loop) return;
         machine.deliver({ type: "verdict", monitor, verdict: { status, message: status, took, ...fault } });

@@ -3,7 +3,8 @@
  * that:
  *
  * - a broken service with a healthy standby fails over within the bound that `baton check` prints;
- * - a healthy service with a broken check ends up served, and then stays where it is.
+ * - a healthy service with a broken check ends up served, and then stays where it is;
+ * - a busy service keeps its clients, raises an alarm if it does no work, and leaves storage that hangs.
  *
  * They come in random order, together with one fault for which Baton must not give the service up. At the end, the
  * active server's disk hangs.
@@ -32,6 +33,7 @@ const COMMANDS_MS = 2_500;
 const EVENTUALLY_MS = 900_000;
 const POLL_INTERVAL_MS = 250;
 const WRONG: CheckFault = { symptom: "program-failed" };
+const RESET: CheckFault = { symptom: "connection-reset" };
 
 /** Returns the plan of a seed. It has no actions, because each story waits for the outcome of the one before. */
 export function recoveryPlanOf(seed: number, only?: Kind, mirrored = false): Plan {
@@ -63,6 +65,7 @@ function monitorOf(seed: number): TimedMonitor {
     retries: random.pick([0, 1, 1, 2]),
     successes: random.pick([1, 1, 2]),
     graceMs: GRACE_MS,
+    ...seed % 5 > 1 && { hasDefaultOnTimeout: true },
     service: { group: GROUP, ...seed % 3 === 0 && { isShallow: true } },
     ...random.chance(0.5) && { checks: app },
     adaptive: { shortRestart: random.chance(0.9), oneRestart, keepsService: true },
@@ -98,7 +101,56 @@ export class RecoveryStories {
     if (random.chance(0.15)) this.#brokenCheck(undefined);
     else stories.push(() => this.#brokenCheck(this.#settle()));
     while (stories.length > 0) stories.splice(Math.floor(random.next() * stories.length), 1)[0]!();
+    this.#busyService();
     if (!this.#isMixed) this.#hungDisk();
+  }
+
+  #busyService(): void {
+    const service = this.#service, { world } = this, random = world.streams("busy");
+    if (world.spec.groups[0]!.failback === "auto") return;
+    const active = this.#settle();
+    if (active.isPrevious) return;
+    const { intervalMs, timeoutMs, retries } = service.monitor, { length } = service.starts;
+    const errorMs = (intervalMs + timeoutMs) * (retries + 1);
+    const stays = (condition: string, fault: CheckFault, forMs: number): void => {
+      const what = `a service that is ${condition}`;
+      service.checkFault = fault;
+      this.#expectUntouched(what, () => world.run(forMs));
+      const found = active.engine!.view().monitors[0]!.condition, troubles = active.engine!.queries.troubles();
+      if (found !== condition) throw new Violation(`${what} is called ${found}`);
+      if (troubles.some(({ unserved }) => unserved)) throw new Violation(`${what} is taken from its load balancer`);
+      if (troubles.some(({ kind }) => kind === "stalled") !== (condition === "stalled")) {
+        throw new Violation(`${what} has the wrong alarm`);
+      }
+    };
+    const isRecovered = (what: string, fault: CheckFault, afterMs: number): void => {
+      service.checkFault = undefined;
+      service.broken.set(active.name, fault);
+      this.#expect(afterMs + errorMs + COMMANDS_MS, `${what} is not recovered`, () => service.starts.length > length);
+      service.broken.clear();
+    };
+    const story = random.pick(["busy", "busy", "serves", "late", "wrong"]);
+    if (story === "busy") {
+      const busy = { symptom: random.pick(["overloaded", "lock-wait"]) };
+      stays("busy", { ...busy, activity: random.pick(["busy", "serving", "starved"] as const) }, GRACE_MS + errorMs);
+      stays("busy", { ...busy, isStorageHung: true }, GRACE_MS - 2 * intervalMs);
+      stays("stalled", busy, 3 * intervalMs + errorMs);
+      isRecovered("a stalled service whose storage hangs", { ...busy, isStorageHung: true }, 0);
+    } else if (story === "late") {
+      const late: CheckFault = { ...HANGS, answeredLate: true }, works: CheckFault = { ...late, activity: "busy" };
+      if (!service.monitor.hasDefaultOnTimeout) {
+        return isRecovered("a service that must not be late", works, GRACE_MS + intervalMs + timeoutMs);
+      }
+      stays("busy", works, GRACE_MS + 2 * errorMs);
+      isRecovered("a service that is late without work", late, timeoutMs);
+    } else if (story === "serves") {
+      const full: CheckFault = { ...random.pick([RESET, HANGS]), activity: "serving" };
+      stays("working", full, errorMs);
+      isRecovered("a service that never answers again", full, GRACE_MS);
+    } else {
+      const symptom = random.pick(["answer-wrong", "program-failed"]);
+      isRecovered("a service that delivers wrong answers", { symptom, activity: "serving" }, 0);
+    }
   }
 
   #hungDisk(): void {

@@ -11,6 +11,7 @@ import type { KeepReason } from "../reasons/recovery.ts";
  *
  * - `monitor-error`, `resource-down`: a monitor is in error, or a resource is down.
  * - `unchecked`: no check of the service has passed for a long time; `name` is one of the checks.
+ * - `stalled`: the check `name` has long found the service busy, and it does no work.
  * - `awaited`: a start is waiting for the check `name`.
  * - `not-listening`: the check passes on loopback at `port`, but nothing listens on the address `is`.
  * - `maintenance`: it is waiting for outside work on the resource to finish.
@@ -22,6 +23,7 @@ export const TROUBLE_KINDS = [
   "monitor-error",
   "resource-down",
   "unchecked",
+  "stalled",
   "stray",
   "awaited",
   "not-listening",
@@ -34,7 +36,7 @@ export const TROUBLE_KINDS = [
 /** Something that is wrong with a group on one server. */
 export interface Trouble {
   /**
-   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening, maintenance, unpausable,
+   * One of monitor-error, resource-down, unchecked, stalled, stray, awaited, not-listening, maintenance, unpausable,
    * restarting or stopping; later versions may add more.
    *
    * @open
@@ -48,6 +50,8 @@ export interface Trouble {
   unserved?: true;
   /** Why the group stays up despite the error. */
   kept?: KeepReason;
+  /** The condition of the service, such as hung or working, if the monitor checks a service. */
+  condition?: string;
   /** True if the group keeps running without the resource. */
   optional?: true;
   /** The numeric code; `baton explain` describes it. */

@@ -30,6 +30,8 @@ export interface RecoveryJournalEvents {
     failedOn: readonly string[];
     failure: ReportedFailure;
   };
+  /** A service has been busy for `forMs` without a sign of work. */
+  "service-stalled": { monitor: string; group?: string; forMs: number; failure: ReportedFailure };
   /** A failed check starts no recovery yet. */
   "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" | "progress" };
   /** A write has hung for `forMs`, so the server gives the group up. `monitor`: a check that has failed, if any. */
@@ -40,6 +42,7 @@ export interface RecoveryJournalEvents {
 export const RECOVERY_CODES = {
   "restart-given-up": "monitor",
   "service-kept": "monitor",
+  "service-stalled": "monitor",
   "recovery-deferred": "monitor",
   "disk-hangs": "disk-slow",
 } as const;

@@ -1,6 +1,5 @@
 /**
- * Classifies the result of a check by its symptom, so that the recovery (`monitor_run.ts`) can decide which steps could
- * help.
+ * Classifies a single result of a check. `assessment.ts` derives the condition of the service from these facts.
  *
  * @module
  */
@@ -66,14 +65,24 @@ export function mayBeStall(verdict: Symptomatic): boolean {
   return !isConclusive(verdict) && !isRefusal(verdict) && verdict.symptom !== "connection-refused";
 }
 
-/** Returns whether a service that fails its check is still working on its start. */
+/** Returns whether a service that fails its check or is busy still gets work done. */
 export function showsProgress({ symptom, activity }: EngineVerdict): boolean {
   return symptom === "starting" || isWorking(activity);
 }
 
-/** Returns whether a service is working, and merely too slow for its check. A restart would add to its load. */
-export function isOverloaded({ symptom, timedOut, activity }: EngineVerdict): boolean {
-  return isWorking(activity) && (timedOut === true || symptom === "silent" || symptom === "too-slow");
+/** Returns whether the check got no answer. A connection that the service closes or resets is none. */
+export function isNoAnswer({ symptom, timedOut }: EngineVerdict): boolean {
+  return timedOut === true || symptom === "silent" || symptom === "too-slow" || symptom === "connection-reset";
+}
+
+/** Returns whether the service delivers data to its clients, although it does not answer the check. */
+export function servesOthers(verdict: EngineVerdict): boolean {
+  return verdict.activity === "serving" && isNoAnswer(verdict);
+}
+
+/** Returns whether the connection was refused or reset. A container's port proxy resets it if nothing listens. */
+export function isTurnedAway({ symptom }: Symptomatic): boolean {
+  return symptom === "connection-refused" || symptom === "connection-reset";
 }
 
 /**
@@ -81,9 +90,9 @@ export function isOverloaded({ symptom, timedOut, activity }: EngineVerdict): bo
  * out, because a service that answers is up.
  */
 export function mayBeCrashRecovery({ symptom, stopped }: Symptomatic): boolean {
-  return !stopped && (symptom === undefined || symptom === "program-failed" || symptom === "connection-refused");
+  return !stopped && (symptom === undefined || symptom === "program-failed" || isTurnedAway({ symptom }));
 }
 
 function isWorking(activity: EngineVerdict["activity"]): boolean {
-  return activity === "busy" || activity === "starved";
+  return activity === "busy" || activity === "serving" || activity === "starved";
 }

@@ -35,7 +35,8 @@ import type { ReplicasState } from "../replicas/replicas.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { Timing } from "../timing.ts";
 import { slowWriteMs, type StateDisk } from "../votes/state_disk.ts";
-import { isPass, isRefusal, saysBusy, showsProgress } from "./evidence.ts";
+import { keptBecause } from "./assessment.ts";
+import { isPass, isRefusal, saysBusy, servesOthers, showsProgress } from "./evidence.ts";
 import { type HungDiskState, NOTICE_HANG_MS } from "./hung_disk_state.ts";
 import type { MonitorRun } from "./monitor_run.ts";
 import type { Monitors } from "./monitors.ts";
@@ -66,10 +67,14 @@ export class HungDisk {
 
   /** Takes a verdict that its monitor has just judged. */
   observe(monitor: MonitorRun, verdict: EngineVerdict): void {
-    const { spec: { name, service, retries, recovery }, state: { status, kept, forcedBy, failures } } = monitor;
+    const { spec: { name, service, retries, recovery }, state: { status, condition, forcedBy, failures } } = monitor;
     if (!service) return;
     const { group, isAutomatic, isShallow } = service;
-    const isAnswer = (isPass(verdict) && !saysBusy(verdict)) || isRefusal(verdict);
+    // Clients that wait for the disk fill a service up and hold its locks, so it counts only while it delivers data.
+    const isAnswer = saysBusy(verdict)
+      ? verdict.activity === "serving"
+      : isPass(verdict) || isRefusal(verdict) || (condition === "working" && servesOthers(verdict));
+    const passes = isPass(verdict) && !(saysBusy(verdict) && condition === "hung");
     const before = this.state.checks.get(name);
     // The timeout of an automatic monitor concerns the service manager, and that in a mirrored group may be a wait.
     const isTimeout = verdict.timedOut && status === "unknown" && !isAutomatic && !this.replicas.seen.has(group);
@@ -82,7 +87,7 @@ export class HungDisk {
       answeredMs: isAnswer && !isAutomatic && !isShallow ? this.local.nowMs : null,
       timeouts,
       // A service that is working may be the load that slows the disk.
-      hasFailed: !isAnswer && !isPass(verdict) && !kept && !showsProgress(verdict) &&
+      hasFailed: !isAnswer && !passes && !keptBecause(monitor.state) && !showsProgress(verdict) &&
         (isError || hasTimedOut || before?.hasFailed === true),
     });
   }

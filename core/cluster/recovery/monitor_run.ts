@@ -4,15 +4,25 @@
  * local to this server, and are reset when the service has answered `successes` checks in a row. During a grace period
  * (`grace.ts`), no failure counts.
  *
- * Steps that can't help are skipped: while the service waits for its mirror, is overloaded, recovers by itself or
- * reports that it is starting, when only the check's credentials were refused, or when the same step has already failed
- * in this incident (`incident.ts`). A service that is left running although its check fails is called *kept*. State
- * fields that begin with `said` or `told` hold what was last logged.
+ * The condition of the service (`assessment.ts`) decides whether a failure counts, and which steps it may cause. State
+ * fields that begin with `told` hold what was last logged.
  *
  * @module
  */
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { LocalContext } from "../local_context.ts";
+import {
+  ACTIONS,
+  assess,
+  type Evidence,
+  isOver,
+  keptBecause,
+  newWait,
+  nextWait,
+  raisesAlarm,
+  serviceCondition,
+  type Wait,
+} from "./assessment.ts";
 import {
   type AllowedSteps,
   Escalation,
@@ -20,16 +30,7 @@ import {
   newEscalation,
   type RecoveryActions,
 } from "./escalation.ts";
-import {
-  isConclusive,
-  isOverloaded,
-  isPass,
-  isRefusal,
-  mayBeCrashRecovery,
-  mayBeStall,
-  showsProgress,
-  type Symptomatic,
-} from "./evidence.ts";
+import { isConclusive, isNoAnswer, isPass, isTurnedAway, mayBeStall, saysBusy, showsProgress } from "./evidence.ts";
 import {
   failedStart,
   type Grace,
@@ -41,7 +42,7 @@ import {
 } from "./grace.ts";
 import { addFailed, type Incident, isRetryDue, noIncident } from "./incident.ts";
 import { newProbation, type Probation } from "./probation.ts";
-import type { KeepReason } from "../reasons/recovery.ts";
+import type { ServiceCondition } from "../reasons/recovery.ts";
 import { shownCode } from "../numbers.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { ReportedFailure } from "../reasons/kinds.ts";
@@ -53,8 +54,8 @@ export type MonitorStatus = "normal" | "warning" | "error" | "unknown" | "offlin
 
 /** A check that takes more than this share of its timeout is reported as slow. */
 const SLOW_SHARE = 0.8;
-/** The longest wait for a running service that is starting or blocked, if the monitor has no grace period. */
-const DEFAULT_DEFERRAL_MS = 60_000;
+/** The longest wait for a running service, if the monitor has no grace period. */
+const DEFAULT_WAIT_MS = 60_000;
 
 /** The results of one monitor on this server. */
 export interface MonitorState {
@@ -63,9 +64,6 @@ export interface MonitorState {
   running: boolean;
   message: string;
   code: number | undefined;
-  /** The code and the symptom that were last logged. */
-  saidCode?: number | undefined;
-  saidSymptom?: EngineVerdict["symptom"];
   symptom: string | undefined;
   /** True if the latest check has found the service stopped. */
   stopped: boolean;
@@ -81,19 +79,16 @@ export interface MonitorState {
   forcedBy: string | null;
   /** True if it has been logged that the checks are slow. */
   toldSlow: boolean;
+  /** The code and the symptom of the status that was last logged. */
+  toldCause: string;
   escalation: EscalationState;
   /** Whether the service has answered since its latest start; null if this agent has seen neither. */
   hasAnswered: boolean | null;
   /** The time that the service normally needs to pass after a start; null if it was never measured. */
   startTookMs: number | null;
-  /** Why the group counts as serving although the monitor is in error; null if it does not. */
-  kept: KeepReason | null;
-  /** If the group has stopped waiting for a grace period early: when that period ends. No step is taken before then. */
-  patientUntilMs: number;
-  /** When the recovery was first deferred since the latest pass; null if it was not. */
-  deferredMs: number | null;
-  /** When the service last did I/O while its check failed. */
-  busyMs: number;
+  /** The condition behind the status; null if it is normal or unknown, and during a start. */
+  condition: ServiceCondition | null;
+  wait: Wait | null;
   /** When the group's mirror was last seen holding writes. */
   mirrorWaitedMs: number;
   incident: Incident;
@@ -116,13 +111,12 @@ export function newMonitor(name: string): MonitorState {
     grace: null,
     forcedBy: null,
     toldSlow: false,
+    toldCause: "",
     escalation: newEscalation(),
     hasAnswered: null,
     startTookMs: null,
-    kept: null,
-    patientUntilMs: -Infinity,
-    deferredMs: null,
-    busyMs: -Infinity,
+    condition: null,
+    wait: null,
     mirrorWaitedMs: -Infinity,
     incident: noIncident(),
     probation: newProbation(),
@@ -169,14 +163,13 @@ export class MonitorRun {
     this.state.running = shouldRun;
     if (!shouldRun) {
       this.state.status = "offline";
-      this.state.failures = 0;
-      this.state.passes = 0;
-      this.state.answers = 0;
-      this.state.grace = null;
-      this.state.kept = null;
-      this.state.deferredMs = null;
+      this.#forgetResults();
     }
     this.local.issueCommand({ do: "monitor", monitor: this.spec.name, run: shouldRun });
+  }
+
+  #forgetResults(): void {
+    Object.assign(this.state, { failures: 0, passes: 0, answers: 0, grace: null, condition: null, wait: null });
   }
 
   /** Restarts the monitor because its target has just started, with a grace period if it has one. */
@@ -186,14 +179,10 @@ export class MonitorRun {
     // A check that is in flight says nothing about this start.
     this.stop();
     this.state.running = true;
-    this.state.failures = 0;
-    this.state.passes = 0;
-    this.state.answers = 0;
+    this.#forgetResults();
     this.state.hasAnswered = false;
-    this.state.kept = null;
     this.state.incident.retryMs = null;
     this.state.incident.revisits = false;
-    this.#clearDeferrals();
     const { nowMs } = this.local;
     this.state.grace = graceMs === undefined
       ? null
@@ -221,13 +210,15 @@ export class MonitorRun {
     // An operator who forces a failure to test the recovery is not kept waiting.
     const isFailureCertain = (forcedBy !== null && grace.failures > 0) || grace.latest?.died === true;
     const afterMs = Math.round(this.local.nowMs - grace.sinceMs);
-    const isOver = this.local.nowMs - grace.sinceMs >= (isLate ? 2 : 1) * withinMs;
-    if (!isFailureCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;
-    this.endGrace();
+    const hasExpired = this.local.nowMs - grace.sinceMs >= (isLate ? 2 : 1) * withinMs;
+    if (!isFailureCertain && !hasExpired && !this.#isBudgetSpent(grace, isLate)) return undefined;
     const verdict = grace.latest ?? { status: "error", ...failedStart(monitor, grace) };
-    const keepsService = this.#shouldKeep(verdict);
-    if (isOver && !isFailureCertain) this.local.log(warning({ kind: "grace-over", monitor, withinMs }));
-    else if (keepsService) this.state.patientUntilMs = grace.sinceMs + withinMs;
+    const evidence = this.#evidenceOf(verdict), condition = assess(evidence);
+    const keepsService = condition === "in-doubt";
+    this.endGrace();
+    if (hasExpired && !isFailureCertain) this.local.log(warning({ kind: "grace-over", monitor, withinMs }));
+    // The group goes on early, but the service gets the rest of its grace period before any step.
+    else if (keepsService) this.state.wait = newWait(grace.sinceMs);
     else if (!isFailureCertain) {
       this.local.log(warning({ kind: "restart-given-up", monitor, afterMs, usualMs: this.state.startTookMs ?? 0 }));
     }
@@ -239,14 +230,14 @@ export class MonitorRun {
     }
     if (grace.latest === null && !checks) return undefined;
     this.state.failures = keepsService || verdict.died ? retries : Math.min(grace.failures - 1, retries);
-    this.#handleFailure(verdict);
+    this.#act(condition, { ...evidence, wait: this.state.wait });
     return undefined;
   }
 
   #isBudgetSpent(grace: Grace, isLate: boolean): boolean {
     const { adaptive, checks } = this.spec;
     const { incident, startTookMs } = this.state;
-    if (incident.failedOn.length > 0 && this.#mayKeep(this.state)) {
+    if (incident.failedOn.length > 0 && this.#mayDoubt && !isConclusive(this.state)) {
       // A resource that needs the service would fail, and so abort a start that is merely slow.
       if (checks && this.actions.hasFragileDependent(checks)) return false;
       return isBudgetSpent(grace, incidentBudgetMs(startTookMs ?? 0));
@@ -260,40 +251,51 @@ export class MonitorRun {
     if (this.spec.adaptive?.keepsService && this.state.forcedBy === null) addFailed(this.state.incident, this.local.me);
   }
 
-  /** Returns whether the check itself may be at fault, and the configuration lets the service stay up in that case. */
-  #mayKeep(result: Symptomatic): boolean {
-    return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null && !isConclusive(result) &&
+  #evidenceOf(verdict: EngineVerdict): Evidence {
+    const { name, adaptive, graceMs = DEFAULT_WAIT_MS, recovery: { onUnknown, onTimeout = "recover" } } = this.spec;
+    const { wait, forcedBy, grace, hasAnswered, mirrorWaitedMs } = this.state;
+    const { nowMs, spec: { timing, groups } } = this.local;
+    return {
+      verdict,
+      nowMs,
+      wait,
+      limitMs: graceMs,
+      isForced: forcedBy !== null,
+      isInGrace: grace !== null,
+      // The mirror may have held writes until the step after the one that last saw it do so, hence the extra interval.
+      isMirrorHeld: nowMs - (verdict.took?.ms ?? 0) <= mirrorWaitedMs + timing.intervalMs,
+      countsWork: adaptive !== undefined && hasAnswered !== false,
+      isRecoveryFutile: this.#mayDoubt && this.#hasRecoveryFailed,
+      // A refused check under `healthy` can't confirm this server's role.
+      recoversRefusal: onUnknown === "recover" || groups.some(({ healthy }) => healthy?.monitors.includes(name)),
+      recoversStall: onTimeout === "recover",
+    };
+  }
+
+  /** True if the configuration and the other monitors allow blaming a failure on the check. */
+  get #mayDoubt(): boolean {
+    return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null &&
       !this.actions.isUnfit(this.spec);
   }
 
   /**
-   * Returns whether the service stays up although its check fails. It does if the check has already failed on some
-   * server in this incident, or if a start or restart has not helped and no failover is possible.
+   * True if the check has already failed on some server in this incident, or if a start or restart has not helped and
+   * no failover is possible.
    */
-  #shouldKeep(verdict: EngineVerdict): boolean {
+  get #hasRecoveryFailed(): boolean {
     const { name, checks, recovery: { target } } = this.spec;
     const { incident, hasAnswered, escalation: { finished } } = this.state;
-    if (!this.#mayKeep(verdict) || !(checks || this.actions.targetActive(target))) return false;
+    if (!checks && !this.actions.targetActive(target)) return false;
     if (incident.failedOn.length > 0) return true;
     // A failed start fails over regardless of the recovery's counts.
     if (checks && hasAnswered === false && !finished) return !this.actions.canFailOver(target, name);
     return (hasAnswered === false || finished) && !this.escalation.mayFailOver;
   }
 
-  /**
-   * Returns whether the service has merely refused the check's credentials, which is harmless. It is not harmless for a
-   * monitor listed under `healthy`, because the check then can't confirm this server's role.
-   */
-  #isOnlyRefused(verdict: EngineVerdict): boolean {
-    const { name, recovery: { onUnknown } } = this.spec;
-    return isRefusal(verdict) && onUnknown !== "recover" &&
-      !this.local.spec.groups.some(({ healthy }) => healthy?.monitors.includes(name));
-  }
-
   /** Notes that the service has answered, which ends the grace period and the incident. */
   #recordAnswer(): void {
     this.endGrace();
-    this.#clearDeferrals();
+    this.state.wait = null;
     this.state.hasAnswered = true;
     if (!this.#hasRecovered) this.state.answers += 1;
     if (this.state.incident.failedOn.length > 0) this.local.urgent = true;
@@ -314,11 +316,6 @@ export class MonitorRun {
   /** True if the service has answered often enough for earlier failures to be forgotten. */
   get #hasRecovered(): boolean {
     return this.state.answers >= (this.spec.successes ?? 1);
-  }
-
-  #clearDeferrals(): void {
-    this.state.patientUntilMs = -Infinity;
-    this.state.deferredMs = null;
   }
 
   /** Forces the monitor to fail for an operator, or ends that (`clear`). Returns why the request is refused. */
@@ -344,9 +341,9 @@ export class MonitorRun {
     if (verdict.symptom === "role-unknown" && this.spec.checks && this.state.grace) {
       const { message, symptom, code } = verdict;
       Object.assign(this.state, { message, symptom, code: shownCode("error", code) });
-      return this.#handleFailureInGrace({ ...verdict, status: "error" }, this.state.grace);
+      return this.#handleFailureInGrace(this.#evidenceOf({ ...verdict, status: "error" }), this.state.grace);
     }
-    if (isPass(verdict)) this.#recordPass();
+    if (verdict.status === "normal") this.#recordPass();
     const { successes = 1, recovery: { onUnknown, onTimeout = onUnknown } } = this.spec;
     this.state.passes = verdict.status === "normal" ? Math.min(this.state.passes + 1, successes) : 0;
     // Until enough checks have passed, the status keeps the message of the failure.
@@ -360,84 +357,94 @@ export class MonitorRun {
     // keeps the code of an unknown result. For a resource's `check`, or with `onUnknown: recover`, it is the code of an
     // error.
     this.state.code = shownCode(this.spec.checks || onUnknown === "recover" ? status : verdict.status, verdict.code);
+    if (status === "error" || saysBusy(verdict)) {
+      const evidence = this.#evidenceOf(verdict);
+      return this.#act(assess(evidence), evidence);
+    }
     switch (status) {
       case "normal":
         this.state.failures = 0;
         this.escalation.clear();
         return this.#setStatus("normal", verdict);
       case "warning":
-        this.endGrace();
-        if (isPass(verdict) && this.#hasRecovered) {
-          this.state.failures = 0;
-          this.escalation.clear();
-        }
-        return this.#setStatus("warning", verdict);
+        return this.#handleWarning(verdict, null);
       case "unknown":
         if (!this.#hasRecovered) this.state.answers = 0;
         if (this.spec.trustsStart) this.endGrace();
         if (this.state.grace) this.state.grace = { ...this.state.grace, failures: 0, latest: verdict };
         return policy === "warn" ? this.#setStatus("unknown", verdict) : undefined;
-      case "error":
-        if (this.#isOnlyRefused(verdict)) return this.#handleRefusal(verdict);
-        if (!this.state.grace && this.#waitsForMirror(verdict)) return;
-        return this.state.grace ? this.#handleFailureInGrace(verdict, this.state.grace) : this.#handleFailure(verdict);
     }
   }
 
-  #handleRefusal(verdict: EngineVerdict): void {
-    const { name: monitor, retries } = this.spec;
-    // The refusal ends the start's wait, and the group must not look healthy while retries are counted, so skip them.
-    if (this.state.grace) this.state.failures = retries;
-    this.#recordAnswer();
-    if (this.#hasRecovered) this.escalation.clearExceptScripts();
-    if (!this.#countFailure(verdict)) return;
-    this.#setKept("refused", verdict);
-    this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#failureOf(verdict) }, "script-only");
+  /** Carries out the action for a condition. */
+  #act(condition: ServiceCondition, evidence: Evidence): void {
+    const { state } = this, { verdict } = evidence, action = ACTIONS[condition];
+    switch (action) {
+      case "warn":
+      case "alarm":
+        this.#handleWarning(verdict, condition);
+        return this.#updateWait(condition, evidence);
+      case "ignore":
+        if (state.status === "normal") state.condition = condition;
+        return this.#updateWait(condition, evidence);
+      case "script":
+        // The refusal ends the start's wait, and the group must not look healthy while retries are counted.
+        if (state.grace) state.failures = this.spec.retries;
+        this.#recordAnswer();
+        if (this.#hasRecovered) this.escalation.clearExceptScripts();
+        if (this.#countFailure(verdict, condition)) this.#escalate(verdict, "script-only");
+        return;
+      case "wait":
+      case "retry":
+      case "recover":
+        if (state.grace) return this.#handleFailureInGrace(evidence, state.grace);
+        // Earlier refusals were counted as failures. Start again, so that a real failure gets all of its retries.
+        if (this.#hasRecovered || (state.condition === "refused" && state.failures > this.spec.retries)) {
+          state.failures = 0;
+        }
+        state.answers = 0;
+        if (!this.#countFailure(verdict, condition)) return;
+        this.#updateWait(condition, evidence);
+        if (action === "recover") this.#escalate(verdict, this.#stepsToRecover(verdict));
+        else if (action === "retry" && (!state.wait || isOver(state.wait, evidence))) {
+          this.#escalate(verdict, this.#stepsInDoubt(verdict));
+        }
+    }
   }
 
-  /** Returns whether the mirror held writes during the check. */
-  #overlapsMirrorWait(verdict: EngineVerdict): boolean {
-    const { nowMs, spec: { timing } } = this.local;
-    // The mirror may have held writes until the step after the one that last saw it do so, hence the extra interval.
-    return mayBeStall(verdict) && nowMs - (verdict.took?.ms ?? 0) <= this.state.mirrorWaitedMs + timing.intervalMs;
+  #handleWarning(verdict: EngineVerdict, condition: ServiceCondition | null): void {
+    if (isPass(verdict)) this.#recordPass();
+    this.endGrace();
+    if (isPass(verdict) && this.#hasRecovered) {
+      this.state.failures = 0;
+      this.escalation.clear();
+    }
+    this.#setStatus("warning", verdict, condition);
   }
 
-  /** Returns whether the mirror excuses the failure. A slow disk on the standby shows only as blocked processes. */
-  #waitsForMirror(verdict: EngineVerdict): boolean {
-    if (this.state.forcedBy !== null) return false;
-    const isHeld = this.#overlapsMirrorWait(verdict);
-    if (!isHeld && !(verdict.activity === "blocked" && mayBeStall(verdict))) return false;
-    return this.#defer("mirror") || isHeld;
-  }
-
-  /**
-   * Defers the recovery of a running service. Returns false once it has been deferred for as long as a start may take.
-   */
-  #defer(because: "mirror" | "starting" | "overload" | "progress"): boolean {
-    const { name: monitor } = this.spec;
-    if (this.state.deferredMs === null) this.local.log(info({ kind: "recovery-deferred", monitor, because }));
-    this.state.deferredMs ??= this.local.nowMs;
-    return this.#isDeferred;
-  }
-
-  get #isDeferred(): boolean {
-    const { deferredMs } = this.state;
-    return deferredMs !== null && this.local.nowMs - deferredMs < (this.spec.graceMs ?? DEFAULT_DEFERRAL_MS);
+  /** Begins or continues a wait, and logs the beginning of one that defers a recovery. */
+  #updateWait(condition: ServiceCondition, evidence: Evidence): void {
+    const { verdict, wait: before } = evidence;
+    const wait = this.state.wait = nextWait(evidence, condition);
+    if (!wait || wait.isBusy || before?.isBusy === false) return;
+    const work = verdict.symptom === "starting" ? "starting" : isNoAnswer(verdict) ? "overload" : "progress";
+    const because = condition === "mirror-wait" ? "mirror" : work;
+    this.local.log(info({ kind: "recovery-deferred", monitor: this.spec.name, because }));
   }
 
   /** True if the service has answered since its start, and its results since then call for no recovery. */
   get findsServiceAlive(): boolean {
-    const { running, hasAnswered, stopped, status, kept } = this.state;
+    const { running, hasAnswered, stopped, status, condition } = this.state;
     return running && hasAnswered === true && !stopped &&
-      (status !== "error" || kept === "refused" || this.#isDeferred);
+      (status !== "error" || condition === "refused" || condition === "working");
   }
 
-  #handleFailureInGrace(verdict: EngineVerdict, grace: Grace): void {
+  #handleFailureInGrace({ verdict, isMirrorHeld }: Evidence, grace: Grace): void {
     const isLogged = grace.latest !== null;
     grace.failures += 1;
     grace.latest = verdict;
     grace.failedMs = this.local.nowMs;
-    const waits = verdict.activity === "blocked" || this.#overlapsMirrorWait(verdict);
+    const waits = verdict.activity === "blocked" || (isMirrorHeld && mayBeStall(verdict));
     if (waits || showsProgress(verdict)) grace.progressMs = this.local.nowMs;
     if (isLogged || this.state.forcedBy !== null) return;
     const { name: monitor, graceMs = 0 } = this.spec;
@@ -456,59 +463,29 @@ export class MonitorRun {
     this.state.toldSlow = slow;
   }
 
-  #handleFailure(verdict: EngineVerdict): void {
-    const { name: monitor, adaptive, retries } = this.spec;
-    // Earlier refusals were counted as failures. Start again, so that a real failure gets all of its retries.
-    if (this.state.kept === "refused" && this.state.failures > retries) this.state.failures = 0;
-    if (this.#hasRecovered) this.state.failures = 0;
-    this.state.answers = 0;
-    if (!this.#countFailure(verdict)) return;
-    const isStarting = adaptive && verdict.symptom === "starting" && this.state.hasAnswered !== false;
-    this.#setKept(this.#shouldKeep(verdict) ? "unrecovered" : null, verdict);
-    if (isStarting && this.#defer("starting")) return;
-    if (adaptive && this.state.hasAnswered !== false && isOverloaded(verdict) && this.#defer("overload")) return;
-    if (adaptive && this.state.hasAnswered !== false && this.#isRecovering(verdict) && this.#defer("progress")) return;
-    if (this.state.kept && this.local.nowMs < this.state.patientUntilMs) return;
+  #escalate(verdict: EngineVerdict, steps: AllowedSteps): void {
+    const condition = serviceCondition(this.spec, this.state), failure = this.#failureOf(verdict);
     this.escalation.escalate(
-      { kind: "monitor-error", monitor, failure: this.#failureOf(verdict) },
-      this.#allowedSteps(verdict),
+      { kind: "monitor-error", monitor: this.spec.name, failure, ...condition && { condition } },
+      steps,
     );
   }
 
-  /**
-   * Returns whether the service seems to be in crash recovery. Such a recovery can have silent phases, so the service
-   * may go without I/O for as long as it has been busy so far.
-   */
-  #isRecovering(verdict: EngineVerdict): boolean {
-    if (!mayBeCrashRecovery(verdict) || this.state.forcedBy !== null) return false;
-    const { nowMs } = this.local;
-    if (verdict.activity === "busy") this.state.busyMs = nowMs;
-    const { busyMs, deferredMs } = this.state;
-    return nowMs - busyMs <= busyMs - (deferredMs ?? nowMs);
-  }
-
-  #setKept(because: KeepReason | null, verdict: EngineVerdict): void {
-    const { kept, incident } = this.state;
-    this.state.kept = because;
-    if (because === "unrecovered") addFailed(incident, this.local.me);
-    if (because === null || because === kept) return;
-    const { failedOn } = incident;
-    this.local.log(
-      warning({ kind: "service-kept", monitor: this.spec.name, because, failedOn, failure: this.#failureOf(verdict) }),
-    );
-  }
-
-  /** Returns the steps that can still help. */
-  #allowedSteps(verdict: EngineVerdict): AllowedSteps {
-    const { kept, hasAnswered, forcedBy } = this.state;
-    if (kept && this.#allowRetryIfDue(verdict) === "reactivations") return "all";
+  /** Returns the steps that can help. A restart can't if the latest start has failed, or if the storage hangs. */
+  #stepsToRecover({ isStorageHung }: EngineVerdict): AllowedSteps {
+    const { hasAnswered, forcedBy } = this.state;
     if (!this.spec.adaptive?.oneRestart || forcedBy !== null) return "all";
-    return kept || (hasAnswered === false && this.escalation.mayFailOver) ? "no-reactivation" : "all";
+    return (hasAnswered === false || isStorageHung) && this.escalation.mayFailOver ? "no-reactivation" : "all";
+  }
+
+  #stepsInDoubt(verdict: EngineVerdict): AllowedSteps {
+    const mayRestart = this.#allowRetryIfDue(verdict) === "reactivations" || !this.spec.adaptive?.oneRestart;
+    return mayRestart ? "all" : "no-reactivation";
   }
 
   /**
-   * A kept service may really be broken. After growing delays, this allows a failover to a server that has not tried
-   * the check, or a restart if no process runs or no other server has confirmed the failure.
+   * A service whose check is in doubt may really be broken. After growing delays, this allows a failover to a server
+   * that has not tried the check, or a restart if no process runs or no other server has confirmed the failure.
    */
   #allowRetryIfDue(verdict: EngineVerdict): "reactivations" | "failovers" | undefined {
     const { name, checks, adaptive, recovery: { target, maxFailovers, maxReactivations } } = this.spec;
@@ -520,8 +497,7 @@ export class MonitorRun {
     const mayRestartDeadService = verdict.activity === "absent" && (adaptive?.oneRestart || checks !== undefined);
     // The server on which the check failed first had only a short restart. If nothing even listens here, the group may
     // go back there once, for a start with the full timeout.
-    const isDown = verdict.activity === "absent" ||
-      (verdict.symptom === "connection-refused" && !showsProgress(verdict));
+    const isDown = verdict.activity === "absent" || (isTurnedAway(verdict) && !showsProgress(verdict));
     incident.revisits = isDown && this.state.startTookMs !== null && incident.retries + reactivations === 0;
     const canFailOver = maxFailovers > 0 && this.actions.canFailOver(target, name);
     if (!canFailOver && !isUnconfirmed && !mayRestartDeadService) return undefined;
@@ -533,27 +509,41 @@ export class MonitorRun {
   }
 
   /** Counts a failure. Returns whether the monitor is now in error. */
-  #countFailure(verdict: EngineVerdict): boolean {
+  #countFailure(verdict: EngineVerdict, condition: ServiceCondition): boolean {
     this.state.failures += 1;
     const { name: monitor, retries } = this.spec;
     const { failures } = this.state;
     const failure = this.#failureOf(verdict);
     if (failures <= retries) {
+      if (this.state.status === "normal") this.state.condition = null;
       this.local.log(info({ kind: "monitor-failed", monitor, failure, failures, of: retries + 1 }));
       return false;
     }
-    this.#setStatus("error", verdict);
+    if (condition === "in-doubt") addFailed(this.state.incident, this.local.me);
+    this.#setStatus("error", verdict, condition);
     return true;
   }
 
-  #setStatus(status: MonitorStatus, verdict: EngineVerdict): void {
-    const { status: before, code, saidCode, saidSymptom } = this.state;
-    if (status !== "error") this.state.kept = null;
+  #setStatus(status: MonitorStatus, verdict: EngineVerdict, condition: ServiceCondition | null = null): void {
+    const { status: before, condition: conditionBefore, code, toldCause } = this.state;
+    const cause = `${code} ${verdict.symptom}`;
+    Object.assign(this.state, { status, condition, toldCause: cause });
     // An unknown result is logged again if its cause has changed.
-    if (before === status && (status !== "unknown" || (code === saidCode && verdict.symptom === saidSymptom))) return;
-    this.state.saidCode = code;
-    this.state.saidSymptom = verdict.symptom;
-    this.state.status = status;
+    if (status !== before || (status === "unknown" && cause !== toldCause)) this.#logStatus(before, verdict);
+    if (condition !== conditionBefore) this.#logCondition(verdict);
+  }
+
+  /** Logs a condition that needs an operator, because Baton leaves the service as it is. */
+  #logCondition(verdict: EngineVerdict): void {
+    const { name: monitor, service, graceMs: forMs = DEFAULT_WAIT_MS } = this.spec;
+    const facts = { monitor, ...service && { group: service.group }, failure: this.#failureOf(verdict) };
+    const because = keptBecause(this.state), { failedOn } = this.state.incident;
+    if (because) this.local.log(warning({ kind: "service-kept", ...facts, because, failedOn }));
+    if (raisesAlarm(this.state)) this.local.log(error({ kind: "service-stalled", ...facts, forMs }));
+  }
+
+  #logStatus(before: MonitorStatus, verdict: EngineVerdict): void {
+    const { status } = this.state;
     const { name: monitor } = this.spec;
     const failure = this.#failureOf(verdict);
     if (status === "error") this.local.log(error({ kind: "monitor-error", monitor, failure }));

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Decisions } from "../groups/decisions.ts";
+import { keptBecause } from "./assessment.ts";
 import type { Failover, RecoveryActions } from "./escalation.ts";
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { FinalActions } from "./final_actions.ts";
@@ -280,9 +281,9 @@ export class Monitors implements RecoveryActions {
   #futileServers(run: GroupRun, monitor: string): readonly string[] {
     const { spec, state } = this.find(monitor)!;
     const futile = this.#reports(run).futileServers(spec, state.incident);
-    // A service that is left running (`kept`) never moves to such a server. One that is certainly down loses nothing by
+    // A service that is left running never moves to such a server. One that is certainly down loses nothing by
     // another try there, if no better server is left.
-    return state.kept || this.decisions.failoverTarget(run, "stable", futile) ? futile : [];
+    return keptBecause(state) || this.decisions.failoverTarget(run, "stable", futile) ? futile : [];
   }
 
   isUnfit(monitor: MonitorSpec): boolean {

@@ -4,9 +4,9 @@
  *
  * A group does not serve while a check of its service is in error, or when all such checks have long gone unanswered. A
  * check that Baton can't run says nothing about the service: if that lasts, the status reports a critical problem too,
- * but load balancers are not instructed to drop the group. Three things never count against the service: errors or
- * timeouts of AWS, a monitor that only reports, and a failing monitor whose service the engine deliberately leaves
- * running (it is *kept*, see `monitor_run.ts`).
+ * but load balancers are not instructed to drop the group. These never count against the service: errors or timeouts
+ * of AWS, a monitor that only reports, a check that is refused or in doubt (`assessment.ts`), and one that goes
+ * unanswered while the service delivers data to its clients.
  *
  * @module
  */
@@ -17,6 +17,8 @@ import type { LocalContext } from "../local_context.ts";
 import type { Trouble } from "../protocol/trouble.ts";
 import { error, info } from "../reasons.ts";
 import type { MonitorSpec } from "../spec.ts";
+import { keptBecause, raisesAlarm, serviceCondition } from "./assessment.ts";
+import { saysBusy, servesOthers } from "./evidence.ts";
 import type { MonitorState } from "./monitor_run.ts";
 
 /** A series of checks without a pass counts as long after at least this many checks, over at least this time. */
@@ -32,6 +34,8 @@ interface CheckResults {
   passedMs: number | null;
   /** When the current series of passes began; null if the latest check has not passed. */
   passingSinceMs: number | null;
+  /** True if the latest check went unanswered while the service delivered data to its clients. */
+  servesOthers?: boolean;
   /** The checks since the latest pass; null if there is none. */
   missed: {
     count: number;
@@ -80,10 +84,12 @@ export class ServingTracker {
     if (passes(verdict) && results.passedMs === null && hasWaited && checks.failing.size === 0) {
       this.local.log(info({ kind: "service-answers", group, epoch, monitor, agoMs: 0, again: false }));
     }
-    addResult(results, verdict, retries, this.local.nowMs);
-    const before = this.#monitor(monitor)!.status;
+    const state = this.#monitor(monitor)!, before = state.status;
     judge();
-    const isNewError = before !== "error" && this.#monitor(monitor)!.status === "error";
+    const isHung = saysBusy(verdict) && state.condition === "hung";
+    addResult(results, isHung ? { ...verdict, status: "error" } : verdict, retries, this.local.nowMs);
+    const isNewError = (before !== "error" || results.servesOthers) && state.status === "error";
+    results.servesOthers = state.condition === "working" && servesOthers(verdict);
     if (wasOnline && isNewError) checks.newError = { monitor, epoch };
   }
 
@@ -101,24 +107,29 @@ export class ServingTracker {
   /** Returns what is wrong with the groups that are online here. */
   troubles(): Trouble[] {
     const ofMonitors = this.monitors.flatMap((monitor, index) => {
-      const { target } = this.local.spec.monitors[index]!.recovery;
-      const isWrong = (monitor.status === "error" || monitor.status === "unknown") && !monitor.forcedBy;
+      const spec = this.local.spec.monitors[index]!, { target } = spec.recovery;
+      const isWrong = (monitor.status === "error" || monitor.status === "unknown" || raisesAlarm(monitor)) &&
+        !monitor.forcedBy;
       const run = isWrong && "group" in target ? this.#group(target.group) : undefined;
-      return (run?.phase === "online" ? this.#troubleOf(run, monitor) : undefined) ?? [];
+      return (run?.phase === "online" ? this.#troubleOf(run, monitor, spec) : undefined) ?? [];
     });
     return [...ofMonitors, ...this.groups.filter(({ status }) => status === "online").flatMap(resourcesDown)];
   }
 
-  #troubleOf(run: GroupRun, { name, status, code, message, kept }: MonitorState): Trouble | undefined {
+  #troubleOf(run: GroupRun, monitor: MonitorState, spec: MonitorSpec): Trouble | undefined {
+    const { name, status, code, message } = monitor,
+      kept = keptBecause(monitor),
+      condition = serviceCondition(spec, monitor);
     const checks = this.state.get(run.name);
     const unserved = checks && (isOnline(run) ? this.#isFailing(checks, name) : checks.failing.has(name));
     if (status === "unknown" && !unserved && !this.#unanswered(checks).includes(name)) return undefined;
     return {
-      kind: status === "error" ? "monitor-error" : "unchecked",
+      kind: status === "error" ? "monitor-error" : status === "unknown" ? "unchecked" : "stalled",
       group: run.name,
       name,
       message,
       ...code !== undefined && { code },
+      ...condition && { condition },
       ...unserved ? { unserved } : kept && { kept },
     };
   }
@@ -140,14 +151,15 @@ export class ServingTracker {
     const { status, forcedBy } = this.#monitor(monitor) ?? {};
     if ((status !== "error" && status !== "unknown") || this.#isKept(monitor)) return false;
     if (checks.failing.has(monitor)) return true;
+    if (checks.results.get(monitor)?.servesOthers) return false;
     const { showsFailure, isLong } = checks.results.get(monitor)?.missed ?? {};
     if (!showsFailure || forcedBy) return false;
     return status === "error" || (isLong === true && this.#unanswered(checks).includes(monitor));
   }
 
   #markFailing(group: string, { results, failing }: GroupChecks, { monitor, epoch }: MonitorInEpoch): void {
-    const { passedMs = null, missed } = results.get(monitor) ?? {};
-    if (!missed?.showsFailure || missed.failedMs === null || failing.has(monitor)) return;
+    const { passedMs = null, missed, servesOthers } = results.get(monitor) ?? {};
+    if (!missed?.showsFailure || missed.failedMs === null || servesOthers || failing.has(monitor)) return;
     if (this.#monitor(monitor)?.forcedBy || this.#isKept(monitor) || failing.add(monitor).size > 1) return;
     const failedAgoMs = this.#ago(missed.failedMs), passedAgoMs = passedMs === null ? null : this.#ago(passedMs);
     this.local.log(error({ kind: "service-fails", group, epoch, monitor, failedAgoMs, passedAgoMs }));
@@ -165,8 +177,8 @@ export class ServingTracker {
    * is starting is left running too, but does not serve.
    */
   #isKept(name: string): boolean {
-    const { kept, symptom } = this.#monitor(name) ?? {};
-    return Boolean(kept) && symptom !== "starting";
+    const monitor = this.#monitor(name);
+    return monitor !== undefined && keptBecause(monitor) !== undefined && monitor.symptom !== "starting";
   }
 
   /**

@@ -6,6 +6,7 @@
  * @module
  */
 import type { EngineVerdict } from "../events.ts";
+import { acceptLateAnswer } from "./assessment.ts";
 import { isFailedExtraCheck } from "./evidence.ts";
 import type { HungDisk } from "./hung_disk.ts";
 import type { ServiceMaintenance } from "./service_maintenance.ts";
@@ -44,6 +45,6 @@ export class VerdictRouter {
   #admit({ spec, state }: MonitorRun, reported: EngineVerdict): EngineVerdict | undefined {
     if (isFailedExtraCheck(reported)) return undefined;
     const unrepaired = this.addressRepairs.admit(spec, reported);
-    return unrepaired && this.serviceMaintenance.admit(state, unrepaired);
+    return unrepaired && this.serviceMaintenance.admit(state, acceptLateAnswer(spec, unrepaired));
   }
 }

@@ -7,6 +7,7 @@ import type { ProblemFormatters } from "./problem_text.ts";
 type Kinds =
   | "monitor-error"
   | "group-unchecked"
+  | "service-stalled"
   | "monitor-unsure"
   | "monitor-forced"
   | "recovery-loop"
@@ -17,9 +18,13 @@ function failureSuffix(failure: ReportedFailure | null): string {
   return failure === null || failure.message === "" ? "" : ` ${quoted(failure)}`;
 }
 
+function conditionSuffix(condition: string | undefined): string {
+  return condition === undefined ? "" : ` (condition "${condition}")`;
+}
+
 /** The texts, by kind of problem. */
 export const MONITOR_TEXTS: ProblemFormatters<Kinds> = {
-  "monitor-error": ({ failure, failures, server, kept }, { name, group }) => {
+  "monitor-error": ({ failure, failures, server, kept, condition }, { name, group }) => {
     const there = server === undefined ? "" : ` on ${server}`;
     if (kept) {
       const cause = kept === "refused"
@@ -28,7 +33,8 @@ export const MONITOR_TEXTS: ProblemFormatters<Kinds> = {
         : "The check still fails after recovery and may itself be faulty";
       return {
         what: `the monitor ${name} is in error${there}`,
-        why: `${cause}, so Baton does not stop ${group ?? "its group"}.${failureSuffix(failure)}`,
+        why: `${cause}, so Baton does not stop ${group ?? "its group"}${conditionSuffix(condition)}.` +
+          failureSuffix(failure),
         todo: [`fix the check${kept === "refused" ? "" : " or the service"}: baton explain ${name}${there}`],
       };
     }
@@ -39,9 +45,8 @@ export const MONITOR_TEXTS: ProblemFormatters<Kinds> = {
       : `failed ${failures} times in a row`;
     return {
       what: `the monitor ${name} is in error${there}`,
-      why: `It ${failed}${group === undefined ? "" : `, so clients of ${group} may not be served`}.${
-        failureSuffix(failure)
-      }`,
+      why: `It ${failed}${conditionSuffix(condition)}` +
+        `${group === undefined ? "" : `, so clients of ${group} may not be served`}.${failureSuffix(failure)}`,
       todo: [`fix the cause: baton explain ${name}${there}`],
     };
   },
@@ -59,6 +64,15 @@ export const MONITOR_TEXTS: ProblemFormatters<Kinds> = {
       ]
       : [`fix the monitor; for details, run on ${server}: baton explain ${name}`],
   }),
+  "service-stalled": ({ server, failure }, { name, group = "its group" }) => ({
+    what: `${group} is stalled on ${server}`,
+    why: `The monitor ${name} has found the service busy for longer than activation.timeout, and Baton sees no sign ` +
+      `of work. It is not restarted, because that would cut off its clients.${failureSuffix(failure)}`,
+    todo: [
+      "end the sessions that hold the lock or the connections, or raise the service's limit",
+      `if that is not possible: baton restart ${group}`,
+    ],
+  }),
   "not-listening": ({ server, address, port }, { name, group = "its group" }) => ({
     what: `${group} does not listen on ${address}`,
     why: `The monitor ${name} can connect to port ${port} on the loopback address of ${server}, ` +
@@ -72,9 +86,13 @@ export const MONITOR_TEXTS: ProblemFormatters<Kinds> = {
       `sysctl net.${address.includes(":") ? "ipv6" : "ipv4"}.ip_nonlocal_bind=1`,
     ],
   }),
-  "monitor-unsure": ({ status, failure }, { name }) => ({
+  "monitor-unsure": ({ status, failure, condition }, { name }) => ({
     what: status === "warning" ? `the monitor ${name} reports a warning` : `the monitor ${name} can't check its target`,
-    why: status === "warning" ? quoted(failure) : `A failure would go undetected. ${quoted(failure)}`,
+    why: condition
+      ? `The service is ${condition}, so Baton leaves it alone. ${quoted(failure)}`
+      : status === "warning"
+      ? quoted(failure)
+      : `A failure would go undetected. ${quoted(failure)}`,
     todo: [`fix the cause: baton explain ${name}`],
   }),
   "monitor-forced": ({ by }, { name }) => ({

@@ -171,7 +171,7 @@ timerTest("maintenance: a verdict is out of date if Baton restarts the service w
 
 timerTest("maintenance: a check whose login is refused waits like any other, until it is refused again", async () => {
   await using it = await online();
-  Object.assign(it.monitor, { status: "error", symptom: "login-refused", kept: "refused" });
+  Object.assign(it.monitor, { status: "error", symptom: "login-refused", condition: "refused" });
   assert.equal(await it.check(RESTARTED), "nothing");
   assert.equal(await it.check(RESTARTED, { ...FAIL, symptom: "login-refused" }), "error");
   assert.deepEqual(it.lines, ["maintenance-wait", "back"]);

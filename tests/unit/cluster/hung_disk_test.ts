@@ -70,3 +70,11 @@ Deno.test("hung disk: a timeout that is configured to be no failure gets the ful
 Deno.test("hung disk: the last failure of a suspended monitor does not count", () => {
   assert.equal(abandons(15_000, { isSuspended: true }), false);
 });
+
+Deno.test("hung disk: a busy service gets the full minute, and stays only while it delivers data", () => {
+  for (const symptom of ["overloaded", "lock-wait"]) {
+    const verdict = { status: "warning", symptom };
+    assert.deepEqual([abandons(15_000, { verdict }), abandons(60_000, { verdict })], [false, true]);
+    assert.equal(abandons(60_000, { verdict: { ...verdict, activity: "serving" } }), false);
+  }
+});

@@ -32,7 +32,7 @@ for (const [name, stall] of Object.entries(STALLS)) {
     const untilMs = world.nowMs + 3_000;
     stall(world);
     world.runUntil(untilMs);
-    assert.notEqual(engine!.state().monitors[0]!.deferredMs, null);
+    assert.notEqual(engine!.state().monitors[0]!.wait, null);
     assert.equal(engine!.view().monitors[0]!.recoveries, 0);
     world.run(10_000);
     assert.equal(engine!.view().monitors[0]!.recoveries, 1, "the hang has outlasted the wait");

@@ -365,11 +365,11 @@ Deno.test("a persistent refusal runs the script once, and no explicit step", () 
 });
 
 Deno.test("a service that its OCF agent reports as not running is not kept, and its symptom stays", () => {
-  for (const [status, kept] of [[1, "unrecovered"], [7, null]] as const) {
+  for (const [status, condition] of [[1, "in-doubt"], [7, "down"]] as const) {
     const { run } = bench({ finalAction: "none" }, ADAPTIVE);
     run.state.incident.failedOn = ["server2"];
     run.judge(sanitizeVerdict("ocf", ocfVerdict("db", { status, stdout: "", stderr: "" } as ExecResult)));
-    assert.deepEqual([run.state.kept, run.state.symptom], [kept, "program-failed"]);
+    assert.deepEqual([run.state.condition, run.state.symptom], [condition, "program-failed"]);
   }
 });
 
@@ -384,3 +384,73 @@ for (const status of ["error", "warning", "unknown"] as const) {
     assert.equal(run.expireGrace(false)?.symptom, "role-unknown");
   });
 }
+
+const LOCKED: EngineVerdict = { status: "warning", symptom: "lock-wait", message: "locked" };
+
+Deno.test("each kind of evidence has its condition, and only some conditions are recovered", () => {
+  const cases: [symptom: string, activity: EngineVerdict["activity"], condition: string][] = [
+    ["service-down", "busy", "down"],
+    ["connection-refused", undefined, "down"],
+    ["connection-refused", "serving", "down"],
+    ["connection-refused", "busy", "working"],
+    ["connection-reset", undefined, "hung"],
+    ["connection-reset", "serving", "working"],
+    ["connection-reset", "starved", "working"],
+    ["silent", undefined, "hung"],
+    ["silent", "absent", "down"],
+    ["silent", "serving", "working"],
+    ["silent", "blocked", "mirror-wait"],
+    ["starting", "absent", "working"],
+    ["answer-wrong", "serving", "wrong-answer"],
+    ["role-wrong", "blocked", "wrong-answer"],
+    ["program-failed", "serving", "wrong-answer"],
+    ["overloaded", "serving", "wrong-answer"],
+    ["login-refused", undefined, "refused"],
+  ];
+  for (const [symptom, activity, condition] of cases) {
+    const { run, judge, done } = bench({}, ADAPTIVE);
+    judge("normal");
+    run.judge({ status: "error", symptom, message: "", ...activity && { activity } });
+    const steps = ["down", "hung", "wrong-answer"].includes(condition) ? ["reactivate"] : [];
+    assert.deepEqual([run.state.condition, done], [condition, steps], `${symptom} ${activity}`);
+  }
+});
+
+Deno.test("explicit settings decide what becomes of a stalled service whose storage hangs", () => {
+  const cases: [Partial<RecoverySpec>, Partial<MonitorSpec>, condition: string, steps: string[]][] = [
+    [{}, ADAPTIVE, "hung", ["fail over"]],
+    [{}, { adaptive: { ...ADAPTIVE.adaptive!, oneRestart: false } }, "hung", ["reactivate"]],
+    [{ onTimeout: "warn" }, ADAPTIVE, "stalled", []],
+    [{ onTimeout: "ignore" }, ADAPTIVE, "stalled", []],
+    [{}, {}, "busy", []],
+  ];
+  for (const [recovery, monitor, condition, steps] of cases) {
+    const { run, done, desk } = bench(recovery, { ...monitor, retries: 1 });
+    for (desk.nowMs of [0, 59_999, 60_000, 61_000]) {
+      assert.deepEqual(done, []);
+      run.judge({ ...LOCKED, isStorageHung: true });
+    }
+    assert.deepEqual([run.state.condition, done], [condition, steps]);
+  }
+});
+
+Deno.test("time spent busy does not shorten the wait for a working service, nor the reverse", () => {
+  const { run, desk } = bench({}, ADAPTIVE);
+  const works: EngineVerdict = { status: "error", symptom: "silent", activity: "busy", message: "" };
+  const conditions = [LOCKED, works, LOCKED, LOCKED, works, works].map((verdict) => {
+    desk.nowMs += 60_000;
+    run.judge(verdict);
+    return run.state.condition;
+  });
+  assert.deepEqual(conditions, ["busy", "working", "busy", "stalled", "working", "hung"]);
+});
+
+Deno.test("only a monitor that asks the service can find it hung", () => {
+  const group = "failover1";
+  const found = [{}, { service: { group, isAutomatic: true as const } }, { service: { group } }].map((monitor) => {
+    const { run } = bench({ before: ["reactivation"] }, monitor);
+    run.judge({ status: "error", symptom: "silent", message: "" });
+    return run.escalation.state.waiting!.why.condition;
+  });
+  assert.deepEqual(found, [undefined, undefined, "hung"]);
+});

@@ -169,7 +169,7 @@ Deno.test("serving: a service that is kept up serves, unless it says that it is 
   const { check, troubles, monitors: [monitor] } = watched();
   check(FAILS);
   assert.deepEqual(troubles(), ["monitor-error unserved"]);
-  check(FAILS, 1, "check", () => void Object.assign(monitor!, { kept: "unrecovered" }));
+  check(FAILS, 1, "check", () => void Object.assign(monitor!, { condition: "in-doubt" }));
   assert.deepEqual(troubles(), ["monitor-error"]);
   check(FAILS, 1, "check", () => void Object.assign(monitor!, { symptom: "starting" }));
   assert.deepEqual(troubles(), ["monitor-error unserved"]);
@@ -188,8 +188,8 @@ Deno.test("serving: the troubles follow from the state, before and after the jou
   };
   assert.deepEqual(sent(PASSES), []);
   assert.deepEqual(sent(FAILS), ["monitor-error unserved"]);
-  assert.deepEqual(sent(FAILS, { kept: "unrecovered" }), ["monitor-error"]);
-  assert.deepEqual(sent(FAILS, { kept: null }), ["monitor-error unserved"]);
+  assert.deepEqual(sent(FAILS, { condition: "in-doubt" }), ["monitor-error"]);
+  assert.deepEqual(sent(FAILS, { condition: "hung" }), ["monitor-error unserved"]);
   assert.deepEqual(sent(PASSES), []);
   assert.deepEqual([1, 2, 3, 4].flatMap(() => sent(HANGS)), ["unchecked unserved"]);
 });

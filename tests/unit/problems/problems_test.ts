@@ -50,6 +50,9 @@ const CASES: Record<ProblemKind, Case> = {
   "group-unchecked": ["critical", (seen) => {
     seen.troubles = [{ server: "server1", kind: "unchecked", group: "failover1", name: "tcp1", unserved: true }];
   }],
+  "service-stalled": ["critical", (seen) => {
+    seen.troubles = [{ server: "server1", kind: "stalled", group: "failover1", name: "tcp1", message: "full" }];
+  }],
   "not-listening": ["warning", (seen) => {
     const is = { kind: "address", name: "10.1.0.20" } as const;
     seen.troubles = [{ server: "server1", kind: "not-listening", group: "failover1", name: "tcp1", is, port: 5432 }];
