@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import { diskWaits } from "../../core/os/linux/process_io.ts";
 import { lacks, succeeds } from "../needs.ts";
+import { eventually, sleep } from "../unit/agent/helpers.ts";
 import { SlowCluster } from "./slow_cluster.ts";
 
 /** Freezes a file system until the result is disposed of, or this process dies. */
@@ -19,6 +21,16 @@ async function freeze(mount: string): Promise<AsyncDisposable> {
   };
 }
 
+/** Mounts a new file system, and returns its path. */
+async function mountImage(cleanup: AsyncDisposableStack): Promise<string> {
+  const directory = cleanup.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+  const mount = join(directory, "disk");
+  const script = 'mkdir "$0"; truncate -s 512M "$0.img"; mkfs.ext4 -qF "$0.img"; mount -o loop "$0.img" "$0"';
+  execFileSync("sh", ["-ec", script, mount]);
+  cleanup.defer(() => void execFileSync("umount", ["--lazy", mount]));
+  return mount;
+}
+
 const ignore = lacks(
   "a frozen disk",
   "root and a loop device",
@@ -27,11 +39,7 @@ const ignore = lacks(
 
 Deno.test("a group stays on a frozen disk while its check passes, and leaves when it fails", { ignore }, async () => {
   await using cleanup = new AsyncDisposableStack();
-  const directory = cleanup.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
-  const mount = join(directory, "disk");
-  const script = 'mkdir "$0"; truncate -s 512M "$0.img"; mkfs.ext4 -qF "$0.img"; mount -o loop "$0.img" "$0"';
-  execFileSync("sh", ["-ec", script, mount]);
-  cleanup.defer(() => void execFileSync("umount", ["--lazy", mount]));
+  const mount = await mountImage(cleanup);
   const tieBreaker = cleanup.use(Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response()));
   const cluster = await SlowCluster.start(2, "standard", tieBreaker.addr.port, join(mount, "state"));
   cleanup.defer(() => cluster.close());
@@ -54,4 +62,21 @@ Deno.test("a group stays on a frozen disk while its check passes, and leaves whe
   }
   assert.equal((await cluster.watch(10_000)).downShare, 0);
   assert.deepEqual([cluster.activeServers(), cluster.overlaps], [["server2"], 0]);
+});
+
+Deno.test("a writer stays in one wait until its disk is thawed", { ignore }, async () => {
+  await using cleanup = new AsyncDisposableStack();
+  const args = ["-c", 'while echo >"$0/file"; do sleep 0.1; done', await mountImage(cleanup)];
+  const writer = cleanup.use(new Deno.Command("sh", { args }).spawn());
+  const waits = async () => (await diskWaits(writer.pid, new AbortController().signal)).join();
+  let wait = "";
+  {
+    await using _ = await freeze(args[2]!);
+    await eventually(
+      "a lasting wait",
+      async () => (wait = await waits()) !== "" && await sleep(1_000).then(waits) === wait,
+      20_000,
+    );
+  }
+  await eventually("the end of the wait", async () => await waits() !== wait);
 });

@@ -1,139 +1,165 @@
 /**
- * Samples what a service's processes are doing while its check fails. The engine uses this to distinguish a broken
- * service from one that is in crash recovery, overloaded, or waiting for a mirror disk. A check that passes costs
- * nothing here.
+ * Measures what a service is doing while its check fails or finds it busy. The engine uses this to distinguish a hung
+ * service from one that works. A check that passes costs nothing here, and discards the baseline: work from before a
+ * failure says nothing about it.
  *
  * @module
  */
 import { later } from "../../base/callbacks.ts";
-import { bounded, isTimeout } from "../../base/deadline.ts";
+import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
-import type { GroupConfig, MonitorConfig } from "../../config/config.ts";
-import { inCgroup } from "../../os/linux/cgroups.ts";
-import { ioOf, isSaturated, type ProcessIo, threadStates } from "../../os/linux/process_io.ts";
-import { pidOf, resourceMark } from "../../os/marked_processes.ts";
-import type { Os } from "../../os/os.ts";
-import { traitsOf } from "../../plugin/stop_plan.ts";
+import type { MonitorConfig } from "../../config/config.ts";
+import type { ProcessIo } from "../../os/linux/process_io.ts";
+import { isServing } from "./client_traffic.ts";
+import type { Sample, SampleScope } from "./service_sample.ts";
 
 /**
  * The rates that count as progress, in bytes per second. A log that syncs ten lines a second writes 40 KiB. Reads have
  * a higher limit, because they include pipes and every program that a script starts.
  */
-const BUSY_RATES: ProcessIo = { diskBytes: 128 * 1024, readBytes: 4 * 1024 * 1024 };
+export const BUSY_RATES: ProcessIo = { diskBytes: 128 * 1024, readBytes: 4 * 1024 * 1024 };
 /** The shortest time over which a rate is measured. It must fit between two checks that are a second apart. */
 const WINDOW_MS = 750;
 /** The time limit of a sample, in milliseconds. */
 const SAMPLE_TIMEOUT_MS = 2_000;
+/** The time over which a rate is measured if a result has to wait for it. */
+const AWAITED_WINDOW_MS = 1_000;
+/** An older baseline is not good enough to call a service hung, because few of its connections are still open. */
+const MAX_WINDOW_MS = 10_000;
+/** The time between two samples of a service that says it is busy. It may do so for hours, with many processes. */
+const BUSY_WINDOW_MS = 5_000;
+/** Data reaches slow clients in bursts, so a delivery counts for this long. */
+const SERVING_HOLD_MS = 5_000;
+/** A single wait for a disk that lasts this long is a hang. */
+const STORAGE_HANG_MS = 10_000;
 
-/** The processes of a service at one moment. */
-export interface Sample {
-  io: ReadonlyMap<number, ProcessIo>;
-  /** True if one of them waits for a disk, in a group with a mirror. */
-  isBlocked: boolean;
-  /** True if one of them competes for the processors of a saturated machine. One that spins alone does not. */
-  isStarved?: boolean;
-  /** True if the service consists of programs, and none of them runs. */
-  isAbsent: boolean;
+/** The facts that a measurement adds to a verdict. */
+export type Signs = Pick<EngineVerdict, "activity" | "isStorageHung">;
+
+/** The measurement that belongs to one check. */
+export interface CheckActivity {
+  checkEnded(): void;
+  /** Returns the signs that belong to the check's result. Never rejects. */
+  signs(verdict: EngineVerdict): Promise<Signs>;
+}
+
+/** The measurements since the latest pass. */
+interface Episode {
+  failures: number;
+  baseline?: { sample: Pick<Sample, "io" | "deliveries">; atMs: number };
+  servedMs?: number;
+  /** When each of the current waits for a disk was first seen. */
+  waits?: ReadonlyMap<string, number>;
+  latest?: { signs: Signs; atMs: number };
+}
+
+/** Returns whether a check has failed because its answer did not come in time. */
+export function isOverdue({ timedOut, symptom }: EngineVerdict): boolean {
+  return timedOut === true || symptom === "silent" || symptom === "too-slow";
 }
 
 /** The activity of one service, from a start of its monitor on. */
 export class ActivityWatch {
-  #io: Sample["io"] = new Map();
-  #sampledMs: number;
+  #episode: Episode = { failures: 0 };
 
+  /** `isStarting`: the service's processes are new, so their counters begin at zero. */
   constructor(
-    private readonly sample: (signal: AbortSignal) => Promise<Sample>,
-    private readonly nowMs: () => number = () => performance.now(),
+    private readonly config: Pick<MonitorConfig, "timeoutMs" | "retries" | "successes">,
+    private readonly sample: (signal: AbortSignal, scope: SampleScope) => Promise<Sample>,
+    isStarting: boolean,
   ) {
-    this.#sampledMs = nowMs();
+    if (isStarting) this.#episode.baseline = { sample: { io: new Map() }, atMs: performance.now() };
   }
 
   /**
    * Call when a check begins. If the check is about to time out, sampling begins early, so that it does not delay the
-   * result.
+   * result. Only a failure that can trigger recovery ever waits for a second sample.
    */
-  duringCheck(
-    timeoutMs: number,
-    signal: AbortSignal,
-  ): { checkEnded(): void; activity(): Promise<EngineVerdict["activity"]> } {
-    let measuring: Promise<EngineVerdict["activity"]> | undefined;
-    const activity = (): Promise<EngineVerdict["activity"]> => measuring ??= this.measure(signal);
-    const timer = later(
-      "the activity check of a service",
-      Math.max(timeoutMs / 2, timeoutMs - SAMPLE_TIMEOUT_MS),
-      activity,
-    );
-    return { checkEnded: () => clearTimeout(timer), activity };
+  duringCheck(signal: AbortSignal, isStarting: boolean): CheckActivity {
+    const { timeoutMs, retries, successes = 1 } = this.config, episode = this.#episode;
+    // With `successes`, a single pass does not reset the engine's count.
+    const isDecisive = !isStarting && (episode.failures >= retries || successes > 1);
+    let early: Promise<Signs> | undefined;
+    const unanswered = (): Promise<Signs> =>
+      early ??= this.#measure(episode, signal, { clients: !isStarting }, isDecisive);
+    const earlyMs = Math.max(timeoutMs / 2, timeoutMs - SAMPLE_TIMEOUT_MS);
+    const timer = later("the activity check of a service", earlyMs, unanswered);
+    const signs = async (verdict: EngineVerdict): Promise<Signs> => {
+      const { status, symptom, stopped } = verdict;
+      if (status === "warning" && (symptom === "overloaded" || symptom === "lock-wait")) {
+        episode.failures = 0;
+        return await this.#whileBusy(episode, signal, early);
+      }
+      if (status === "normal" || status === "warning") {
+        this.#episode = { failures: 0 };
+        return {};
+      }
+      episode.failures += 1;
+      if (early || isOverdue(verdict) || symptom === "connection-reset") return await unanswered();
+      // Without retries, no earlier failure has left the baseline that would show a crash recovery.
+      const mayRecover = !stopped && [undefined, "program-failed", "connection-refused"].includes(symptom);
+      return await this.#measure(episode, signal, {}, isDecisive && retries === 0 && !episode.baseline && mayRecover);
+    };
+    return { checkEnded: () => clearTimeout(timer), signs };
   }
 
-  /** Returns the activity since the previous sample; undefined if there is nothing to report. Never rejects. */
-  async measure(signal: AbortSignal): Promise<EngineVerdict["activity"]> {
-    const elapsedMs = this.nowMs() - this.#sampledMs;
-    if (elapsedMs < WINDOW_MS) return undefined;
-    this.#sampledMs += elapsedMs;
+  /** Samples a busy service now and then, and repeats the latest result in between. */
+  async #whileBusy(episode: Episode, signal: AbortSignal, early: Promise<Signs> | undefined): Promise<Signs> {
+    const known = await early, atMs = performance.now();
+    if (!episode.latest || atMs - episode.latest.atMs >= BUSY_WINDOW_MS) {
+      episode.latest = { signs: await this.#read(episode, signal, { clients: true, storage: true }), atMs };
+    }
+    return { ...episode.latest.signs, ...known };
+  }
+
+  /** Returns the signs since the previous sample. `mayWait`: if that is too old or too recent, waits for a rate. */
+  async #measure(episode: Episode, signal: AbortSignal, scope: SampleScope, mayWait: boolean): Promise<Signs> {
+    const ageMs = (): number => performance.now() - (episode.baseline?.atMs ?? -Infinity);
+    if (ageMs() >= WINDOW_MS) {
+      const isFresh = ageMs() <= MAX_WINDOW_MS;
+      const signs = await this.#read(episode, signal, scope);
+      if (isFresh || signs.activity) return signs;
+    }
+    const { io, deliveries } = episode.baseline?.sample ?? {};
+    if (!mayWait || !(io?.size || deliveries?.size)) return {};
+    const isNeeded = await elapsed(AWAITED_WINDOW_MS - ageMs(), signal) && episode === this.#episode;
+    return isNeeded ? await this.#read(episode, signal, scope) : {};
+  }
+
+  /** Takes one sample. Never rejects. */
+  async #read(episode: Episode, signal: AbortSignal, scope: SampleScope): Promise<Signs> {
+    const atMs = performance.now();
     try {
-      const { io, isBlocked, isStarved, isAbsent } = await bounded(signal, SAMPLE_TIMEOUT_MS, this.sample, 0);
-      const before = this.#io;
-      this.#io = io;
-      const exceeds = (key: keyof ProcessIo): boolean =>
-        [...io].reduce((sum, [pid, now]) => sum + Math.max(0, now[key] - (before.get(pid)?.[key] ?? 0)), 0) >=
-          BUSY_RATES[key] * elapsedMs / 1_000;
-      if (isAbsent) return "absent";
-      if (isBlocked) return "blocked";
-      if (exceeds("diskBytes") || exceeds("readBytes")) return "busy";
-      return isStarved ? "starved" : undefined;
+      const sample = await bounded(signal, SAMPLE_TIMEOUT_MS, (within) => this.sample(within, scope), 0);
+      const activity = activityOf(episode, sample, atMs);
+      return { ...activity && { activity }, ...scope.storage && storageSigns(episode, sample, atMs) };
     } catch (error) {
       // On a machine that is this slow, the usual start time means nothing.
-      return isTimeout(error) ? "starved" : undefined;
+      return isTimeout(error) ? { activity: "starved" } : {};
     }
   }
 }
 
-/** The parts of the agent that sampling uses. */
-export interface SampleParts {
-  os: Pick<Os, "marked" | "serviceMembers">;
-  server: string;
-  groups: readonly GroupConfig[];
-  markOf(group: string): string;
+/** Compares a sample with the baseline, which it then replaces. */
+function activityOf(episode: Episode, sample: Sample, atMs: number): Signs["activity"] {
+  const { io, deliveries, isAbsent, isBlocked, isStarved } = sample;
+  const elapsedMs = atMs - (episode.baseline?.atMs ?? -Infinity);
+  const before = elapsedMs >= WINDOW_MS ? episode.baseline?.sample : undefined;
+  if (elapsedMs >= WINDOW_MS) episode.baseline = { sample, atMs };
+  if (before?.deliveries && deliveries && isServing(before.deliveries, deliveries, elapsedMs)) episode.servedMs = atMs;
+  const exceeds = (key: keyof ProcessIo): boolean =>
+    before !== undefined &&
+    [...io].reduce((sum, [pid, now]) => sum + Math.max(0, now[key] - (before.io.get(pid)?.[key] ?? 0)), 0) >=
+      BUSY_RATES[key] * elapsedMs / 1_000;
+  if (isBlocked) return "blocked";
+  // A container serves although the script that started it has no process left.
+  if (deliveries && atMs - (episode.servedMs ?? -Infinity) < SERVING_HOLD_MS) return "serving";
+  if (isAbsent) return "absent";
+  if (exceeds("diskBytes") || exceeds("readBytes")) return "busy";
+  return isStarved ? "starved" : undefined;
 }
 
-/** Samples the processes of the resource that a monitor checks, or else those of its recovery target. */
-export async function sampleService(
-  { checks, recovery }: Pick<MonitorConfig, "checks" | "recovery">,
-  { os, server, groups, markOf }: SampleParts,
-  signal: AbortSignal,
-): Promise<Sample> {
-  const target = checks ?? recovery.target;
-  const group = groups.find(({ name, servers }) =>
-    "group" in target && name === target.group && servers.includes(server)
-  );
-  const resources = group?.resources.filter(({ name }) => !("resource" in target) || name === target.resource) ?? [];
-  const pids: number[] = [];
-  let [hasPrograms, hasUnit] = [false, false];
-  for (const resource of Deno.build.os === "linux" ? resources : []) {
-    const { programs, occupies } = traitsOf(resource, server);
-    if (occupies?.kind === "service") {
-      hasUnit = true;
-      pids.push(...(await os.serviceMembers?.(occupies.name, signal) ?? []).map(pidOf));
-    } else if (programs) {
-      hasPrograms = true;
-      const mark = resourceMark(markOf(resource.group), resource.name);
-      const inside = inCgroup(mark);
-      pids.push(...inside.length > 0 ? inside : (await os.marked(mark, signal)).map(pidOf));
-    }
-  }
-  const io = new Map<number, ProcessIo>();
-  const saturated = pids.length > 0 && await isSaturated();
-  let [isBlocked, isStarved] = [false, false];
-  // One at a time, so that reads that hang can't use up the threads of the runtime.
-  for (const pid of pids) {
-    signal.throwIfAborted();
-    const counters = await ioOf(pid);
-    if (counters) io.set(pid, counters);
-    if (isBlocked || !(group?.mirrored || (saturated && !isStarved))) continue;
-    const states = await threadStates(pid, signal);
-    isBlocked = group?.mirrored === true && states.includes("D");
-    isStarved ||= saturated && states.includes("R");
-  }
-  return { io, isBlocked, isStarved, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
+function storageSigns(episode: Episode, { waits = [] }: Sample, atMs: number): Signs {
+  episode.waits = new Map(waits.map((id) => [id, episode.waits?.get(id) ?? atMs]));
+  return episode.waits.values().some((sinceMs) => atMs - sinceMs >= STORAGE_HANG_MS) ? { isStorageHung: true } : {};
 }

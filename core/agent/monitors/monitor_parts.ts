@@ -6,12 +6,13 @@
 import type { Engine } from "../../cluster/engine.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
+import { loopbackPort } from "../../config/checked_ports.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { inCgroup } from "../../os/linux/cgroups.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Contexts } from "../contexts.ts";
 import type { Groups } from "../groups/groups.ts";
-import { sampleService } from "./activity.ts";
+import { sampleService } from "./service_sample.ts";
 import { CheckLeftovers } from "./monitor_runner.ts";
 import type { MonitorsParts } from "./monitors.ts";
 
@@ -36,9 +37,12 @@ export function monitorPartsOf(host: MonitorHost, { orders }: Pick<Groups, "orde
     processesOf,
     leftoversOf: (monitor) => new CheckLeftovers(monitor, markOf(`monitor ${monitor}`), os, record),
     repair: async (group, resource, timeoutMs) => await orders.get(group)?.repair(resource, timeoutMs) ?? false,
-    sample: (monitor, signal) => {
+    sample: (monitor, signal, scope) => {
       const groups = config().groups.filter(({ name }) => name === groupOf(monitor) && !isOffline(name));
-      return sampleService(monitor, { os, server, groups, markOf }, signal);
+      const peers = config().servers.filter(({ name }) => name !== server)
+        .flatMap(({ interconnect }) => interconnect.map(({ host }) => host));
+      const port = loopbackPort(monitor, server);
+      return sampleService(monitor, { os, server, groups, markOf, port, peers }, signal, scope);
     },
     starts: {
       contexts,

@@ -24,8 +24,9 @@ import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/quick_check.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { failureDetailsOf } from "../fault_text.ts";
 import { formatProcesses, lingeringProcesses, withMark } from "../groups/leftover_processes.ts";
-import type { ActivityWatch } from "./activity.ts";
+import type { ActivityWatch, Signs } from "./activity.ts";
 import type { CrashWatch } from "./crash_watch.ts";
+import { LateAnswers } from "./late_answers.ts";
 
 /** The number of recent checks whose durations the status shows. */
 const RECENT_CHECKS = 20;
@@ -50,7 +51,8 @@ export interface LatestCheck {
 /** The duration of a check, whether it ended in time, and what the service did meanwhile. */
 export type CheckTiming =
   & Required<Pick<EngineVerdict, "timedOut" | "took">>
-  & Pick<EngineVerdict, "activity" | "died" | "intactAgoMs" | "isExtra" | "isLocalProbe" | "repair">;
+  & Signs
+  & Pick<EngineVerdict, "answeredLate" | "died" | "intactAgoMs" | "isExtra" | "isLocalProbe" | "repair">;
 
 /** Runs one check within its timeout. Never rejects; after an abort of `signal` the verdict means nothing. */
 export async function checkOnce(
@@ -86,7 +88,7 @@ export interface MonitorRunnerParts {
   localProbeMs?: number;
   leftovers?: CheckLeftovers | undefined;
   newCrashWatch?(): CrashWatch | undefined;
-  newActivityWatch?(): ActivityWatch | undefined;
+  newActivityWatch?(isStarting: boolean): ActivityWatch | undefined;
   /** The process mark of its group, so that only that group's dead man's switch tracks the programs of its checks. */
   groupMark?: string | undefined;
   /** Called after each check that fails while a start waits for the monitor (`failed_start.ts`). */
@@ -105,6 +107,7 @@ export class MonitorRunner {
   #graceSinceMs: number | null = null;
   readonly #subject: Subject;
   #activity: ActivityWatch | undefined;
+  readonly #lateAnswers: LateAnswers;
   readonly #localProbeMs: number;
   /** The number of consecutive results that were errors. */
   #errors = 0;
@@ -124,6 +127,7 @@ export class MonitorRunner {
   ) {
     const { name, options, recovery: { target } } = config;
     this.#localProbeMs = parts.localProbeMs ?? QUICK_CHECK_INTERVAL_MS;
+    this.#lateAnswers = new LateAnswers(config, (signal) => this.#context(signal));
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
   }
 
@@ -160,7 +164,7 @@ export class MonitorRunner {
 
   async #loop(signal: AbortSignal): Promise<void> {
     const { intervalMs, startDelayMs } = this.config;
-    this.#activity = this.parts.newActivityWatch?.();
+    this.#activity = this.parts.newActivityWatch?.(this.#graceSinceMs !== null);
     if (!await elapsed(startDelayMs, signal)) return;
     const watch = this.parts.newCrashWatch?.();
     for (let nextMs = performance.now(); !signal.aborted;) {
@@ -181,6 +185,7 @@ export class MonitorRunner {
       }
     }
     watch?.end();
+    await this.#lateAnswers.reset();
   }
 
   /** Returns when a start that waits for the monitor wants the next check; Infinity if none waits. */
@@ -255,7 +260,7 @@ export class MonitorRunner {
   async #check(signal: AbortSignal, watch?: CrashWatch, facts: Partial<CheckTiming> = {}): Promise<boolean> {
     const intactMs = watch?.begins();
     const startedMs = performance.now();
-    const activityWatch = this.#activity?.duringCheck(this.config.timeoutMs, signal);
+    const activityWatch = this.#activity?.duringCheck(signal, this.#graceSinceMs !== null);
     const { verdict, timedOut } = await checkOnce(
       this.config,
       (within) => this.#context(within),
@@ -272,12 +277,14 @@ export class MonitorRunner {
       this.report(this.config.name, verdict, { timedOut, took: this.#took(tookMs), ...facts });
       return false;
     }
-    const activity = fails && activityWatch ? await activityWatch.activity() : undefined;
+    const signs = activityWatch && await activityWatch.signs({ ...verdict, timedOut });
+    const late = signs && this.#graceSinceMs === null &&
+      await this.#lateAnswers.observe({ ...verdict, timedOut, ...signs });
     const death = fails && this.#graceSinceMs !== null ? await this.parts.findDeath?.(signal) : undefined;
     if (signal.aborted) return false;
     const intactAgoMs = fails && intactMs !== undefined ? performance.now() - intactMs : undefined;
     if (death) this.#report(death, false, tookMs, { ...facts, died: true });
-    else this.#report(verdict, timedOut, tookMs, { ...facts, ...defined({ activity, intactAgoMs }) });
+    else this.#report(verdict, timedOut, tookMs, { ...facts, ...signs, ...late, ...defined({ intactAgoMs }) });
     return true;
   }
 

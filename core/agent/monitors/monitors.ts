@@ -8,9 +8,10 @@ import type { Event } from "../../cluster/events.ts";
 import type { MonitorConfig } from "../../config/config.ts";
 import { type CheckLeftovers, type LatestCheck, MonitorRunner } from "./monitor_runner.ts";
 import type { Contexts } from "../contexts.ts";
-import { ActivityWatch, type Sample } from "./activity.ts";
+import { ActivityWatch } from "./activity.ts";
 import { CrashWatch } from "./crash_watch.ts";
 import { type FailedStartParts, findDeath } from "./failed_start.ts";
+import type { Sample, SampleScope } from "./service_sample.ts";
 
 /** The sources of facts about the groups of this server. Without a function, that fact is not reported. */
 export interface MonitorsParts {
@@ -21,7 +22,7 @@ export interface MonitorsParts {
   /** Resolves with false if the group allows no repair now. */
   repair?(group: string, resource: string, timeoutMs: number): Promise<boolean>;
   /** Samples the processes of a monitor's service. */
-  sample?(monitor: MonitorConfig, signal: AbortSignal): Promise<Sample>;
+  sample?(monitor: MonitorConfig, signal: AbortSignal, scope: SampleScope): Promise<Sample>;
   markOf?(group: string): string;
   starts?: FailedStartParts;
 }
@@ -102,7 +103,8 @@ export class Monitors {
         newCrashWatch: () =>
           watches &&
           new CrashWatch(retries, () => processesOf?.(watches.group, watches.resource) ?? [], this.#rateLimited),
-        newActivityWatch: () => adaptive && sample && new ActivityWatch((signal) => sample(config, signal)),
+        newActivityWatch: (isStarting) =>
+          adaptive && sample && new ActivityWatch(config, (signal, scope) => sample(config, signal, scope), isStarting),
         groupMark: "group" in target ? markOf?.(target.group) : undefined,
         findDeath: (signal) => starts && findDeath(config, starts, signal),
         repair: (timeoutMs) => repairs && repair?.(repairs.group, repairs.resource, timeoutMs),

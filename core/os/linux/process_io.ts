@@ -40,6 +40,21 @@ export async function threadStates(pid: number, signal: AbortSignal): Promise<st
   return states;
 }
 
+/**
+ * Returns an ID for each uninterruptible sleep among the threads of a process. It includes the thread's number of
+ * context switches, so it changes whenever the thread wakes up (proc_pid_status(5)).
+ */
+export async function diskWaits(pid: number, signal: AbortSignal): Promise<string[]> {
+  const waits: string[] = [];
+  for (const { name } of await Array.fromAsync(Deno.readDir(`/proc/${pid}/task`)).catch(() => [])) {
+    signal.throwIfAborted();
+    const status = await Deno.readTextFile(`/proc/${pid}/task/${name}/status`).catch(() => "");
+    const [, switches] = /^State:\s+D[^]*^voluntary_ctxt_switches:\s+(\d+)/m.exec(status) ?? [];
+    if (switches !== undefined) waits.push(`${name}:${switches}`);
+  }
+  return waits;
+}
+
 /** Returns whether more than twice as many threads want to run as there are processors (proc_loadavg(5)). */
 export async function isSaturated(): Promise<boolean> {
   const [, runnable] = / (\d+)\//.exec(await Deno.readTextFile("/proc/loadavg").catch(() => "")) ?? [];

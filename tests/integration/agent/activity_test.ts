@@ -1,6 +1,7 @@
-/** Samples the I/O and CPU activity of a resource's real processes. */
+/** Samples the I/O, the CPU activity and the connections of real processes. */
 import assert from "node:assert/strict";
-import { sampleService } from "../../../core/agent/monitors/activity.ts";
+import { readDeliveries } from "../../../core/agent/monitors/client_traffic.ts";
+import { sampleService } from "../../../core/agent/monitors/service_sample.ts";
 import { MARK_VARIABLE, marked, RESOURCE_VARIABLE } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";
 import { eventually } from "../../unit/agent/helpers.ts";
@@ -49,4 +50,33 @@ Deno.test("activity: processes that saturate the machine are starved, and stoppe
     for (const child of children) child.kill("SIGKILL");
     await Promise.all(children.map(({ status }) => status));
   }
+});
+
+Deno.test("activity: data for clients is counted, but not that for other servers or checks", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const { port } = listener.addr;
+  using client = await Deno.connect({ hostname: "127.0.0.1", port });
+  using served = await listener.accept();
+  await served.write(new Uint8Array(4_321));
+  await client.write(new Uint8Array(1_234));
+  const read = async (
+    more = {},
+  ) => [...(await readDeliveries({ port, pids: [], peers: [], agentUid: null, ...more })).values()];
+  await eventually("the acknowledgement", async () => (await read()).join() === "4321");
+  assert.deepEqual(await read({ peers: ["localhost"] }), []);
+  assert.deepEqual(await read({ peers: ["127.0.0.2"] }), [4_321]);
+  assert.deepEqual(await read({ agentUid: Deno.uid() }), []);
+});
+
+Deno.test("activity: the clients on a port that is not checked are found through the service's process", async () => {
+  const code = `const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    console.log(String(listener.addr.port));
+    for await (const client of listener) await client.write(new Uint8Array(777));`;
+  await using service = new Deno.Command(Deno.execPath(), { args: ["eval", code], stdout: "piped" }).spawn();
+  const output = service.stdout.getReader();
+  const port = Number(new TextDecoder().decode((await output.read()).value));
+  await output.cancel();
+  using _ = await Deno.connect({ hostname: "127.0.0.1", port });
+  const filter = { port: undefined, pids: [service.pid], peers: [], agentUid: null };
+  await eventually("the delivery", async () => [...(await readDeliveries(filter)).values()].join() === "777");
 });

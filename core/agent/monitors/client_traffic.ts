@@ -1,0 +1,57 @@
+/**
+ * Finds the connections of a service's clients, and decides whether real amounts of data are delivered on them.
+ *
+ * @module
+ */
+import { resolver } from "../../base/resolver.ts";
+import { canonicalIp, firstOpenFiles } from "../../os/linux/listeners.ts";
+import { type TcpSocket, tcpSockets } from "../../os/linux/tcp_sockets.ts";
+
+/** The rates that count, in bytes per second. The first excludes keepalives, however many clients get them. */
+const MIN_RATES = { connection: 256, total: 4 * 1024 } as const;
+/** The number of processes that are searched for listeners. A server opens them before it forks its workers. */
+const SEARCHED_PROCESSES = 3;
+
+/** The bytes delivered so far, by connection. */
+export type Deliveries = ReadonlyMap<bigint, number>;
+
+/** The facts that tell a service's clients from other connections. */
+export interface ClientFilter {
+  /** The port of its check, which counts even if its processes are unknown. */
+  port: number | undefined;
+  pids: readonly number[];
+  /** The hosts of the other servers, whose connections carry replication and their checks. */
+  peers: readonly string[];
+  /** The user whose local connections are taken for Baton's own. */
+  agentUid: number | null;
+}
+
+/** Reads the counters of the clients on all ports of a service: its check may use HTTP, and its clients HTTPS. */
+export async function readDeliveries({ port, pids, peers, agentUid }: ClientFilter): Promise<Deliveries> {
+  if (port === undefined && pids.length === 0) return new Map();
+  const files = new Set<string>();
+  for (const pid of pids.slice(0, SEARCHED_PROCESSES)) for (const file of await firstOpenFiles(pid)) files.add(file);
+  const resolved = await Promise.all(peers.map((host) => resolver.lastGood(host).catch(() => undefined)));
+  const peerIps = new Set(resolved.flatMap((one) => one?.addresses ?? []).map(canonicalIp));
+  const sockets = await tcpSockets();
+  const listeners = sockets.filter(({ isListening, inode }) => isListening && files.has(`socket:[${inode}]`));
+  const ports = new Set([port, ...listeners.map(({ local }) => local.port)]);
+  const keyOf = ({ ip, port }: TcpSocket["local"]): string => `${ip} ${port}`;
+  const own = new Set(
+    sockets.filter(({ uid, remote }) => uid === agentUid && ports.has(remote.port)).map(({ local }) => keyOf(local)),
+  );
+  const clients = sockets.filter(({ isListening, local, remote }) =>
+    !isListening && ports.has(local.port) && !peerIps.has(remote.ip) && !own.has(keyOf(remote))
+  );
+  return new Map(clients.map(({ id, deliveredBytes }) => [id, deliveredBytes]));
+}
+
+/** Compares two readings. New connections don't count, because a deadlocked server may still complete TLS handshakes. */
+export function isServing(before: Deliveries, now: Deliveries, elapsedMs: number): boolean {
+  let total = 0;
+  for (const [id, bytes] of now) {
+    const rate = (bytes - (before.get(id) ?? bytes)) * 1_000 / elapsedMs;
+    if (rate >= MIN_RATES.connection) total += rate;
+  }
+  return total >= MIN_RATES.total;
+}

@@ -1,0 +1,96 @@
+/**
+ * Reads the state of a service's processes and connections at one moment. `activity.ts` compares such samples.
+ *
+ * @module
+ */
+import { bounded } from "../../base/deadline.ts";
+import type { GroupConfig, MonitorConfig } from "../../config/config.ts";
+import { inCgroup } from "../../os/linux/cgroups.ts";
+import { diskWaits, ioOf, isSaturated, type ProcessIo, threadStates } from "../../os/linux/process_io.ts";
+import { pidOf, resourceMark } from "../../os/marked_processes.ts";
+import type { Os } from "../../os/os.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
+import { type Deliveries, readDeliveries } from "./client_traffic.ts";
+
+/** The time limit for reading the connections. The rest of a sample is valid without them. */
+const CLIENTS_TIMEOUT_MS = 1_000;
+
+/** The optional parts of a sample. */
+export interface SampleScope {
+  clients?: boolean;
+  storage?: boolean;
+}
+
+/** The processes of a service at one moment. */
+export interface Sample {
+  io: ReadonlyMap<number, ProcessIo>;
+  /** True if one of them waits for a disk, in a group with a mirror. */
+  isBlocked: boolean;
+  /** True if one of them competes for the processors of a saturated machine. One that spins alone does not. */
+  isStarved?: boolean;
+  /** True if the service consists of programs, and none of them runs. */
+  isAbsent: boolean;
+  deliveries?: Deliveries | undefined;
+  /** The IDs of their threads' current waits for a disk. */
+  waits?: readonly string[];
+}
+
+/** The parts of the agent that sampling uses. */
+export interface SampleParts {
+  os: Pick<Os, "marked" | "serviceMembers">;
+  server: string;
+  groups: readonly GroupConfig[];
+  markOf(group: string): string;
+  /** The local port that the monitor checks. */
+  port: number | undefined;
+  /** The hosts of the other servers. */
+  peers: readonly string[];
+}
+
+/** Samples the processes of the resource that a monitor checks, or else those of its recovery target. */
+export async function sampleService(
+  { checks, recovery }: Pick<MonitorConfig, "checks" | "recovery">,
+  { os, server, groups, markOf, port, peers }: SampleParts,
+  signal: AbortSignal,
+  { clients, storage }: SampleScope = {},
+): Promise<Sample> {
+  const target = checks ?? recovery.target;
+  const group = groups.find(({ name, servers }) =>
+    "group" in target && name === target.group && servers.includes(server)
+  );
+  const resources = group?.resources.filter(({ name }) => !("resource" in target) || name === target.resource) ?? [];
+  const pids: number[] = [];
+  let [hasPrograms, hasUnit] = [false, false];
+  for (const resource of Deno.build.os === "linux" ? resources : []) {
+    const { programs, occupies } = traitsOf(resource, server);
+    if (occupies?.kind === "service") {
+      hasUnit = true;
+      pids.push(...(await os.serviceMembers?.(occupies.name, signal) ?? []).map(pidOf));
+    } else if (programs) {
+      hasPrograms = true;
+      const mark = resourceMark(markOf(resource.group), resource.name);
+      const inside = inCgroup(mark);
+      pids.push(...inside.length > 0 ? inside : (await os.marked(mark, signal)).map(pidOf));
+    }
+  }
+  const deliveries = clients && group && Deno.build.os === "linux"
+    ? bounded(signal, CLIENTS_TIMEOUT_MS, () => readDeliveries({ port, pids, peers, agentUid: Deno.uid() }), 0)
+      .catch(() => undefined)
+    : undefined;
+  const io = new Map<number, ProcessIo>(), waits: string[] = [];
+  const saturated = pids.length > 0 && await isSaturated();
+  let [isBlocked, isStarved] = [false, false];
+  // One at a time, so that reads that hang can't use up the threads of the runtime.
+  for (const pid of pids) {
+    signal.throwIfAborted();
+    const counters = await ioOf(pid);
+    if (counters) io.set(pid, counters);
+    if (!storage && (isBlocked || !(group?.mirrored || (saturated && !isStarved)))) continue;
+    const states = await threadStates(pid, signal);
+    isBlocked ||= group?.mirrored === true && states.includes("D");
+    isStarved ||= saturated && states.includes("R");
+    if (storage && states.includes("D")) waits.push(...await diskWaits(pid, signal));
+  }
+  const isAbsent = hasPrograms && !hasUnit && pids.length === 0;
+  return { io, isBlocked, isStarved, isAbsent, waits, deliveries: await deliveries };
+}
