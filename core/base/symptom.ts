@@ -70,6 +70,7 @@ export const SYMPTOMS = [
 
   // Other programs on the network.
   "connection-refused",
+  "connection-reset",
   "unreachable",
   "silent",
   "ping-silent",
@@ -77,6 +78,7 @@ export const SYMPTOMS = [
   "answer-wrong",
   "starting",
   "overloaded",
+  "lock-wait",
   "login-refused",
   "role-wrong",
   "role-unknown",

@@ -3,8 +3,8 @@
 # On all servers, as root (Debian or Ubuntu):
 #   apt-get install -y haproxy
 #   systemctl disable --now haproxy
+#   printf '%s\n' 'global' '  stats socket 127.0.0.1:80 level user' >>/etc/haproxy/haproxy.cfg
 #   printf '%s\n' 'frontend clients' '  bind 10.1.0.20:80 transparent' >>/etc/haproxy/haproxy.cfg
-#   printf '%s\n' '  bind 127.0.0.1:80' '  monitor-uri /haproxy-health' >>/etc/haproxy/haproxy.cfg
 #   printf '%s\n' '  default_backend app' 'backend app' >>/etc/haproxy/haproxy.cfg
 #   printf '%s\n' '  server app1 10.0.3.10:8080 check' >>/etc/haproxy/haproxy.cfg
 cluster: proxy
@@ -17,9 +17,12 @@ groups:
       app:
         type: service
         service: haproxy
+        deactivation: { killAfter: 1s } # only if it hangs; it has no data to save
         check:
-          type: http
-          url: http://127.0.0.1/haproxy-health # HAProxy answers itself, so a failed backend moves nothing
+          type: tcp # the read-only stats socket answers even at maxconn, and without a backend
+          port: 80
+          send: "show info\n"
+          expect: Uptime
           interval: 1s
           timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1

@@ -24,6 +24,7 @@ groups:
       app:
         type: service
         service: mariadb
+        deactivation: { killAfter: 10s } # only if it hangs; MariaDB's own unit never kills it
         check:
           type: mysql # checks the handshake; add user and password to run a query
           interval: 1s

@@ -13,10 +13,12 @@ groups:
       app:
         type: service
         service: nginx
+        deactivation: { killAfter: 1s } # only if it hangs; it has no data to save
         check:
           type: http
-          url: http://127.0.0.1/ # choose a page that is cheap to serve
-          statusBelow: 500 # a redirect, 403 or 404 also shows that the service responds
+          url: http://127.0.0.1/%health # malformed on purpose: nginx answers without asking a backend
+          statusBelow: 500 # that answer is 400
+          closesWhenFull: true # reaching worker_connections is only a warning
           interval: 1s
           timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1

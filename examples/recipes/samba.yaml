@@ -22,6 +22,7 @@ groups:
             00000000 00000000 00000000 24000400 01000000 00000000 00000000
             00000000 00000000 00000000 00000000 00000000 02021002 00030203
           expect: SMB
+          closesWhenFull: true # reaching "max smbd processes" is only a warning
           interval: 1s
           timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1

@@ -4,6 +4,7 @@
  * @module
  */
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
+import { CLOSES_WHEN_FULL } from "../lib/service_verdict.ts";
 import { type Expectation, type HttpOptions, httpOptions, httpProbe, httpProblems } from "./probe.ts";
 
 function below(limit = 400): Expectation {
@@ -25,6 +26,7 @@ const http: MonitorPlugin<HttpOptions> = {
         "accept every HTTP status from 200 up to but not including this value; an alternative to the option `status`",
     },
     contains: { type: "string", description: "text that must be in the first 64 KiB of the response body" },
+    closesWhenFull: CLOSES_WHEN_FULL,
   },
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
   validate: httpProblems,

@@ -16,11 +16,9 @@ import { hostAndPort } from "../../core/plugin/tcp.ts";
 import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { ClientCache } from "./aws_store_options.ts";
 import { readCa } from "./ca_file.ts";
-import { LoginDelayed, Session } from "./database_session.ts";
+import { LoginDelayed, type Role, Session } from "./database_session.ts";
 import { PASSWORD, Password, passwordPermissions } from "./password.ts";
-import { serviceVerdict } from "./service_verdict.ts";
-
-export type Role = "primary" | "replica";
+import { isReset, resetVerdict, serviceVerdict } from "./service_verdict.ts";
 
 export interface DatabaseOptions {
   host: string;
@@ -42,8 +40,6 @@ export interface Request {
   tls: { rejectUnauthorized: boolean; ca?: string } | undefined;
   /** If undefined, only the handshake is performed. */
   login: Login | undefined;
-  /** The server must cancel a query after this time. Otherwise every check that times out would leave one running. */
-  timeoutMs: number;
   /** Identifies the monitor: the same object for all of its requests. */
   monitor: object;
 }
@@ -61,8 +57,8 @@ export interface Database {
   /** Help texts: the meaning of a path as `host`, and the default of `database`. */
   socket: string;
   defaultDatabase: string;
-  /** Connects, and returns the role if the request has a login. Rejects with an error of the driver. */
-  connect(request: Request, session: Session): Promise<Role | undefined>;
+  /** Connects, and sets the session's role if the request has a login. Rejects with an error of the driver. */
+  connect(request: Request, session: Session): Promise<void>;
   /** Returns the meaning of an error of the server or the driver. Undefined for any other error. */
   symptomOf(error: Error): ErrorClass | undefined;
 }
@@ -78,6 +74,7 @@ const HANDSHAKE_RESERVE_MS = 1_000;
 const ROLE_TTL_MS = 300_000;
 /** The symptoms that show that the server is up and responding. */
 const RESPONDING_SYMPTOMS: readonly (string | undefined)[] = ["login-refused", "certificate-invalid", "answer-wrong"];
+const NO_ANSWER_SYMPTOMS: readonly (string | undefined)[] = ["silent", "connection-refused", "connection-reset"];
 
 /** The state of one monitor between its checks. */
 interface State {
@@ -204,7 +201,7 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
   const verdict = await attempt(database, context, { ...options, user, password }, rejected && retryMs(signal));
   // After the database has rejected a user, a connection pooler stalls or drops that user's logins. Only the handshake
   // can then show whether the server has failed.
-  if (rejected && (verdict.symptom === "silent" || verdict.symptom === "connection-refused")) {
+  if (rejected && NO_ANSWER_SYMPTOMS.includes(verdict.symptom)) {
     const confirmed = await ifAlive(rejected.verdict);
     if (confirmed === rejected.verdict) rejected.untilMs = performance.now() + LOGIN_RETRY_DELAY_MS;
     return confirmed;
@@ -262,13 +259,11 @@ async function attempt(
   const [startedMs, monitor] = [performance.now(), stateOf(context)];
   let session: Session | undefined;
   try {
-    const role = await withDeadline(signal, Math.min(requestTimeout, limitMs), async (within) => {
+    await withDeadline(signal, Math.min(requestTimeout, limitMs), async (within) => {
       within.throwIfAborted();
       using own = session = new Session(within);
-      const timeoutMs = Math.max(1, Math.ceil(remainingMs(within) ?? requestTimeout));
-      return await database.connect({ host, port, tls, login, timeoutMs, monitor }, own);
+      await database.connect({ host, port, tls, login, monitor }, own);
     });
-    if (role !== undefined) Object.assign(monitor, { role, answeredMs: performance.now() });
   } catch (thrown) {
     signal.throwIfAborted();
     if (isTimeout(thrown)) {
@@ -280,6 +275,8 @@ async function attempt(
     const verdict = failure(database, label, thrown as Error, login?.password ?? "", session?.isLoggedIn === true);
     // A server that asks for credentials has completed the handshake.
     if (login || verdict.symptom !== "login-refused") return verdict;
+  } finally {
+    if (session?.role) Object.assign(monitor, { role: session.role, answeredMs: performance.now() });
   }
   const answerMs = Math.round((performance.now() - startedMs) * 10) / 10;
   return normal(`${label} ${login ? "answers queries" : "accepts connections"}`, { answerMs });
@@ -292,6 +289,7 @@ function failure(
   password: string,
   isLoggedIn: boolean,
 ): Verdict {
+  if (isReset(error)) return resetVerdict(label);
   // A server that has stopped leaves no Unix socket.
   const symptom = error.code === "ENOENT" ? "connection-refused" : database.symptomOf(error);
   if (symptom === undefined && typeof error.code === "string") return faultVerdict(socketFault(label, error));

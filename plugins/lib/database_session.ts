@@ -4,11 +4,24 @@
  * @module
  */
 import { Socket } from "node:net";
-import { atMost, until } from "../../core/base/deadline.ts";
+import { atMost, remainingMs, until } from "../../core/base/deadline.ts";
 import { sharedLookup } from "../../core/base/resolver.ts";
 
 /** How long the server gets to close the connection after a logout. */
 const LOGOUT_TIMEOUT_MS = 200;
+
+/** The time that is reserved for the server's report of a canceled query: a share of the time left, up to a limit. */
+const CANCEL_RESERVE = { share: 0.2, mostMs: 1_000 } as const;
+/** A lock wait ends at this share of the query's limit, so that the server names the lock as the cause. */
+const LOCK_SHARE = 0.9;
+
+export type Role = "primary" | "replica";
+
+/** The times after which the server must cancel a query, and a wait for a lock. */
+export interface QueryLimits {
+  queryMs: number;
+  lockMs: number;
+}
 
 /** Thrown if the server has sent its greeting, and then deliberately delays its response to the login. */
 export class LoginDelayed extends Error {}
@@ -16,6 +29,8 @@ export class LoginDelayed extends Error {}
 export class Session implements Disposable {
   /** Errors after the login are those of a query. */
   isLoggedIn = false;
+  /** Read before the configured query, so it is known even if that fails. */
+  role: Role | undefined;
   /** Not yet connected. Its `connect` takes a path, or a port and a host. */
   readonly socket: Socket = new Socket();
   readonly #sockets = new Set<Socket>();
@@ -23,8 +38,8 @@ export class Session implements Disposable {
   readonly #closed = Promise.withResolvers<void>();
   readonly #signal: AbortSignal;
 
-  constructor(signal: AbortSignal) {
-    this.#signal = AbortSignal.any([signal, this.#failed.signal]);
+  constructor(private readonly deadline: AbortSignal) {
+    this.#signal = AbortSignal.any([deadline, this.#failed.signal]);
     this.adopt(this.socket);
     // The drivers have no option for the resolver.
     const connect = this.socket.connect.bind(this.socket);
@@ -53,6 +68,13 @@ export class Session implements Disposable {
         return true;
       }
     };
+  }
+
+  /** Returns the limits for a query that is sent now. A server that keeps them is busy, and any other is silent. */
+  queryLimits(): QueryLimits {
+    const leftMs = Math.max(1, remainingMs(this.deadline) ?? 0);
+    const queryMs = Math.ceil(leftMs - Math.min(CANCEL_RESERVE.mostMs, CANCEL_RESERVE.share * leftMs));
+    return { queryMs, lockMs: Math.ceil(LOCK_SHARE * queryMs) };
   }
 
   /** Waits for a step of the driver, until the deadline or a failure of the connection. */

@@ -9,8 +9,8 @@ import mysql from "mysql2";
 import { defined } from "../../core/base/defined.ts";
 import { isLoopback } from "../../core/base/ip_address.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
-import { databaseMonitor, type ErrorClass, type Request, type Role } from "../lib/database_monitor.ts";
-import type { Session } from "../lib/database_session.ts";
+import { databaseMonitor, type ErrorClass, type Request } from "../lib/database_monitor.ts";
+import type { QueryLimits, Session } from "../lib/database_session.ts";
 import { accountOf } from "./connection_control.ts";
 
 /**
@@ -22,8 +22,8 @@ const HANDSHAKE_USER = { mariadb: "mariadb.sys", mysql: "mysql.sys" };
 
 const NEEDS_TLS = "PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED";
 
-async function connect(request: Request, session: Session): Promise<Role | undefined> {
-  const { host, port, tls, login, timeoutMs, monitor } = request;
+async function connect(request: Request, session: Session): Promise<void> {
+  const { host, port, tls, login, monitor } = request;
   const account = accountOf(monitor, login !== undefined);
   account.throwIfDelayed();
   const isSocket = host.startsWith("/");
@@ -82,13 +82,12 @@ async function connect(request: Request, session: Session): Promise<Role | undef
       }),
     );
   try {
-    if (!login) return undefined;
+    if (!login) return;
     const [readOnly] = await run("SELECT @@global.read_only") as [number | string];
-    if (login.query !== undefined) {
-      await run(timeLimits(timeoutMs));
-      await run(login.query);
-    }
-    return ["0", "OFF"].includes(String(readOnly)) ? "primary" : "replica";
+    session.role = ["0", "OFF"].includes(String(readOnly)) ? "primary" : "replica";
+    if (login.query === undefined) return;
+    await run(timeLimits(session.queryLimits()));
+    await run(login.query);
   } finally {
     connection.end(() => {});
     await session.closed();
@@ -103,9 +102,9 @@ function withBatonAdvice(error: Error & { code?: string }): Error {
 }
 
 /** Only MariaDB executes the first comment, and only MySQL the second. */
-function timeLimits(ms: number): string {
-  const seconds = Math.ceil(ms / 1_000);
-  return `SET /*M! max_statement_time = ${seconds}, */ /*!50708 max_execution_time = ${ms}, */ ` +
+function timeLimits({ queryMs, lockMs }: QueryLimits): string {
+  const seconds = Math.max(1, Math.floor(lockMs / 1_000));
+  return `SET /*M! max_statement_time = ${queryMs / 1_000}, */ /*!50708 max_execution_time = ${queryMs}, */ ` +
     `lock_wait_timeout = ${seconds}, innodb_lock_wait_timeout = ${seconds}`;
 }
 
@@ -120,8 +119,10 @@ const BY_NUMBER: readonly (readonly [Symptom, readonly number[]])[] = [
   ["login-refused", [1820, 1862, 3118, 3955, 4150, 4151]],
   // Missing privileges.
   ["login-refused", [1044, 1142, 1143, 1227, 1370]],
-  // The time limits above.
-  ["silent", [1205, 1969, 3024]],
+  // The time limit of the query.
+  ["overloaded", [1969, 3024]],
+  // The time limit of a lock wait, and a deadlock that the server has resolved.
+  ["lock-wait", [1205, 1213]],
   // A shutdown.
   ["connection-refused", [1053]],
   // A missing database, a failed storage engine, no memory.
@@ -132,14 +133,14 @@ const BY_DRIVER_CODE: Readonly<Record<string, Symptom>> = {
   AUTH_SWITCH_PLUGIN_ERROR: "login-refused",
   MYSQL_CLEAR_PASSWORD_NOT_ENABLED: "login-refused",
   [NEEDS_TLS]: "login-refused",
-  PROTOCOL_CONNECTION_LOST: "connection-refused",
+  PROTOCOL_CONNECTION_LOST: "connection-reset",
 };
 
 function symptomOf(error: Error & { code?: string; errno?: number }): ErrorClass | undefined {
   const { code = "", errno = 0, message } = error;
   if ("sqlState" in error) return BY_NUMBER.find(([, numbers]) => numbers.includes(errno))?.[0] ?? "unclassified";
   // The driver gives this code also to a server that dies during the TLS handshake.
-  if (code === "HANDSHAKE_SSL_ERROR" && /ECONNRESET|EPIPE|disconnected/.test(message)) return "connection-refused";
+  if (code === "HANDSHAKE_SSL_ERROR" && /ECONNRESET|EPIPE|disconnected/.test(message)) return "connection-reset";
   if (code === "HANDSHAKE_SSL_ERROR" && /certificate|UnknownCA/i.test(message)) return "certificate-invalid";
   return BY_DRIVER_CODE[code] ?? (/^(?:PROTOCOL|HANDSHAKE|ERR)_/.test(code) ? "answer-wrong" : undefined);
 }

@@ -6,7 +6,7 @@
  */
 import pg from "pg";
 import type { Symptom } from "../../core/base/symptom.ts";
-import { databaseMonitor, type ErrorClass, type Request, type Role } from "../lib/database_monitor.ts";
+import { databaseMonitor, type ErrorClass, type Request } from "../lib/database_monitor.ts";
 import type { Session } from "../lib/database_session.ts";
 
 /** The user and the database that a standard installation has. */
@@ -15,7 +15,7 @@ const DEFAULT = "postgres";
 /** Ends a connection at the password prompt. PostgreSQL does not log that, because psql does the same. */
 class PasswordNeeded extends Error {}
 
-async function connect({ host, port, tls, login, timeoutMs }: Request, session: Session): Promise<Role | undefined> {
+async function connect({ host, port, tls, login }: Request, session: Session): Promise<void> {
   const client = new pg.Client({
     host,
     port,
@@ -38,21 +38,21 @@ async function connect({ host, port, tls, login, timeoutMs }: Request, session: 
     await session.closed();
     // A check without a login only guesses the name of the database, so a wrong name is no failure.
     const { code, message } = error as Error & { code?: string };
-    if (!login && (code === "3D000" || message.startsWith("no such database"))) return undefined;
+    if (!login && (code === "3D000" || message.startsWith("no such database"))) return;
     throw error;
   }
   session.isLoggedIn = true;
   try {
-    if (!login) return undefined;
-    // LOCAL, so that the limit does not stay on a connection of a pooler.
-    const limit = `SET LOCAL statement_timeout = ${timeoutMs}`;
-    return await session.wait(
-      new Promise<Role | undefined>((resolve, reject) => {
-        let role: Role | undefined;
+    if (!login) return;
+    const { queryMs, lockMs } = session.queryLimits();
+    // LOCAL, so that the limits do not stay on a connection of a pooler.
+    const limits = `SET LOCAL statement_timeout = ${queryMs}; SET LOCAL lock_timeout = ${lockMs}`;
+    await session.wait(
+      new Promise<void>((resolve, reject) => {
         // With a listener, the driver does not collect the rows.
-        client.query(new pg.Query(`${limit}; SELECT pg_is_in_recovery() AS replica; ${login.query ?? ""}`))
-          .on("row", ({ replica }: { replica: boolean }) => role ??= replica ? "replica" : "primary")
-          .on("error", reject).on("end", () => resolve(role));
+        client.query(new pg.Query(`${limits}; SELECT pg_is_in_recovery() AS replica; ${login.query ?? ""}`))
+          .on("row", ({ replica }: { replica: boolean }) => session.role ??= replica ? "replica" : "primary")
+          .on("error", reject).on("end", () => resolve());
       }),
     );
   } finally {
@@ -64,9 +64,11 @@ async function connect({ host, port, tls, login, timeoutMs }: Request, session: 
 const BY_SQLSTATE: Readonly<Record<string, Symptom>> = {
   "28000": "login-refused", // invalid_authorization_specification
   "28P01": "login-refused", // invalid_password
+  "40P01": "lock-wait", // deadlock_detected
   "42501": "login-refused", // insufficient_privilege
   "53300": "overloaded", // too_many_connections
-  "57014": "silent", // query_canceled
+  "55P03": "lock-wait", // lock_not_available
+  "57014": "overloaded", // query_canceled
   "57P01": "connection-refused", // admin_shutdown
   "57P03": "starting", // cannot_connect_now
 };
@@ -97,7 +99,7 @@ function symptomOf(error: Error & { code?: string }): ErrorClass | undefined {
   }
   // The driver's own errors have no codes. The first is for a method that it lacks, such as GSSAPI.
   if (/^(?:Unknown authenticationOk|SASL: )/.test(message)) return "login-refused";
-  return message.startsWith("Connection terminated") ? "connection-refused" : undefined;
+  return message.startsWith("Connection terminated") ? "connection-reset" : undefined;
 }
 
 export default databaseMonitor({

@@ -11,13 +11,14 @@ import type { Symptom } from "../../core/base/symptom.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { hostAndPort, tcpOpen } from "../../core/plugin/tcp.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { serviceVerdict } from "../lib/service_verdict.ts";
+import { isReset, resetVerdict, serviceVerdict } from "../lib/service_verdict.ts";
 import type { TcpOptions } from "./probe.ts";
 
 export interface ExchangeOptions extends TcpOptions {
   send?: string;
   sendHex?: string;
   expect?: string;
+  closesWhenFull?: boolean;
 }
 
 const MAX_RESPONSE_BYTES = 64 * 1024;
@@ -37,7 +38,7 @@ export async function tcpExchange(
   { options, signal }: PluginContext<ExchangeOptions>,
   expect: string,
 ): Promise<Verdict> {
-  const { host, port, connectTimeout, send = "", sendHex } = options;
+  const { host, port, connectTimeout, send = "", sendHex, closesWhenFull } = options;
   const place = hostAndPort(host, port);
   const request = sendHex === undefined ? Buffer.from(send) : Buffer.from(sendHex.replace(/\s/g, ""), "hex");
   const startedMs = performance.now();
@@ -61,11 +62,11 @@ export async function tcpExchange(
           "silent",
           `${place} accepts connections, but did not respond within ${duration(connectTimeout)}`,
         )
-        : serviceVerdict("connection-refused", `${place} closed the connection without a response`);
+        : resetVerdict(place, closesWhenFull);
     });
   } catch (error) {
     signal.throwIfAborted();
-    return faultVerdict(error);
+    return isReset(error) ? resetVerdict(place, closesWhenFull) : faultVerdict(error);
   }
 }
 

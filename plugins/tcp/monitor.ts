@@ -4,6 +4,7 @@
  * @module
  */
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
+import { CLOSES_WHEN_FULL } from "../lib/service_verdict.ts";
 import { type ExchangeOptions, tcpExchange } from "./exchange.ts";
 import { tcpOptions, tcpProbe } from "./probe.ts";
 
@@ -24,9 +25,13 @@ const tcp: MonitorPlugin<ExchangeOptions> = {
       type: "string",
       description: "text that the first 64 KiB of the response must contain; it must arrive within connectTimeout",
     },
+    closesWhenFull: CLOSES_WHEN_FULL,
   },
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
-  validate({ send, sendHex, expect }): string[] {
+  validate({ send, sendHex, expect, closesWhenFull }): string[] {
+    if (closesWhenFull && expect === undefined) {
+      return ["closesWhenFull: has no effect on a check that only connects; set `expect`, or remove `closesWhenFull`"];
+    }
     if (send !== undefined && sendHex !== undefined) {
       return ["sendHex: can't be combined with `send`; set only one of them"];
     }

@@ -1,5 +1,6 @@
 /** The behaviour that both database monitors must have. */
 import assert from "node:assert/strict";
+import mysql from "mysql2";
 import type { DatabaseOptions } from "../../plugins/lib/database_monitor.ts";
 import { setEnv } from "../environment/variables.ts";
 import { eventually } from "../unit/agent/helpers.ts";
@@ -18,7 +19,24 @@ interface Subject {
   logsRejections?: boolean;
   /** Returns the number of connections of `checker`. */
   connections(): Promise<string>;
+  sql(text: string): Promise<string>;
+  /** Locks the table `lab.orders` in a session of its own. */
+  lock(): Promise<AsyncDisposable>;
+  /** The statements that create the table `lab.orders`, and let `checker` read it. */
+  createTable: string;
   setPassword(password: string): Promise<unknown>;
+}
+
+/** Returns the table and its lock for MySQL and MariaDB. */
+export function mysqlTable(socketPath: string): Pick<Subject, "createTable" | "lock"> {
+  return {
+    createTable: "CREATE DATABASE lab; CREATE TABLE lab.orders (n int); GRANT SELECT ON lab.* TO checker",
+    async lock() {
+      const session = mysql.createConnection({ socketPath, user: "root" }).promise();
+      await session.query("LOCK TABLES lab.orders WRITE");
+      return { [Symbol.asyncDispose]: () => session.end() };
+    },
+  };
 }
 
 export async function databaseSteps(t: Deno.TestContext, subject: Subject): Promise<void> {
@@ -39,9 +57,22 @@ export async function databaseSteps(t: Deno.TestContext, subject: Subject): Prom
     await db.expect("error answer-wrong", { ...login, query: `SELEC '${PASSWORD}'` });
     await db.expect("error login-refused", { ...login, query: subject.forbiddenQuery });
   });
-  await t.step("a blocked query times out, and ends on the server too", async () => {
-    await db.expect("error silent", { ...login, query: subject.slowQuery, requestTimeout: "1500ms" });
+  await t.step("a slow query that the server cancels is a warning", async () => {
+    await db.expect("warning overloaded", { ...login, query: subject.slowQuery, requestTimeout: "3500ms" });
     await noneLeft();
+  });
+  await t.step("a lock wait is a warning, and hides no wrong role", async () => {
+    await subject.sql(subject.createTable);
+    const reading = { ...login, query: "SELECT 1 FROM lab.orders", role: "primary", requestTimeout: "3500ms" };
+    {
+      await using _ = await subject.lock();
+      await Promise.all([
+        db.expect("warning lock-wait", reading),
+        db.expect("error role-wrong", { ...reading, role: "replica" }),
+      ]);
+      await noneLeft();
+    }
+    await db.expect("normal", reading);
   });
   await t.step("TLS verifies the issuer and the name", async () => {
     await db.expect("normal", { ...login, tls: "unverified" });

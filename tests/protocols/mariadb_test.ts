@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import mysql from "../../plugins/mysql/monitor.ts";
 import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./fixture.ts";
-import { databaseSteps } from "./database_steps.ts";
+import { databaseSteps, mysqlTable } from "./database_steps.ts";
 
 const MAX_CONNECTIONS = 10;
 
@@ -40,6 +40,8 @@ Deno.test("mysql: MariaDB", async (t) => {
     login,
     caFile,
     socket,
+    sql,
+    ...mysqlTable(socket),
     slowQuery: "SELECT SLEEP(60)",
     forbiddenQuery: "SELECT * FROM mysql.global_priv",
     connections: () => sql("SELECT count(*) FROM information_schema.processlist WHERE user = 'checker'"),

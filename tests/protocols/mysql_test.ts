@@ -4,7 +4,7 @@ import { join } from "node:path";
 import monitor from "../../plugins/mysql/monitor.ts";
 import { eventually, sleep } from "../unit/agent/helpers.ts";
 import { AS_NOBODY, PASSWORD, relayFrom, ServerFixture } from "./fixture.ts";
-import { databaseSteps } from "./database_steps.ts";
+import { databaseSteps, mysqlTable } from "./database_steps.ts";
 
 Deno.test("mysql: MySQL", async (t) => {
   const bin = Deno.env.get("BATON_TEST_MYSQL");
@@ -72,6 +72,8 @@ Deno.test("mysql: MySQL", async (t) => {
     login,
     caFile,
     socket,
+    sql,
+    ...mysqlTable(socket),
     slowQuery: "SELECT 1 FROM (SELECT 1 UNION SELECT 2) AS two WHERE SLEEP(60)",
     forbiddenQuery: "SELECT * FROM mysql.user",
     logsRejections: false,

@@ -70,7 +70,7 @@ max_client_conn = ${MAX_CLIENTS}
     await db.run(...AS_NOBODY, `${bin}/pg_ctl`, "-D", "data", "stop", "-m", "fast");
     for (let count = 0; count < 3; count++) {
       const { status, symptom = "", message } = await pooler.check({ ...login, requestTimeout: "1s" });
-      assert.match(`${status} ${symptom}`, /^error (?:silent|connection-refused)$/, message);
+      assert.match(`${status} ${symptom}`, /^error (?:silent|connection-refused|connection-reset)$/, message);
     }
   });
 });

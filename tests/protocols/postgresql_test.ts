@@ -1,6 +1,7 @@
 /** The monitor `postgresql` against Debian's server. */
 import pg from "pg";
 import postgresql from "../../plugins/postgresql/monitor.ts";
+import { eventually } from "../unit/agent/helpers.ts";
 import { AS_NOBODY, PASSWORD, ServerFixture } from "./fixture.ts";
 import { databaseSteps } from "./database_steps.ts";
 
@@ -42,10 +43,26 @@ Deno.test("postgresql", async (t) => {
     login,
     caFile,
     socket: directory,
+    sql,
+    createTable: "CREATE SCHEMA lab AUTHORIZATION checker CREATE TABLE orders (n int)",
+    async lock() {
+      const session = new pg.Client({ host: directory, port, user: "postgres" });
+      await session.connect();
+      await session.query("BEGIN; ALTER TABLE lab.orders ADD note text");
+      return { [Symbol.asyncDispose]: () => session.end() };
+    },
     slowQuery: "SELECT pg_sleep(60)",
     forbiddenQuery: "SELECT * FROM pg_authid",
     connections: () => sql("SELECT count(*) FROM pg_stat_activity WHERE usename = 'checker'"),
     setPassword: (password) => sql(`ALTER USER checker PASSWORD '${password}'`),
+  });
+  await t.step("a session that hangs after the login is no answer", async () => {
+    const checked = db.expect("error silent", { ...login, query: "SELECT pg_sleep(60)" });
+    const sleeper = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+    let pid = 0;
+    await eventually("the query", async () => (pid = Number(await sql(sleeper))) > 0);
+    Deno.kill(pid, "SIGSTOP");
+    await checked.finally(() => Deno.kill(pid, "SIGCONT"));
   });
   await t.step("a login method that the driver lacks does not end the process", async () => {
     for (const tls of ["none", "unverified"]) await db.expect("error login-refused", { user: "kerberos", tls });

@@ -42,6 +42,12 @@ const NETWORK: readonly Cause[] = [
     remedy: "start the service, or correct the `host`, `port` or `url` option",
   },
   {
+    what: "The service accepted the connection, but closed it without a response.",
+    symptoms: ["connection-reset"],
+    check: "look in the service's log for a crashed worker or a connection limit",
+    remedy: "fix the service; if it turns clients away like this at its limit, set the check's `closesWhenFull` option",
+  },
+  {
     what: "This server has no route to the address, or can't resolve the host name.",
     symptoms: ["unreachable"],
     check: "run `ip route get ADDRESS` and `getent hosts NAME` on this server",
@@ -61,10 +67,16 @@ const NETWORK: readonly Cause[] = [
       "recover",
   },
   {
-    what: "The service is running, but has reached its connection limit.",
+    what: "The service is running, but has reached its connection limit, or has canceled the check's slow query.",
     symptoms: ["overloaded"],
-    check: "compare the number of open connections with the service's limit",
-    remedy: "close idle connections, use a connection pool, or raise the limit",
+    check: "compare the number of open connections with the service's limit, and look at the server's load",
+    remedy: "close idle connections, use a connection pool, raise the limit, or give the check a cheaper `query`",
+  },
+  {
+    what: "The database is running, but the check's query waits for a lock that another session holds.",
+    symptoms: ["lock-wait"],
+    check: "find that session in `pg_locks` on PostgreSQL, or with `SHOW PROCESSLIST` on MySQL",
+    remedy: "wait for its transaction, or end the session",
   },
   {
     what: "The service rejects the monitor's login, or the secret that holds the password can't be read.",

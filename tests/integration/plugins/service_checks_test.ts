@@ -31,6 +31,7 @@ Deno.test("checks: options that contradict each other are rejected, and a passwo
     ["tcp", { ...place, send: "PING" }],
     ["tcp", { ...place, send: "a", sendHex: "61", expect: "b" }],
     ["tcp", { ...place, sendHex: "abc", expect: "b" }],
+    ["tcp", { ...place, closesWhenFull: true }],
     ["http", { url: "http://127.0.0.1/", status: [200], statusBelow: 500 }],
   ];
   const lines: string[] = [];
@@ -63,6 +64,7 @@ for (const [type, more] of [["postgresql", {}], ["mysql", {}], ["tcp", { expect:
       await connection.write(new TextEncoder().encode(reply));
       await connection.closeWrite().catch(() => {});
       assert.equal((await verdict).status, "error", (await verdict).message);
+      if (reply === "") assert.equal((await verdict).symptom, "connection-reset");
     }
     const abort = new AbortController();
     const ended = assert.rejects(plugin.check(bench.context(values, { signal: abort.signal })), { name: "AbortError" });

@@ -21,7 +21,13 @@ export function fileText(plan: InitPlan): string {
       # app1:
       #   type: service
       #   service: nginx
-      #   check: { type: http, url: "http://127.0.0.1/", statusBelow: 500, interval: 1s, timeout: 3500ms }
+      #   check:
+      #     type: http
+      #     url: http://127.0.0.1/%health # malformed on purpose: nginx answers 400 without asking a backend
+      #     statusBelow: 500
+      #     closesWhenFull: true
+      #     interval: 1s
+      #     timeout: 3500ms
 ${mirrorText(plan)}${plan.topology === "vip" ? vip(plan) : eip(plan)}`,
     monitors(plan),
   ].filter((part) => part !== "").join("\n");
