@@ -23,8 +23,8 @@ const [HEADER_BYTES, REQUEST_BYTES, DATAGRAM_BYTES] = [16, 56, 32_768];
 const AT = { state: 1, sport: 4, dport: 6, src: 8, dst: 24, cookie: 44, uid: 64, inode: 68, attributes: 72 } as const;
 /** The offset of `tcpi_bytes_acked` in its attribute. */
 const BYTES_ACKED_AT = 4 + 120;
-/** The limit for each IP version. The listeners come first, and the others in a stable order. */
-const MAX_SOCKETS = 10_000;
+/** The limits for each IP version. The listeners come first, and the others in a stable order, so a part is useful. */
+const [MAX_SOCKETS, MAX_DUMP_MS] = [5_000, 200];
 
 /** A listener, or a connection on which this machine can still send. */
 export interface TcpSocket {
@@ -63,7 +63,10 @@ async function dump(libc: Deno.DynamicLibrary<typeof SYMBOLS>, family: number): 
   try {
     if (Number(await send(fd, request, BigInt(request.length), 0)) !== request.length) return [];
     const sockets: TcpSocket[] = [];
-    while (sockets.length < MAX_SOCKETS) {
+    for (
+      const untilMs = performance.now() + MAX_DUMP_MS;
+      sockets.length < MAX_SOCKETS && performance.now() < untilMs;
+    ) {
       const size = Number(await recv(fd, datagram, BigInt(DATAGRAM_BYTES), 0));
       if (size <= 0) break;
       for (let at = 0; at < size; at += aligned(datagram.readUInt32LE(at))) {
@@ -108,8 +111,9 @@ function parseSocket(entry: Buffer): TcpSocket {
 
 /** Formats an address, and an IPv4-mapped one as IPv4. */
 function formatIp(bytes: Buffer): string {
+  if (bytes.length === 4) return bytes.join(".");
   const hex = bytes.toString("hex");
-  if (bytes.length === 4 || /^0{20}ffff/.test(hex)) return bytes.subarray(-4).join(".");
+  if (/^0{20}ffff/.test(hex)) return bytes.subarray(-4).join(".");
   return canonicalIp(hex.match(/.{4}/g)!.join(":"));
 }
 
