@@ -159,7 +159,7 @@ function activityOf(episode: Episode, sample: Sample, atMs: number): Signs["acti
   return isStarved ? "starved" : undefined;
 }
 
-function storageSigns(episode: Episode, { waits = [] }: Sample, atMs: number): Signs {
-  episode.waits = new Map(waits.map((id) => [id, episode.waits?.get(id) ?? atMs]));
+function storageSigns(episode: Episode, { waitIds = [] }: Sample, atMs: number): Signs {
+  episode.waits = new Map(waitIds.map((id) => [id, episode.waits?.get(id) ?? atMs]));
   return episode.waits.values().some((sinceMs) => atMs - sinceMs >= STORAGE_HANG_MS) ? { isStorageHung: true } : {};
 }

@@ -32,7 +32,7 @@ export interface Sample {
   isAbsent: boolean;
   deliveries?: Deliveries | undefined;
   /** The IDs of their threads' current waits for a disk. */
-  waits?: readonly string[];
+  waitIds?: readonly string[];
 }
 
 /** The parts of the agent that sampling uses. */
@@ -77,7 +77,7 @@ export async function sampleService(
     ? bounded(signal, CLIENTS_TIMEOUT_MS, () => readDeliveries({ port, pids, peers, agentUid: Deno.uid() }), 0)
       .catch(() => undefined)
     : undefined;
-  const io = new Map<number, ProcessIo>(), waits: string[] = [];
+  const io = new Map<number, ProcessIo>(), waitIds: string[] = [];
   const saturated = pids.length > 0 && await isSaturated();
   let [isBlocked, isStarved] = [false, false];
   // One at a time, so that reads that hang can't use up the threads of the runtime.
@@ -89,8 +89,8 @@ export async function sampleService(
     const states = await threadStates(pid, signal);
     isBlocked ||= group?.mirrored === true && states.includes("D");
     isStarved ||= saturated && states.includes("R");
-    if (storage && states.includes("D")) waits.push(...await diskWaits(pid, signal));
+    if (storage && states.includes("D")) waitIds.push(...await diskWaits(pid, signal));
   }
   const isAbsent = hasPrograms && !hasUnit && pids.length === 0;
-  return { io, isBlocked, isStarved, isAbsent, waits, deliveries: await deliveries };
+  return { io, isBlocked, isStarved, isAbsent, waitIds, deliveries: await deliveries };
 }

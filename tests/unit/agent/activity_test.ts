@@ -116,7 +116,7 @@ timerTest("activity: the storage of a busy service hangs if one wait lasts, not 
   for (const tookMs of [1_000, 2_000]) {
     const { service, check } = watched();
     for (let count = 0; count < 30; count++) {
-      service.more = { waits: [`7:${count}`] };
+      service.more = { waitIds: [`7:${count}`] };
       assert.equal((await check(LOCKED, tookMs)).isStorageHung, undefined);
     }
     for (let count = 0; count < 15; count++) await check(LOCKED, tookMs);
