@@ -245,7 +245,6 @@ export class Agent {
       fingerprint: (group) => `${engine.switchRelease(group)?.epoch} ${parts.keys.signingKeyIds}`,
       watchdog: this.core.watchdog,
       timing: (group) => engine.timing(group),
-      hasStandby: (group) => engine.queries.hasStandby(group, parts.server),
       mayExtendStart: (group, resource) => engine.queries.mayExtendStart(group, resource),
       holds: (group) => engine.queries.holds(group),
       sweeps: (group) => engine.queries.sweeps(group),

@@ -11,17 +11,23 @@ import { duration } from "./durations.ts";
 export const GRACE_MS = 250;
 
 /** The deadline (a `performance.now()` value) of each signal that this module has created. */
-const deadlines = new WeakMap<AbortSignal, number>();
+const deadlines = new WeakMap<AbortSignal, () => number>();
 
 /** Returns the milliseconds until the deadline of a signal of this module; undefined for any other signal. */
 export function remainingMs(signal: AbortSignal): number | undefined {
-  const endMs = deadlines.get(signal);
+  const endMs = deadlines.get(signal)?.();
   return endMs === undefined ? undefined : Math.max(0, endMs - performance.now());
 }
 
 /** Records the deadline of `signal`: `ms` from now, or the deadline of `outer` if that is earlier. */
 function recordDeadline(signal: AbortSignal, ms: number, outer: AbortSignal): AbortSignal {
-  deadlines.set(signal, Math.min(performance.now() + ms, deadlines.get(outer) ?? Infinity));
+  const [endMs, outerEndMs] = [performance.now() + ms, deadlines.get(outer)];
+  return announceDeadline(signal, () => Math.min(endMs, outerEndMs?.() ?? Infinity));
+}
+
+/** Makes a deadline that may move known to {@linkcode remainingMs}. The caller must abort `signal` when it passes. */
+export function announceDeadline(signal: AbortSignal, endMs: () => number): AbortSignal {
+  deadlines.set(signal, endMs);
   return signal;
 }
 

@@ -12,6 +12,22 @@ export interface StopOptions {
   keepsLeftovers?: boolean;
   /** True if a start on this server follows, so that the dependent units need not be down. A repeat ends them. */
   isRestart?: boolean;
+  /** Only for a hung service. It does not wait for its dependent units, and those that must end get only this long. */
+  killAfterMs?: number;
+}
+
+/** A service during its stop. */
+export interface StoppingService {
+  /** Its processes, with those of its stop commands and its containers. */
+  pids: readonly number[];
+  /** True if these processes do all the work of the stop. */
+  isComplete: boolean;
+  /** Those that were asked to stop, and whose kill lets the stop continue. */
+  killable: readonly number[];
+  /** The units for which the service manager still waits, within their own timeouts. */
+  stopping: readonly string[];
+  /** True if a unit asks not to be killed. */
+  forbidsKill: boolean;
 }
 
 /** A request to be notified as soon as a starting service listens on its port. */
@@ -47,6 +63,8 @@ export interface ServiceControl extends Fencing {
   runningDependents?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Does the part of a restart during which the service still serves. Linux only. */
   prepareRestart?(service: string, signal: AbortSignal): Promise<void>;
+  /** Returns the state of a stop that is under way. Absent if its progress can't be measured. */
+  inspectStop?(service: string, signal: AbortSignal): Promise<StoppingService>;
   /** Returns when the manager starts a service automatically. Absent if it never does. */
   selfStarts?(service: string, signal: AbortSignal): Promise<SelfStarts>;
   /** Returns the services that a stop of this one stops too, and that its start does not start. Windows only. */

@@ -203,6 +203,10 @@ export interface DeactivateContext<Options = Record<string, unknown>> extends Pl
   readonly disconnects?: boolean;
   /** Only for built-in address types. True if the address stays with this server, which is about to start it again. */
   readonly isKept?: true;
+  /** Only for built-in types, and only if the service was found hung: the time after which it may be killed. */
+  readonly killAfterMs?: number;
+  /** Only for built-in types. Records the states of processes that the plugin is about to kill, for `baton why`. */
+  readonly recordKill?: (pids: readonly number[]) => Promise<void>;
 }
 
 /**

@@ -16,7 +16,7 @@ import { endProcess, showUnit } from "./unit.ts";
 type Context = DeactivateContext<RedisOptions>;
 
 /** The time that Redis gets to accept the demotion after a failure, and in a planned stop. */
-const URGENT_TIMEOUT_MS = 2_000;
+export const URGENT_TIMEOUT_MS = 2_000;
 const PLANNED_TIMEOUT_MS = 20_000;
 const RETRY_DELAY_MS = 100;
 
@@ -26,7 +26,8 @@ export async function demote(context: Context): Promise<void> {
   // The dead man's switch has no record of the promotion.
   const mayBePrimary = tenure.runId !== undefined || reason === "emergency-stop";
   const isPlanned = mayBePrimary && (reason === "move" || reason === "stop" || reason === "sweep");
-  const fault = await ask(context, Math.min(isPlanned ? PLANNED_TIMEOUT_MS : URGENT_TIMEOUT_MS, halfLeftMs(context)));
+  const timeoutMs = context.killAfterMs ?? (isPlanned ? PLANNED_TIMEOUT_MS : URGENT_TIMEOUT_MS);
+  const fault = await ask(context, Math.min(timeoutMs, halfLeftMs(context)));
   if (fault && mayBePrimary) await restart(context, fault, isPlanned);
   tenure.runId = undefined;
 }

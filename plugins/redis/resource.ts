@@ -9,7 +9,7 @@ import { builtInStop } from "../../core/plugin/built_in_stop.ts";
 import type { ResourcePlugin } from "../../core/plugin/contract.ts";
 import { passwordPermissions } from "../lib/password.ts";
 import { REQUEST_TIMEOUT_MS } from "./client.ts";
-import { demote } from "./demote.ts";
+import { demote, URGENT_TIMEOUT_MS } from "./demote.ts";
 import { withHandover } from "./handover.ts";
 import monitor from "./monitor.ts";
 import { LOGIN_OPTIONS, type RedisOptions, validateLogin } from "./options.ts";
@@ -35,7 +35,12 @@ const redis: ResourcePlugin<RedisOptions> = {
     },
     ...LOGIN_OPTIONS,
   },
-  defaults: { activateTimeoutMs: 600_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
+  defaults: {
+    activateTimeoutMs: 600_000,
+    deactivateTimeoutMs: 120_000,
+    activateRetries: 0,
+    killAfterMs: URGENT_TIMEOUT_MS,
+  },
   validate: (options) => [
     ...validateLogin(options),
     ...options.host === options.replicaOf ? ["host: must be this server's own address, not that of `replicaOf`"] : [],

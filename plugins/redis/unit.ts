@@ -5,7 +5,7 @@
  * @module
  */
 import { delay } from "../../core/base/deadline.ts";
-import type { PluginContext } from "../../core/plugin/contract.ts";
+import type { DeactivateContext, PluginContext } from "../../core/plugin/contract.ts";
 import type { RedisOptions } from "./options.ts";
 
 type Context = PluginContext<RedisOptions>;
@@ -28,7 +28,11 @@ export function killCommand(service: string, signal = "KILL"): [string, ...strin
 }
 
 /** Resolves when the unit's process has exited. It gets `graceMs` to save its data, and is then killed. */
-export async function endProcess(context: Context, { pid, isStopping }: Unit, graceMs: number): Promise<void> {
+export async function endProcess(
+  context: DeactivateContext<RedisOptions>,
+  { pid, isStopping }: Unit,
+  graceMs: number,
+): Promise<void> {
   const { exec, signal, options: { service } } = context;
   const exitsWithin = async (ms: number): Promise<boolean> => {
     for (const untilMs = performance.now() + ms; performance.now() < untilMs; await delay(POLL_INTERVAL_MS, signal)) {
@@ -38,6 +42,7 @@ export async function endProcess(context: Context, { pid, isStopping }: Unit, gr
   };
   if (graceMs > 0 && !isStopping) await exec(killCommand(service, "TERM"));
   if (!await exitsWithin(graceMs)) {
+    await context.recordKill?.([Number(pid)]);
     await exec(killCommand(service));
     // The stop's own deadline ends this wait.
     await exitsWithin(Infinity);

@@ -4,6 +4,7 @@
  * @module
  */
 import type { PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import { defined } from "../../core/base/defined.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { manualStartCommand, noRecoveryCommand } from "../../core/base/windows_commands.ts";
 import { normal } from "../../core/plugin/verdict.ts";
@@ -65,8 +66,9 @@ const service: ResourcePlugin<ServiceOptions> = {
     log.info(`the service ${options.service} is running`);
   },
 
-  async deactivate({ options, signal, os, log, deactivation, reason }) {
-    await os.stopService(options.service, signal, { ...deactivation, ...reason === "recover" && { isRestart: true } });
+  async deactivate({ options, signal, os, log, deactivation, reason, killAfterMs }) {
+    const how = { ...deactivation, ...defined({ killAfterMs }), ...reason === "recover" && { isRestart: true } };
+    await os.stopService(options.service, signal, how);
     log.info(`the service ${options.service} is stopped`);
   },
 

@@ -18,12 +18,14 @@ import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
 import { retryDelayMs } from "../../cluster/groups/retry_delay.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { Unprepared } from "../../cluster/reasons/journal_events.ts";
+import type { Why } from "../../cluster/reasons/why.ts";
 import { selfFencingMode, type StopProgress } from "../../cluster/stopping/executor.ts";
 import { type TrackingGap, trackingGapAfter } from "../../cluster/stopping/process_tracking.ts";
 import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import { agentSelfFenceMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { firstPreactivated } from "../../config/spec.ts";
+import { hungKillMs, stopPolicyOf } from "../../config/stop_policy.ts";
 import { activatingFor } from "../../os/programs.ts";
 import type { ListenerWatch } from "../../os/service_control.ts";
 import { activateContext } from "../../plugin/context.ts";
@@ -39,6 +41,8 @@ import { CleanupQueue } from "./cleanup_queue.ts";
 import { GroupFences } from "./group_fences.ts";
 import { GroupStops } from "./group_stops.ts";
 import { InFlightStarts, RunningStops } from "./in_flight.ts";
+import { LadderRun } from "./ladder_run.ts";
+import { stopTargetOf } from "./stop_target.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupProcesses } from "./group_processes.ts";
 import { Overlaps, type UnfinishedStart, withExtensibleTimeout } from "./overlaps.ts";
@@ -70,8 +74,12 @@ export interface GroupOrdersExtras extends SwitchExtras {
   watchdog?: Watchdog;
   /** Returns whether a monitor has scripts, which may leave processes that can't be paused. */
   hasRecoveryScripts?(): boolean;
-  /** Returns whether another server could take the group over now. */
-  hasStandby?(): boolean;
+  /** Returns whether another server waits for the group. */
+  isAwaited?(): boolean;
+  /** Returns the reason for the group's current stop. */
+  why?(): Why | undefined;
+  /** Returns the `performance.now()` value beyond which no stop is extended. */
+  latestStopMs?(): number;
   /** Returns how many resources stay up during the current restart. */
   staysUp?(): number;
   /** Returns the port of a resource's check, if that check may pass before the start has ended. */
@@ -106,6 +114,8 @@ export class GroupOrders {
   /** The resources that were missing at the adoption, and have had no process since. */
   readonly #expectedStarts = new Set<string>();
   readonly #handled = new Set<string>();
+  /** The graceful stop that is running. */
+  #stopping: { name: string; ladder: LadderRun } | undefined;
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #isUp = false;
@@ -456,7 +466,9 @@ export class GroupOrders {
 
   /** Returns what only this server knows about the running group. */
   troubles(): Trouble[] {
-    return this.#isUp ? this.#fences.troubles() : [];
+    if (!this.#stopping) return this.#isUp ? this.#fences.troubles() : [];
+    const { name, ladder } = this.#stopping, message = ladder.waitText(name);
+    return message === undefined ? [] : [{ kind: "stopping", group: this.group.name, name, message }];
   }
 
   /** Returns whether the latest start of a resource left processes, and none that Baton can't track. */
@@ -685,22 +697,15 @@ export class GroupOrders {
   }
 
   async #takeDown(resource: ResourceConfig, order: Deactivation, signal: AbortSignal): Promise<Failure | undefined> {
-    const { cause, isKept } = order;
+    const { cause } = order;
     try {
       await this.#overlaps.stop(signal);
-      const planned = this.#stops.planned(resource);
-      if (cause === "recover" && planned.address) await this.#prepareRestart(resource, signal);
-      // If this graceful stop takes over from self-fencing, the lease is back, so storage need not use force.
-      const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
+      if (cause === "recover" && resource.plugin.address) await this.#prepareRestart(resource, signal);
       const recordDuration = this.contexts.times.measure(resource.name, "stopMs");
-      const disconnects = this.#disconnects(cause);
-      const stop = () =>
-        this.#stops.run({ mode: "planned", reason, disconnects, ...defined({ isKept }), resources: [planned] }, signal);
-      let [failure] = await stop();
+      const failure = await this.#stop(resource, order, signal);
       if (!failure) recordDuration();
-      else if (isTimeout(failure.cause) && !signal.aborted && this.#killHung(resource, order)) [failure] = await stop();
-      if (failure) return failureOf(failure.cause);
-      if (this.#fences.of(resource)?.awaitsStart) this.#halfStopped.add(resource.name);
+      else if (!order.isExcused || signal.aborted) return failure;
+      if (!failure && this.#fences.of(resource)?.awaitsStart) this.#halfStopped.add(resource.name);
       else await this.#setDown(resource.name, true);
       if (resource !== this.group.resources[0]) return undefined;
       // The group is released next, and a late cloud change from this server must not override one from the next active
@@ -716,12 +721,43 @@ export class GroupOrders {
     }
   }
 
+  /** Runs the stop of a resource on the ladder (`ladder_run.ts`). */
+  async #stop(resource: ResourceConfig, order: Deactivation, signal: AbortSignal): Promise<Failure | undefined> {
+    const { cause, isKept, attempt, isHung = false } = order;
+    const { contexts, extras } = this;
+    const planned = this.#stops.planned(resource);
+    const policy = stopPolicyOf(resource, attempt, isHung && resource.name === order.resource);
+    // If this graceful stop takes over from self-fencing, the lease is back, so storage need not use force.
+    const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
+    const isRecovery = isHung || (cause === "recover" && extras.why?.()?.kind !== "restart-requested");
+    const hints = {
+      ...defined({ isKept, killAfterMs: policy.hung?.killAfterMs }),
+      disconnects: this.#disconnects(cause),
+      recordKill: (pids: readonly number[]): Promise<void> => ladder.recordKill(pids),
+    };
+    const ladder: LadderRun = new LadderRun({
+      // After `baton unblock`, the operator has vouched that nothing runs.
+      policy: order.isExcused ? { ...policy, mayExtend: false, killsAfter: { timeout: false, error: false } } : policy,
+      target: stopTargetOf(resource, { contexts, mark: extras.mark, fences: this.#fences, processes: this.#processes }),
+      ask: async (limit) =>
+        (await this.#stops.run({ mode: "planned", reason, hints, limit, resources: [planned] }, signal))[0],
+      isAwaited: () => isRecovery || (extras.isAwaited?.() ?? false),
+      latestMs: () => extras.latestStopMs?.() ?? Infinity,
+      report: (kill) => extras.report?.({ kind: "stop-killed", group: order.group, resource: resource.name, ...kill }),
+    }, signal);
+    this.#stopping = { name: resource.name, ladder };
+    const failure = await ladder.run().finally(() => this.#stopping = undefined);
+    return failure && { ...failureOf(failure.cause), ...defined({ isSpared: failure.isSpared }) };
+  }
+
   /** Keeps an address up while the dependents of the service behind it stop. The service's own stop reports failures. */
   async #prepareRestart(address: ResourceConfig, signal: AbortSignal): Promise<void> {
     const restarted = this.group.resources.slice(this.extras.staysUp?.() ?? 0, this.group.resources.indexOf(address));
     const next = restarted.findLast(({ plugin }) => !plugin.address && !plugin.cloudOnly);
     const service = next && traitsOf(next, this.contexts.server).occupies;
     if (!next || service?.kind !== "service") return;
+    const why = this.extras.why?.();
+    if (why?.kind === "monitor-error" && why.condition === "hung" && hungKillMs(next) !== undefined) return;
     const prepare = async (own: AbortSignal): Promise<void> =>
       await this.contexts.os.prepareRestart?.(service.name, own);
     await bounded(signal, next.deactivateTimeoutMs, prepare, 0).catch(() => {});
@@ -736,20 +772,6 @@ export class GroupOrders {
     const firstService = this.group.resources.map((one) => this.#stops.planned(one))
       .findIndex(({ address, storage, fencedBy }) => !address && !storage && fencedBy !== "cloud");
     return firstService >= (this.extras.staysUp?.() ?? 0);
-  }
-
-  /**
-   * Kills a failed service whose last stop has timed out, in place of the default power action. Returns whether it did.
-   * It never kills during an operator's stop or move. Nor does it kill if there is no standby, because no power action
-   * would follow then.
-   */
-  #killHung(resource: ResourceConfig, { cause, attempt }: Deactivation): boolean {
-    const { name, group, explicitFinalAction, deactivateStallAction, deactivateRetries } = resource;
-    if ((cause !== "recover" && cause !== "failover") || !this.extras.hasStandby?.()) return false;
-    if (explicitFinalAction || deactivateStallAction || attempt <= deactivateRetries) return false;
-    if (!this.#fences.of(resource) || this.#fences.fence(resource, "kill", true) !== undefined) return false;
-    this.extras.report?.({ kind: "stop-killed", group, resource: name, afterMs: resource.deactivateTimeoutMs });
-    return true;
   }
 
   /**

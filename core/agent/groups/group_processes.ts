@@ -121,6 +121,13 @@ export class GroupProcesses {
     await endProcesses(leftovers, signal, Math.max(0, untilMs - performance.now()));
   }
 
+  /** Kills the processes that must exit when a resource stops. Returns whether there were any. */
+  async kill(resource: ResourceConfig, signal: AbortSignal): Promise<boolean> {
+    if ((await this.of(resource, signal)).length === 0) return false;
+    await this.parts.os.killMarked(this.#markToTerminate(resource)!, signal);
+    return true;
+  }
+
   /** Removes the cgroups of a group that is down. */
   async removeCgroups(): Promise<void> {
     const { os, mark } = this.parts;

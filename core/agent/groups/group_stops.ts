@@ -23,7 +23,7 @@ import { inCgroup } from "../../os/linux/cgroups.ts";
 import { pidOf, resourceMark } from "../../os/marked_processes.ts";
 import { startingFor } from "../../os/programs.ts";
 import { deactivateContext } from "../../plugin/context.ts";
-import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
+import type { DeactivateContext, DeactivationReason, PluginContext } from "../../plugin/contract.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { Contexts } from "../contexts.ts";
 import { rawMessageOf } from "../fault_text.ts";
@@ -40,6 +40,8 @@ const SEARCH_TIMEOUT_MS = 5_000;
 /** The delay between two attempts to kill processes that have not exited. */
 const REAP_RETRY_DELAY_MS = 250;
 const EXIT_POLL_MS = 5;
+/** The longest delay of a timer, almost 25 days. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface GroupStopsParts {
   group(): GroupConfig;
@@ -59,10 +61,10 @@ export interface GroupStopsParts {
 /** A request to run a stop plan. */
 export interface StopOrder extends StopRequest {
   reason: DeactivationReason;
-  /** True if an address closes its clients' connections first. */
-  disconnects?: boolean;
-  /** True if an address stays with this server. */
-  isKept?: true;
+  /** Additions to the context of the plugin. */
+  hints?: Pick<DeactivateContext, "disconnects" | "isKept" | "killAfterMs" | "recordKill">;
+  /** Replaces the timeouts of the steps. It must also abort with the signal of the run. */
+  limit?: AbortSignal;
   report?(progress: StopProgress): void;
   /** Is called when the stop of a resource has succeeded. */
   stopped?(resource: string): void;
@@ -122,7 +124,8 @@ export class GroupStops {
     signal: AbortSignal,
   ): Promise<void> {
     const { processes, fences } = this.parts;
-    const within = <T>(work: (signal: AbortSignal) => Promise<T>) => bounded(signal, timeoutMs, work, graceMs);
+    const within = <T>(work: (signal: AbortSignal) => Promise<T>) =>
+      bounded(order.limit ?? signal, order.limit ? MAX_TIMER_MS : timeoutMs, work, graceMs);
     const searches = step.do === "await-members" || step.do === "end-members";
     if (searches && order.awaitSharedScan) await until(order.awaitSharedScan(), signal);
     switch (step.do) {
@@ -139,7 +142,7 @@ export class GroupStops {
       }
       case "end-members":
         return await within((own) =>
-          processes.terminate(this.#resource(step.resource), performance.now() + timeoutMs, own)
+          processes.terminate(this.#resource(step.resource), performance.now() + remainingMs(own)!, own)
         );
       case "kill-members":
         if (!this.#killCgroups()) return void await within((own) => this.#killMarked(own));
@@ -183,13 +186,13 @@ export class GroupStops {
   }
 
   async #deactivate(resource: ResourceConfig, order: StopOrder, signal: AbortSignal): Promise<void> {
-    const { reason, disconnects, isKept } = order;
+    const { reason, hints } = order;
     const { contexts, context, mark, processes, policies, starts } = this.parts;
     policies.skip(resource);
     processes.wake(resource);
     const deactivate = async () => {
       if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);
-      const own = { ...deactivateContext(context(resource, signal), reason), disconnects, isKept };
+      const own = { ...deactivateContext(context(resource, signal), reason), ...hints };
       await startingFor(mark, () => resource.plugin.deactivate(own));
     };
     const isStartInFlight = starts.has(resource.name);

@@ -15,6 +15,7 @@ import { isRoutine } from "../../cluster/reasons/switch.ts";
 import { powerMs } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupTiming } from "../../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { SERVICE_STOP_MS } from "../../os/service_manager.ts";
 import type { Background } from "../background.ts";
 import { readyPort } from "../../config/checked_ports.ts";
 import type { Contexts } from "../contexts.ts";
@@ -29,6 +30,9 @@ import { SwitchPidFiles } from "./switch_pid_files.ts";
 import type { ReleaseParts } from "./dead_mans_switch.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { InheritedSwitch, noteWaitingSwitch, type RestartIdentity } from "./inherited_switch.ts";
+
+/** An extended stop leaves time for its kill and for the other resources, before the service manager kills the agent. */
+const SHUTDOWN_EXTENSION_MS = 0.8 * SERVICE_STOP_MS;
 
 /** The parts of the agent that the groups use. */
 export interface GroupsParts extends ReleaseParts {
@@ -50,8 +54,6 @@ export interface GroupsParts extends ReleaseParts {
   timing(group: string): GroupTiming;
   /** Returns whether this server's persisted vote names it as the group's holder, and the group is not released. */
   holds(group: string): boolean;
-  /** Returns whether another server could take the group over now. */
-  hasStandby(group: string): boolean;
   /** Returns whether the resource's unfinished start may outlast its timeout. */
   mayExtendStart(group: string, resource: string): boolean;
   /** Returns whether the engine is waiting for a startup cleanup of the group. */
@@ -91,6 +93,8 @@ export class Groups {
 
   #replicas: Replicas | undefined;
   #expectsSwitch = false;
+  /** When the agent began to shut down. */
+  #leavingSinceMs: number | undefined;
   readonly #switches: SwitchPidFiles;
   /** For each group, the controller that aborts its startup. */
   readonly #startUps = new Map<string, AbortController>();
@@ -149,7 +153,9 @@ export class Groups {
         readyPort: (resource) => readyPort(resource, this.parts.config.monitors, server),
         mayExtendStart: (resource) => this.parts.mayExtendStart(group.name, resource),
         staysUp: () => this.parts.staysUp(group.name),
-        hasStandby: () => this.parts.hasStandby(group.name),
+        isAwaited: () => this.parts.engine.queries.isAwaited(group.name),
+        why: () => this.parts.engine.state().groups.find(({ name }) => name === group.name)?.why,
+        latestStopMs: () => (this.#leavingSinceMs ?? Infinity) + SHUTDOWN_EXTENSION_MS,
         scanBarrier: this.#scanBarrier,
         startupCleanupQueue: this.#startupCleanupQueue,
         mayTakePowerAction: !this.parts.noPower,
@@ -163,6 +169,7 @@ export class Groups {
   /** Called after each step of the engine. `expected`: the groups that another server is handing over to this one. */
   stepped(expected: readonly string[], mayTakeOver: boolean): void {
     this.orders.forEach((orders) => orders.updateSwitch());
+    if (this.parts.engine.state().leave.reason !== null) this.#leavingSinceMs ??= performance.now();
     for (const name of expected) if (!this.#incomingGroups.includes(name)) this.orders.get(name)?.probeEarly();
     this.#incomingGroups = expected;
     const { background, contexts: { os }, signal } = this.parts;

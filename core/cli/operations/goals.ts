@@ -83,7 +83,7 @@ export async function awaitGoals(
   const extendsDeadline = options.string !== undefined && options.string("wait") === undefined;
   for (let limitMs = waitMs; pending.length > 0 && elapsedMs() < limitMs;) {
     const polledMs = elapsedMs();
-    const { view } = await client.status();
+    const { view, troubles = [] } = await client.status();
     // Back off if the agent responds slowly: it needs its CPU for the operation.
     const delayMs = Math.min(MAX_POLL_INTERVAL_MS, Math.max(MIN_POLL_INTERVAL_MS, 4 * (elapsedMs() - polledMs)));
     let extraMs = 0;
@@ -91,10 +91,14 @@ export async function awaitGoals(
       const { about } = one.goal;
       const progress = one.goal.progress(view, Date.now());
       one.failedPolls = progress.is === "over" ? one.failedPolls + 1 : 0;
-      one.text = progress.text;
+      const slowStops = troubles
+        .filter(({ kind, group, name, server }) => kind === "stopping" && [group, name, server].includes(about))
+        .map(({ name, message = `waiting for ${name} to stop` }) => message);
+      const withStops = (text: string): string => [text, ...slowStops].join("; ");
+      one.text = withStops(progress.text);
       one.line = progress.is === "in progress" && !options.boolean("verbose")
-        ? progress.brief ?? progress.text
-        : progress.text;
+        ? withStops(progress.brief ?? progress.text)
+        : one.text;
       if (extendsDeadline && progress.is === "in progress" && progress.isAdvancing) {
         extraMs = delayMs + elapsedMs() - polledMs;
       }

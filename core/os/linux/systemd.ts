@@ -18,7 +18,7 @@ import { commandFault, type CommandLine } from "../exec.ts";
 import type { ExecResult } from "../exec_result.ts";
 import { groupMarkOf } from "../marked_processes.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
-import type { ListenerWatch, ServiceControl, StopOptions } from "../service_control.ts";
+import type { ListenerWatch, ServiceControl, StopOptions, StoppingService } from "../service_control.ts";
 import type { ServiceManager } from "../service_manager.ts";
 import * as commands from "./commands.ts";
 import { parseServiceState } from "./ip_output.ts";
@@ -72,6 +72,7 @@ import {
 import { killFamily } from "./unit_kill.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { endedUnits, UnitStarts } from "./unit_starts.ts";
+import { inspectStop } from "./unit_stopping.ts";
 import { ExternalProcesses, stopAdopted } from "./unit_external.ts";
 import { hasCrashed, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
@@ -435,7 +436,7 @@ export class Systemd implements ServiceControl {
   async stopService(
     service: string,
     signal: AbortSignal,
-    { keepsLeftovers = false, isRestart }: StopOptions = {},
+    { keepsLeftovers = false, isRestart, killAfterMs }: StopOptions = {},
   ): Promise<void> {
     this.#healthy.delete(service);
     this.#unhealthy.delete(service);
@@ -467,9 +468,11 @@ export class Systemd implements ServiceControl {
     // A full /run must not keep the service up.
     if (manager) await setPackageBars(coreOf(family), manager.pid).catch(() => {});
     const clients = await withContainers(parts);
-    // A part that refuses a stop of its own needs that of the service to spread.
-    const isAlone = isShutdown || (spared.some((unit) => !unit.isSupplier && !isDown(unit)) &&
-      stopping.every(({ RefuseManualStop }) => RefuseManualStop !== "yes"));
+    const isHung = killAfterMs !== undefined;
+    const overtaken = isHung ? dependentsOf(family) : spared;
+    // A unit that refuses a stop of its own needs that of the service to spread.
+    const isAlone = isShutdown || (overtaken.some((unit) => !unit.isSupplier && !isDown(unit)) &&
+      (spared.length > 0 ? stopping : family).every(({ RefuseManualStop }) => RefuseManualStop !== "yes"));
     const stopParts = async (): Promise<void> => {
       const names = loadedNames(inStopOrder(stopping));
       await despiteSilentEngine(keepsLeftovers ? [] : clients, signal, () => stopUnits(names, isAlone, signal));
@@ -479,9 +482,9 @@ export class Systemd implements ServiceControl {
       await Promise.all([endLeftovers(processes, signal), ...clients.map((unit) => endContainers(unit, signal))]);
     };
     const ending = family.filter((unit) => !unit.isDependent || !parts.includes(unit));
-    if (spared.length > 0 && isRunning) await stopBeforeRestart(family, signal);
+    if (spared.length > 0 && isRunning && !isHung) await stopBeforeRestart(family, signal);
     if (spared.length > 0) await stopParts();
-    else await stopWithDependents(ending, stopParts, { isShutdown, keepsLeftovers }, signal);
+    else await stopWithDependents(ending, stopParts, { isShutdown, keepsLeftovers }, signal, killAfterMs);
     if (keepsLeftovers) {
       for (const unit of family) if (!spared.includes(unit) && recordOf(unit.Id)) setRecord(unit.Id, undefined);
     }
@@ -497,6 +500,11 @@ export class Systemd implements ServiceControl {
     );
     // Refused starts count against the start limit.
     if (fenced.length > 0) await systemctl(commands.resetUnits(loadedNames(family)), signal);
+  }
+
+  async inspectStop(service: string, signal: AbortSignal): Promise<StoppingService> {
+    const names = partsOf(this.#families.get(service) ?? []).map(({ Id }) => Id);
+    return await inspectStop(await unitQuery(signal)(names.length > 0 ? names : [service]));
   }
 
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {

@@ -229,7 +229,8 @@ async function wrappedClients({ MainPID, User }: Unit): Promise<string[]> {
   return lines.filter((line) => !onlyEnsures(line));
 }
 
-async function ownProcesses({ Id }: Unit): Promise<number[]> {
+/** Returns the processes of the containers that are known to be a unit's. */
+export async function ownProcesses({ Id }: Unit): Promise<number[]> {
   const processes = await containerProcesses();
   return recordOf(Id)?.own.flatMap((id) => processes.get(id) ?? []) ?? [];
 }

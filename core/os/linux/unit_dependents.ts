@@ -4,7 +4,7 @@
  *
  * - When the group leaves, they get a part of the stop's time, and are then killed. The stop ends only when each is
  *   seen down and without a process, so one that a kill does not reach prevents the release.
- * - A restart in place kills none of them. After a crash, it neither stops nor awaits them; a service that still runs
+ * - A restart in place kills none of them. After a crash or a hang, it neither stops nor awaits them; a working service
  *   lets them stop first, for a limited time. The service's fence covers them meanwhile, and the resource does
  *   not count as down (`awaitsStart`), so an ordinary stop follows if the restart is abandoned. A second stop
  *   within the restart ends them too: the agent orders it before it takes their storage away.
@@ -65,19 +65,23 @@ function restartedWith(family: readonly Unit[]): Unit[] {
     .filter((unit) => isMeantToRun(unit) && !unit.isSupplier && !isTrigger(unit) && tied.includes(unit.Id));
 }
 
-/** Runs `stopParts`, and ends the dependents of `family` in systemd's order. */
+/**
+ * Runs `stopParts`, and ends the dependents of `family` in systemd's order. `hungMs` limits the time of those that use
+ * a hung service, because they can't finish their work.
+ */
 export async function stopWithDependents(
   family: readonly Unit[],
   stopParts: () => Promise<void>,
   how: Ending,
   signal: AbortSignal,
+  hungMs = Infinity,
 ): Promise<void> {
   const show = unitQuery(signal);
   const [suppliers, others] = [family.filter((one) => one.isSupplier), family.filter((one) => !one.isSupplier)];
   const late = dependentsOf(others).filter(({ Before }) => partsOf(family).some(({ Id }) => Before.includes(Id)));
   const early = dependentsOf(others).filter((unit) => !late.includes(unit));
   const current = async (units: Unit[]) => units.length === 0 ? [] : await show(units.map(({ Id }) => Id));
-  const endingEarly = end(early, () => current(early), how, signal);
+  const endingEarly = end(early, () => current(early), how, signal, Math.min(hungMs, graceOf(remainingMs(signal))));
   // In a shutdown, the stops ignore the order of the units.
   if (how.isShutdown) await endingEarly;
   for (const result of await Promise.allSettled([stopParts(), endingEarly])) {

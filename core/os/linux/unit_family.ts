@@ -49,7 +49,7 @@ const SCALARS = [
   ],
   ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
   ...["Transient", "TimerSlackNSec", "PIDFile", "ControlPID", "User", "StopWhenUnneeded", "RefuseManualStop"],
-  ...["KillSignal", "KillMode", "TimeoutStopUSec", "TasksCurrent"],
+  ...["KillSignal", "KillMode", "SendSIGKILL", "TimeoutStopUSec", "TasksCurrent"],
 ] as const;
 
 /** The properties that are queried. */

@@ -79,7 +79,7 @@ function hasInvocation(unit: Unit): Promise<boolean> {
  * a kill would hit only its client or its stop command, and systemd would report the unit as down while the service
  * still runs.
  */
-function reachOf(unit: Unit, pids: readonly number[]): "all" | "some" | "none" {
+export function reachOf(unit: Unit, pids: readonly number[]): "all" | "some" | "none" {
   const { Id, ActiveState, RemainAfterExit, MainPID, ControlPID, ConsistsOf } = unit;
   if (isDown(unit) || /\.(?:socket|timer|path)$/.test(Id)) return "all";
   if (!Id.endsWith(".service")) return Id.endsWith(".target") && ConsistsOf.length > 0 ? "all" : "some";

@@ -85,6 +85,28 @@ test("a daemon that ignores SIGTERM is killed", [
   assert.deepEqual(processEvents(reported).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
 });
 
+test("a hung daemon is killed, and its stop command runs to its end", [{
+  name: "db",
+  start: daemon(),
+  stop: 'while grep -qs "^State:.[^Z]" /proc/$(cat "$1/up")/status; do sleep 0.1; done; echo once >>"$1/clean"',
+  killAfterMs: 400,
+}], async ({ order, answers, dir, told: reported, left }) => {
+  for (const one of [up("db"), { ...down("db"), isHung: true }]) await order(one);
+  const [pid, clean] = ["up", "clean"].map((name) => Deno.readTextFileSync(join(dir, name)).trim());
+  const { idleMs, processes } = reported.find(({ kind }) => kind === "stop-killed");
+  assert.deepEqual([answers[1].failure, await left(), clean, idleMs], [undefined, [], "once", 400]);
+  assert.ok(processes.includes(pid), processes);
+});
+
+test("a daemon whose stop fails is killed only if something waits for it", [
+  { name: "db", start: daemon(), stop: '! grep -qs "^VmSize:" /proc/$(cat "$1/up")/status' },
+], async ({ order, answers, left }) => {
+  for (const one of [up("db"), down("db")]) await order(one);
+  assert.deepEqual([answers[1].failure.isSpared, (await left()).length > 0], [true, true]);
+  await order({ ...down("db"), cause: "recover" });
+  assert.deepEqual([answers[2].failure, await left()], [undefined, []]);
+});
+
 test("a daemon that got SIGSTOP still reacts to its stop command", [
   { name: "db", start: daemon('trap "exit" USR1;') + '; kill -STOP $(cat "$1/up")', stop: 'kill -USR1 $(cat "$1/up")' },
 ], async ({ order, told: reported, left }) => {

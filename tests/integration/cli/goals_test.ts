@@ -82,3 +82,11 @@ Deno.test("goals: progress lines are short without --verbose, and an error has t
     console.error = error;
   }
 });
+
+Deno.test("goals: a slow stop is named for its own group and server only", async () => {
+  const troubles = [{ kind: "stopping", group: "a", name: "db", server: "one", message: "db is slow" }];
+  const slow = { status: () => Promise.resolve({ view: {}, troubles } as Status) };
+  const goals = ["a", "one", "b"].map((about) => goal(about, [IN_PROGRESS]));
+  const { message } = await awaitAndPrintGoals(slow, goals, 250, TEXT_OUTPUT).catch((error) => error);
+  assert.deepEqual(message.split("\n").map((line) => line.endsWith("; db is slow")), [true, true, false]);
+});

@@ -97,9 +97,10 @@ timerTest("in a restart, a service's dependents stop while clients still reach i
   const cases: [cause: string, staysUp: number, expected: string[]][] = [
     ["recover", 0, ["prepare shop", "down ip recover"]],
     ["recover", 1, ["down ip recover"]],
+    ["recover", 0, ["down ip recover"], { kind: "monitor-error", condition: "hung" }],
     ["move", 0, ["down ip move"]],
   ];
-  for (const [cause, staysUp, expected] of cases) {
+  for (const [cause, staysUp, expected, why] of cases) {
     const calls: string[] = [];
     const app = recording([], ["app"], {
       stopTraits: () => ({ fencedBy: "stop", occupies: { kind: "service", name: "shop" } }),
@@ -114,7 +115,7 @@ timerTest("in a restart, a service's dependents stop while clients still reach i
         for (const one of [up("app"), up("ip"), { ...down("ip"), cause } as GroupOrder]) await order(one);
       },
       Object.assign(new FakeOs(), { prepareRestart }),
-      { staysUp: () => staysUp },
+      { staysUp: () => staysUp, why: () => why },
     );
     assert.deepEqual(calls.slice(1), expected);
   }

@@ -80,7 +80,7 @@ Deno.test("config: every key is read", async () => {
       "individually: { server2: { targets: [10.0.0.8] } } } }",
     groups: "groups: { g: { servers: server2, startup: manual, failover: manual, failback: auto, resources: { app: { " +
       "type: script, start: [a], stop: [b], activation: { timeout: 2m, retries: 0 }, " +
-      "deactivation: { timeout: 3s, retries: 2, finalAction: reboot } } } } }",
+      "deactivation: { timeout: 3s, killAfter: 1s, retries: 2, finalAction: reboot } } } } }",
     monitors: "monitors: { m: { type: aws-az, zone: z, interval: 1h, timeout: 9s, retries: 0, startDelay: 1m, " +
       "timing: active, servers: [server2], recovery: { target: app, reactivations: 1, failovers: 2, " +
       "finalAction: stop-group, onUnknown: recover } }, n: { type: aws-az, zone: z, recovery: { target: g } }, " +
@@ -123,7 +123,7 @@ Deno.test("config: every key is read", async () => {
     [120_000, 0, 3_000, 2],
   );
   assert.equal(app?.deactivateFinalAction, "reboot");
-  assert.equal(app?.explicitFinalAction, true);
+  assert.deepEqual([app?.explicitFinalAction, app?.explicitStopTimeout, app?.killAfterMs], [true, true, 1_000]);
   const [m, n, o] = config.monitors as [MonitorConfig, MonitorConfig, MonitorConfig];
   assert.deepEqual(
     [m.intervalMs, m.timeoutMs, m.retries, m.startDelayMs, m.timing, m.servers],
