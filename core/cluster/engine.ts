@@ -227,6 +227,7 @@ export class Engine {
       case "copy":
         return this.#parts.replicas.observe(event);
       case "verdict":
+        if (this.#parts.failedStops.observe(event.monitor, event.verdict)) return;
         return this.#parts.verdictRouter.receive(event.monitor, event.verdict);
       case "service-report":
         return this.#parts.maintenance.handleReport(event.resource, event.report);
@@ -354,7 +355,7 @@ export class Engine {
         const { group, by } = request;
         const run = this.#parts.groupByName.get(group);
         local.refused = run
-          ? this.#parts.blocks.unblock(run, by)
+          ? this.#parts.failedStops.unblock(run, by)
           : { kind: "no-group", group, groups: groups.map(({ name }) => name) };
         return;
       }
@@ -585,7 +586,7 @@ export class Engine {
   }
 
   #placeGroups(): void {
-    const { groups, voter, leave, adoption, blocks, finalActions, draining, decisions } = this.#parts;
+    const { groups, voter, leave, adoption, blocks, finalActions, failedStops, draining, decisions } = this.#parts;
     // After a disk loss, peers may still record an earlier incarnation of this server as a group's holder. That
     // incarnation no longer runs, so the group is released.
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
@@ -597,6 +598,7 @@ export class Engine {
       finalActions.superviseStop(run);
       draining.trackArrival(run);
       decisions.decide(run, leave.leaving);
+      failedStops.advance(run);
       if (!leave.leaving) draining.moveIfDrained(run);
     }
   }

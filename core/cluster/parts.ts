@@ -58,6 +58,7 @@ import type { ClusterSpec } from "./spec.ts";
 import { StandingRequests } from "./standing_requests.ts";
 import type { EngineState } from "./state.ts";
 import { FailedCleanups } from "./stopping/failed_cleanups.ts";
+import { FailedStops } from "./stopping/failed_stops.ts";
 import { PausedGroups } from "./stopping/paused_groups.ts";
 import { InstanceTerminations } from "./stopping/termination.ts";
 import { AbsenceReasons } from "./votes/absence_reasons.ts";
@@ -282,6 +283,16 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     takeoverAssessment,
     blockedGroups,
   );
+  // Decides whether a failed stop blocks its group, or powers the machine off.
+  const failedStops = new FailedStops(
+    local,
+    candidateServers,
+    takeoverAssessment,
+    agentShutdown,
+    finalActions,
+    blockedGroups,
+    groups,
+  );
   // Runs the monitors and their recovery steps.
   const monitors = new Monitors(
     state.monitors,
@@ -375,6 +386,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     decisions,
     leave: agentShutdown,
     finalActions,
+    failedStops,
     monitors,
     maintenance: serviceMaintenance,
     serving: servingTracker,
@@ -405,6 +417,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
       takeoverAssessment,
       agentShutdown,
       finalActions,
+      failedStops,
       groups,
     ),
     // Cheap read-only queries for the agent.

@@ -177,14 +177,14 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "deactivated": { meaning: "A resource has stopped." },
   "deactivation-failed": {
     meaning: "A resource failed to stop, so it may still be running. Baton then takes the action set in the " +
-      "resource's `deactivation.finalAction` (by default, it powers the server off).",
+      "resource's `deactivation.finalAction` (by default, it powers the server off if another one can then serve).",
     todo: "Look up the message's numeric code with `baton explain CODE`. If `finalAction` is `none`, stop the " +
       "resource by hand.",
   },
   "blocked": {
-    meaning: "A resource that has never been online failed to stop. This is most likely a configuration mistake, so " +
-      "Baton does not power off the server as it normally would, but blocks the group from starting on any server.",
-    todo: "Fix the stop script, or apply a corrected configuration. If you have verified that no part of the group " +
+    meaning: "A resource failed to stop, so its group may not start on any server. Powering off the server would not " +
+      "help, for example because no other server could take over, or because the resource has never been online.",
+    todo: "Fix the cause; Baton keeps retrying the stop. If you have verified that no part of the group " +
       "is running on that server, run `baton unblock GROUP --yes`.",
   },
   "leftovers": {

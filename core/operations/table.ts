@@ -474,8 +474,8 @@ Baton waits for this confirmation in these cases (see \`baton status\`):
     dryRun: false,
     request: ({ group }, by) => ({ op: "unblock", group, by }),
     command: {
-      help: `A group is blocked from starting anywhere when a resource that has never started
-successfully also fails to stop on a server. Baton retries the stop, and
+      help: `A group is blocked from starting anywhere when a resource fails to stop, and
+powering off its server would not help. Baton retries the stop, and
 unblocks the group when the stop succeeds. If the stop cannot succeed, verify
 that no part of the group is running on that server, and confirm that with this
 command. The group then starts again, unless you have stopped it.`,

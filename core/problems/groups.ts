@@ -4,6 +4,7 @@
  * split brain, and `no-reserve` means no eligible standby. In the facts of a problem, `is` is a server's condition, and
  * `away` describes a server that is not online.
  */
+import { reportsBlock } from "../cluster/stopping/failed_stops.ts";
 import { type GroupView, witnessedActiveServer } from "../cluster/view.ts";
 import { offlineServer } from "./offline.ts";
 import { outageOf } from "./outage.ts";
@@ -20,8 +21,9 @@ export function groupProblems(observed: ObservedState): Problem[] {
     const online = group.servers.filter(({ status }) => status === "online").map(({ name }) => name);
     const [activeServer] = online;
     if (group.restarting) return [problem("agent-restarting", subject, group.restarting)];
-    if (group.blocked && activeServer === undefined) {
-      return [blockedProblem(observed, group, subject, group.blocked.server)];
+    const blockedOn = group.blocked?.server ?? group.servers.find(({ why }) => reportsBlock(why))?.name;
+    if (blockedOn !== undefined && activeServer === undefined) {
+      return [blockedProblem(observed, group, subject, blockedOn)];
     }
     return [
       ...(online.length > 1 ? [problem("dual-active", subject, { servers: online })] : []),

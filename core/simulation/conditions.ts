@@ -22,6 +22,8 @@ export interface WorkConditions {
   activateFails: number;
   deactivateMs: [number, number];
   deactivateFails: number;
+  /** True if the agent is not permitted to kill a resource that fails to stop. */
+  sparesResources?: boolean;
   /** The range of the share of its budget that self-fencing takes; above 1 it never finishes in time. */
   selfFencingShare: [number, number];
   /**

@@ -562,11 +562,13 @@ export class ResourceOperations {
   deactivate(command: Extract<Command, { do: "deactivate" }>): void {
     const { group, resource, epoch } = command;
     this.world.invariants.checkStop(this.machine, group);
-    const failure = this.#drawFailure(
+    // The operator's confirmation is true.
+    const drawn = command.isExcused ? undefined : this.#drawFailure(
       this.injectedFailures.deactivate,
       resource,
       this.machine.conditions.deactivateFails,
     );
+    const failure = drawn && this.machine.conditions.sparesResources ? { ...drawn, isSpared: true } as const : drawn;
     const { guard } = this.#hostedGroup(group);
     if (command.confirmed && guard.state !== "calm") {
       guard.disarm();

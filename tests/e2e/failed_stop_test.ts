@@ -1,6 +1,6 @@
 /**
- * The consequence of a failed stop, with real agents: the group is blocked if the resource has never been online, and
- * otherwise the machine is shut down.
+ * The consequence of a failed stop, with real agents: the group is blocked if the resource has never been online or nobody
+ * waits for it. Otherwise the machine is shut down.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -117,17 +117,32 @@ groups:
       assert.deepEqual(calls(/ db /), []);
     });
 
-    await step("once it has been online, the machine ends after the other group has left, and tells why", async () => {
+    await step("after an operator's stop, an established resource blocks its group too", async () => {
+      const [active, standby] = await find("added", "online");
+      await Deno.remove(path("app.conf"));
+      const { status, text } = await active.baton("stop", "added", "--url", active.statusUrl);
+      assert.equal(status, 1, text);
+      await wait(
+        "the standby reports the block",
+        async () => (await standby.status())?.problems.some(({ kind }) => kind === "group-blocked") === true,
+      );
+      await run(standby, "unblock", "added", "--yes");
+      await wait("it is down", async () => (await groupOn(active, "added"))?.status === "offline");
+      await Deno.writeTextFile(path("app.conf"), "");
+      await run(active, "start", "added");
+    });
+
+    await step("if a standby waits, the machine ends after the other group has left, and tells why", async () => {
       const [active, standby] = await find("added", "online");
       await run(active, "move", "old", active.name);
-      // A standby that still cools down after its failed start would turn the shutdown into a reboot.
+      // A standby that still cools down after its failed start would keep the machine on.
       for (const group of ["old", "added"]) {
         const isReady = ({ name, ready }) => name === standby.name && ready;
         await wait("the standby is ready", async () => (await groupOn(active, group)).servers.some(isReady));
       }
       forgetCalls();
       await Deno.remove(path("app.conf"));
-      await active.baton("stop", "added", "--wait", "0", "--url", active.statusUrl);
+      await active.baton("move", "added", standby.name, "--wait", "0", "--url", active.statusUrl);
       await wait("the machine is off", () => existsSync(powerFile(active)) && active.pid === undefined);
       await find("old", "online");
       assert.deepEqual(calls(/ db /), [`${active.name} db stop`, `${standby.name} db start`]);

@@ -104,6 +104,7 @@ export function groupOf(words: ParsedCommand, cluster: ClusterSpec): GroupSpec {
       activateRetries: numberOf(options, "retries", 1),
       deactivateRetries: numberOf(options, "deactivate-retries", 1),
       deactivateFinalAction: oneOf(options, "final", GROUP_ACTIONS, "shutdown"),
+      ...(options.has("final") ? {} : { hasDefaultFinalAction: true }),
       ...(options.has("activation-failovers")
         ? { activateFailovers: numberOf(options, "activation-failovers", 0) }
         : {}),

@@ -19,6 +19,7 @@ import { drawUnusablePackets } from "./unusable_packets.ts";
 import { NetworkFaults } from "./network_faults.ts";
 import { drawFreezes } from "./freezes.ts";
 import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";
+import { failedStopPlanOf } from "./failed_stops.ts";
 import { administrationPlanOf } from "./administration.ts";
 import { drawNewGroup } from "./new_groups.ts";
 import { Overload } from "./overload.ts";
@@ -74,10 +75,13 @@ export interface HistoryFilter {
   overlap?: boolean | undefined;
   /** Only an administrator's work on the service. */
   admin?: boolean | undefined;
+  /** Only a resource that does not stop. */
+  stops?: boolean | undefined;
 }
 
 /** Generates the plan of a seed. */
 export function planOf(seed: number, filter: HistoryFilter = {}): Plan {
+  if (filter.stops) return failedStopPlanOf(seed, filter.kind);
   if (filter.admin) return administrationPlanOf(seed, filter.kind);
   if (filter.recovery) return recoveryPlanOf(seed, filter.kind, filter.mirrored);
   const plan = filter.overlap

@@ -17,6 +17,7 @@ import { tryPause } from "./pause_trials.ts";
 import { losePower } from "./power_loss.ts";
 import { endFaults, settle } from "./liveness.ts";
 import { Administration, withAdministration } from "./administration.ts";
+import { playFailedStop, withFailedStop } from "./failed_stops.ts";
 import { RecoveryStories, withRecovery } from "./recovery.ts";
 import { withSlowServices } from "./slow_services.ts";
 import { runTrial } from "./trials.ts";
@@ -70,6 +71,8 @@ export function play(
     ? withRecovery(spec, plan.seed)
     : plan.admin
     ? withAdministration(spec, plan.seed)
+    : plan.stops
+    ? withFailedStop(spec, plan.seed)
     : spec;
   const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
   const isSteady = plan.actions.some(({ params }) => "or-all-if-acquainted" in params);
@@ -95,7 +98,8 @@ export function play(
     world.runUntil(plan.quietMs);
     if (plan.recovery) new RecoveryStories(world, plan.seed).play();
     if (plan.admin) new Administration(world, plan.seed).play();
-    const isScripted = plan.recovery || plan.admin;
+    if (plan.stops) playFailedStop(world, plan.seed);
+    const isScripted = plan.recovery || plan.admin || plan.stops;
     if (isScripted || endFaults(world, applies)) {
       if (!isScripted) settle(world);
       for (const epilogue of epiloguesOf(plan)) {

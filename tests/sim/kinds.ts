@@ -93,6 +93,7 @@ function groupOf(index: number, all: readonly string[], mirrored: boolean): Grou
       activateRetries: 1,
       deactivateRetries: 1,
       deactivateFinalAction: "shutdown",
+      ...(index % 2 === 0 ? { hasDefaultFinalAction: true } : {}),
     })),
   };
 }

@@ -20,7 +20,7 @@ const MAX_VIOLATIONS = 20;
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
               [--services] [--changes] [--combined] [--pauses] [--recovery]
-              [--overlap] [--admin] [--jobs J] [--json]
+              [--overlap] [--admin] [--stops] [--jobs J] [--json]
 deno task sim --trace SEED | --plan FILE | --shrink SEED|FILE [--all]
 
 Runs many random histories of the real engine in virtual time.
@@ -41,6 +41,7 @@ Runs many random histories of the real engine in virtual time.
                  whose checks begin while they start
   --admin        only short histories in which an administrator restarts the
                  service or changes its route
+  --stops        only short histories in which a resource does not stop
   --jobs J       how many processes; default 1
   --json         print the figures as JSON
   --trace SEED   print the history of a seed
@@ -67,6 +68,7 @@ const args = taskOptions(USAGE, {
   combined: { type: "boolean", default: false },
   pauses: { type: "boolean", default: false },
   recovery: { type: "boolean", default: false },
+  stops: { type: "boolean", default: false },
   admin: { type: "boolean", default: false },
   overlap: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
@@ -100,6 +102,7 @@ const filter = {
   recovery: args.recovery,
   overlap: args.overlap,
   admin: args.admin,
+  stops: args.stops,
 };
 const previousEngine = args.pauses || args.recovery ? await loadPreviousEngine() : undefined;
 
@@ -148,7 +151,7 @@ else {
   const [worst] = figures.failures;
   const requested = [
     kind && ` --kind ${kind}`,
-    ...(["mirrored", "services", "changes", "combined", "pauses", "recovery", "admin"] as const).map((one) =>
+    ...(["mirrored", "services", "changes", "combined", "pauses", "recovery", "admin", "stops"] as const).map((one) =>
       args[one] && ` --${one}`
     ),
   ];

@@ -32,6 +32,8 @@ export interface Mutant extends Fault {
   overlap?: true;
   /** True to play only an administrator's work on the service. */
   admin?: true;
+  /** True to play only failed stops. */
+  stops?: true;
   /** A saved history (`tests/scenarios/histories`) to run instead of random ones, of which too many would be needed. */
   history?: string;
 }

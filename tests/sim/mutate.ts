@@ -27,9 +27,10 @@ export async function hunt(
   const { history, kind = "any" } = mutant ?? {};
   const what = history === undefined
     ? [
-      (["mirrored", "services", "changes", "combined", "pauses", "recovery", "overlap", "admin"] as const).find((
-        filter,
-      ) => mutant?.[filter]) ??
+      (["mirrored", "services", "changes", "combined", "pauses", "recovery", "overlap", "admin", "stops"] as const)
+        .find((
+          filter,
+        ) => mutant?.[filter]) ??
         "drawn",
       String(seeds),
       kind,

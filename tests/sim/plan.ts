@@ -65,6 +65,8 @@ export interface Plan {
   overlap?: boolean;
   /** True if the history consists of an administrator's work on the service, which follows from the seed. Left out: no. */
   admin?: boolean;
+  /** True if the history consists of a failed stop, which follows from the seed. Left out: no. */
+  stops?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
@@ -88,6 +90,7 @@ const FLAGS = [
   "recovery",
   "overlap",
   "admin",
+  "stops",
 ] as const;
 
 /** Rounds a time to the precision in which it is written: tenths of a millisecond. */

@@ -52,6 +52,12 @@ Deno.test("simulator: an administrator's restart causes no recovery, and a crash
   }
 });
 
+Deno.test("simulator: a failed stop costs the machine exactly if another server then serves", () => {
+  for (let seed = 1; seed <= 22; seed++) {
+    assert.equal(history(seed, { stops: true }).violation, undefined, `deno task sim --stops --trace ${seed}`);
+  }
+});
+
 function fingerprint(seed: number): string {
   const { world, violation, heartbeats, simulatedMs } = history(seed, { keepTrace: true });
   const traceLines = world.trace.map((line) => `${line.ms} ${line.server} ${line.reason.code} ${textOf(line)}`);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { reportsBlock } from "../../cluster/stopping/failed_stops.ts";
 import { mayBeActive } from "../../cluster/groups/status.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import { whereIs } from "../../explain/where.ts";
@@ -46,8 +47,9 @@ export function progressOf(view: DescribedView, name: string, request: GroupRequ
   if (isDone(group, request, status)) return { is: "done", text: `${name} is ${status}${where}` };
   const replaced = supersededMessage(group, request);
   if (replaced !== undefined) return { is: "over", text: replaced, final: true };
-  if (group.blocked) {
-    const text = `${name} is blocked on ${group.blocked.server}, where a resource failed to stop: see baton status`;
+  const blockedOn = group.blocked?.server ?? group.servers.find(({ why }) => reportsBlock(why))?.name;
+  if (blockedOn !== undefined) {
+    const text = `${name} is blocked on ${blockedOn}, where a resource failed to stop: see baton status`;
     return { is: "over", text, final: false };
   }
   const failed = failureMessage(group, request, status, nowMs);

@@ -134,6 +134,8 @@ export class AgentShutdown {
     for (const run of this.groups) {
       if (run.frozen || run.blocked) continue;
       if (this.agentRestarts.keeps(run)) continue;
+      // `stopping/failed_stops.ts` retries this stop, and decides how the agent can exit.
+      if (run.failedStop) continue;
       const stopWait = !skipsWaits && run.phase === "online" && this.dependencies.stopWait(run, this.#occasion());
       if (!stopWait) run.stop("stop", { kind: "leaves", server: this.local.me });
     }

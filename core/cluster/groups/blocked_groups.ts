@@ -1,7 +1,8 @@
 /**
  * Blocks a group whose *new* resource fails to stop, instead of rebooting or shutting down the machine (a power
  * action). A resource is new until it has been online once. Its failure is most likely a mistake in the configuration,
- * which no power action would fix.
+ * which no power action would fix. Any other blocked group is treated so once its agent has to exit
+ * (`stopping/failed_stops.ts`).
  *
  * The server *pins* the group to itself: the voters persist a record that refuses the group to all other servers
  * (`freeze/pins.ts`). Once the pin is confirmed, the group is treated like the leftovers of a previous agent: the dead
@@ -86,7 +87,7 @@ export class BlockedGroups {
     const { me, pins } = this.local;
     if (isInForce(pins.of(run.name, me))) return;
     pins.begin(run.name, BLOCK_BOOT);
-    if (run.blocked) this.local.log(error({ kind: "blocked", group: run.name, me, why: run.why }));
+    if (run.blocked && !run.failedStop) this.local.log(error({ kind: "blocked", group: run.name, me, why: run.why }));
   }
 
   /** Returns whether the machine may stay on although the group's cleanup fails. */

@@ -26,9 +26,10 @@ import { error, info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import { SelfFencing } from "../stopping/self_fencing.ts";
 import type { GroupSpec, ResourceSpec } from "../spec.ts";
-import { GroupFacts, type GroupState } from "./group_state.ts";
+import { type FailedStop, GroupFacts, type GroupState } from "./group_state.ts";
 import { handsOver, toPreactivate } from "./overlap.ts";
 import type { GroupStatus } from "./status.ts";
+import { hungResource, mayStillServe } from "./stop_evidence.ts";
 import { type GroupTiming, groupTiming } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
 
@@ -41,6 +42,8 @@ export type { Phase } from "./phase.ts";
 export const COOL_DOWN_MS = 10_000;
 /** The longest cool-down, in milliseconds. */
 export const MAX_COOL_DOWN_MS = 300_000;
+/** The bounds of the delay before the stop of a blocked group is retried. It grows with the age of the block. */
+const [MIN_STOP_RETRY_MS, MAX_STOP_RETRY_MS] = [5_000, 60_000];
 
 /** One group on this server. */
 export class GroupRun extends GroupFacts {
@@ -71,10 +74,7 @@ export class GroupRun extends GroupFacts {
     return this.lease?.isUnseen && timing.stopTimeMs === 0 ? groupTiming(this.local.spec, {}) : timing;
   }
 
-  /**
-   * True if the group is blocked on this server, because a resource that has never been online has failed to stop
-   * (`blocked_groups.ts`).
-   */
+  /** True if a pin blocks the group on this server after a failed stop (`blocked_groups.ts`). */
   get blocked(): boolean {
     return isBlock(this.local.pins.of(this.name, this.local.me));
   }
@@ -301,12 +301,17 @@ export class GroupRun extends GroupFacts {
 
   /** Handles the result of stopping a resource. If it fails with no retry left, the group is `stuck`. */
   deactivated(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
-    if (this.phase !== "deactivating" || epoch !== this.epoch) return;
+    const { failedStop } = this;
+    if ((this.phase !== "deactivating" && !failedStop) || epoch !== this.epoch) return;
     const spec = this.spec.resources[this.raised - 1];
     if (spec?.name !== resource) return;
     this.failures.recordStop(resource, failure);
     if (!failure) {
       this.local.log(info({ kind: "deactivated", group: this.name, resource, epoch }));
+      if (failedStop) {
+        if (!this.blocked) this.local.log(info({ kind: "unblocked", group: this.name }));
+        this.#enterPhase("deactivating", failedStop.why);
+      }
       this.state.raised -= 1;
       this.state.attempt = 0;
       if (this.handsOver) this.local.urgent = true;
@@ -316,15 +321,52 @@ export class GroupRun extends GroupFacts {
     const why: Why = { kind: "stop-failed", resource, failure };
     const facts = { kind: "deactivation-failed", group: this.name, resource, epoch, failure } as const;
     const stallAction = failure.timedOut ? spec.deactivateStallAction : undefined;
+    if (stallAction === undefined && failedStop) return this.#scheduleStopRetry(failedStop, failure);
     if (stallAction === undefined && this.state.attempt <= spec.deactivateRetries) {
       this.local.log(warning({ ...facts, again: true }));
       this.#commandStop(spec);
       return;
     }
     this.local.log(error({ ...facts, again: false }));
+    const stopWhy = this.why, mayServe = mayStillServe(this.spec, this.local.spec.monitors, this.state);
     this.#enterPhase("stuck", why);
     if (stallAction === undefined && hooks.block(this.name)) return;
-    hooks.resourceFailed(this.name, stallAction ?? spec.deactivateFinalAction, "deactivation", why);
+    if (stallAction !== undefined || !spec.hasDefaultFinalAction) {
+      return void hooks.resourceFailed(this.name, stallAction ?? spec.deactivateFinalAction, "deactivation", why);
+    }
+    this.state.failedStop = {
+      why: stopWhy,
+      retryMs: this.local.nowMs + MIN_STOP_RETRY_MS,
+      isSpared: failure.isSpared === true,
+      isExcused: false,
+      failedChecks: mayServe ? new Map() : null,
+      noTakeoverMs: -Infinity,
+      pinnedMs: this.blocked ? this.local.nowMs : null,
+    };
+  }
+
+  #scheduleStopRetry(failedStop: FailedStop, failure: Failure): void {
+    const { nowMs } = this.local;
+    failedStop.retryMs = nowMs + Math.min(MAX_STOP_RETRY_MS, Math.max(MIN_STOP_RETRY_MS, (nowMs - this.sinceMs) / 10));
+    failedStop.isSpared = failure.isSpared === true;
+    failedStop.isExcused = false;
+    if (this.why.kind === "stop-failed") this.state.why = { ...this.why, failure };
+  }
+
+  /** Repeats the last attempt of a failed stop. The group stays `stuck` meanwhile, so that its alarm does not flap. */
+  retryStop(): void {
+    assert(this.failedStop !== undefined, "only a stop that has failed is retried");
+    this.failedStop.retryMs = Infinity;
+    this.state.attempt -= 1;
+    this.#commandStop(this.spec.resources[this.raised - 1]!);
+  }
+
+  /** Sets why a failed stop causes no power action. Returns whether that is a new kind of reason. */
+  setWhyStaysOn(staysOn: Why | undefined): boolean {
+    if (this.why.kind !== "stop-failed") return false;
+    const { staysOn: before, ...why } = this.why;
+    this.state.why = staysOn ? { ...why, staysOn } : why;
+    return before?.kind !== staysOn?.kind;
   }
 
   /** Stops all resources gracefully, then releases the group. */
@@ -628,6 +670,7 @@ export class GroupRun extends GroupFacts {
     this.#selfFencing.unfence();
     if (phase !== "online") this.state.frozen = false;
     if (phase !== "offline") delete this.state.isUnmanaged;
+    if (this.failedStop) delete this.state.failedStop;
     this.state.leftover = null;
     this.state.unswept = [];
     this.state.excused = false;
@@ -722,6 +765,7 @@ export class GroupRun extends GroupFacts {
   }
 
   #commandStop(resource: ResourceSpec): void {
+    const hung = hungResource(this.spec, this.local.spec.monitors, this.failedStop?.why ?? this.why);
     this.state.attempt += 1;
     this.local.issueCommand({
       do: "deactivate",
@@ -731,6 +775,8 @@ export class GroupRun extends GroupFacts {
       cause: this.state.cause,
       attempt: this.state.attempt,
       ...(this.relaxedMs === Infinity ? {} : { confirmed: true }),
+      ...(hung === resource.name ? { isHung: true } : {}),
+      ...(this.failedStop?.isExcused ? { isExcused: true } : {}),
       ...(this.state.kept.includes(resource.name) ? { isKept: true } : {}),
     });
   }

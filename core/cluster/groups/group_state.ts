@@ -34,6 +34,24 @@ export interface UnfinishedStart {
   failure: Failure | null;
 }
 
+/** A failed stop of a resource that has the default final action (`stopping/failed_stops.ts`). */
+export interface FailedStop {
+  /** The reason for the stop. */
+  why: Why;
+  /** When the stop is retried; Infinity during an attempt. */
+  retryMs: number;
+  /** True if the latest attempt was not permitted to kill the resource. */
+  isSpared: boolean;
+  /** True once an operator has confirmed that the resource is down. */
+  isExcused: boolean;
+  /** Monitor -> its failed checks in a row. Null if the group does not serve. */
+  failedChecks: Map<string, number> | null;
+  /** The latest time at which the other servers could not have taken over. */
+  noTakeoverMs: number;
+  /** When the group was pinned so that the agent can exit; null if it was not. */
+  pinnedMs: number | null;
+}
+
 /** One group on one server. */
 export interface GroupState {
   readonly name: string;
@@ -96,6 +114,8 @@ export interface GroupState {
   unswept: readonly string[];
   /** True if an operator has confirmed that nothing is left, so the next cleanup counts as a success. */
   excused: boolean;
+  /** Present only in the phase `stuck`. */
+  failedStop?: FailedStop;
   /** The progress of self-fencing. */
   emergency: SelfFencingState;
   failures: ResourceFailuresState;
@@ -258,6 +278,15 @@ export class GroupFacts {
   /** True from the command to pause until the group runs again or is killed. */
   get paused(): boolean {
     return this.pauseState !== null || this.phase === "resuming";
+  }
+
+  get failedStop(): FailedStop | undefined {
+    return this.state.failedStop;
+  }
+
+  /** True if the group has failed to stop, and still serves as far as its checks show. They run meanwhile. */
+  get mayServe(): boolean {
+    return Boolean(this.state.failedStop?.failedChecks);
   }
 
   get failedCleanup(): FailedCleanup | null {

@@ -7,6 +7,7 @@
  *   fix can't reboot a server forever.
  * - If no other server could run the groups, a shutdown becomes a reboot.
  * - While a group is frozen (in maintenance mode) here, the machine stays on.
+ * - The default action for a failed stop is taken only if it helps clients (`stopping/failed_stops.ts`).
  * - A resource that has never been online causes no power action if it fails to stop. It only *blocks* its group, which
  *   then stays reserved for this server (`groups/blocked_groups.ts`). Such a resource is called *new*.
  *
@@ -109,6 +110,12 @@ export class FinalActions implements GroupHooks {
         this.agentShutdown.force(why, { action: taken, counts: true });
         return true;
     }
+  }
+
+  /** Returns why `execute` would only log a power action; undefined if it would take it. */
+  whyNotTaken(action: PowerAction, cause: FinalCause): Why | undefined {
+    return this.#whySuppressed(action, cause, undefined) ??
+      (this.#isWithheld(action) ? { kind: "no-power" } : undefined);
   }
 
   resourceFailed(group: string, action: GroupFinalAction, cause: FinalCause, why: Why): boolean {

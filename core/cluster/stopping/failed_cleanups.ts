@@ -3,7 +3,7 @@
  *
  * No part of the group can act, so safety requires nothing, and the cleanup is retried. But no other server can take
  * the group meanwhile, because it is not released. The final action for a failed deactivation (such as a reboot)
- * follows only if a standby is ready and is kept waiting.
+ * follows only if a standby is ready and is kept waiting. The default one must also help (`failed_stops.ts`).
  *
  * @module
  */
@@ -14,6 +14,7 @@ import type { LocalContext } from "../local_context.ts";
 import type { TakeoverAssessment } from "../recovery/takeover_assessment.ts";
 import type { FinalActions } from "../recovery/final_actions.ts";
 import type { GroupFinalAction } from "../spec.ts";
+import type { FailedStops } from "./failed_stops.ts";
 import { maxStopDelayMs } from "./last_resort.ts";
 
 /** The final actions, the mildest first. */
@@ -27,6 +28,7 @@ export class FailedCleanups {
     private readonly takeoverAssessment: TakeoverAssessment,
     private readonly agentShutdown: AgentShutdown,
     private readonly finalActions: FinalActions,
+    private readonly failedStops: FailedStops,
     private readonly groups: readonly GroupRun[],
   ) {}
 
@@ -39,8 +41,9 @@ export class FailedCleanups {
     else cleanup.blocksSinceMs ??= nowMs;
     const isOverdue = cleanup.failures > 1 && nowMs - (cleanup.blocksSinceMs ?? nowMs) >= maxStopDelayMs(run.timing);
     if (isOverdue && !cleanup.isEscalated) {
-      cleanup.isEscalated = true;
-      this.finalActions.resourceFailed(run.name, finalActionOf(run), "deactivation", run.why);
+      const action = finalActionOf(run, this.failedStops.whyFutile(run) ? "none" : this.failedStops.defaultAction);
+      cleanup.isEscalated = action !== "none";
+      this.finalActions.resourceFailed(run.name, action, "deactivation", run.why);
     }
     // If only failed cleanups are left, the agent's shutdown would wait forever, so give up on them. The dead man's
     // switch, or the machine's shutdown, does the rest.
@@ -57,7 +60,9 @@ export class FailedCleanups {
 }
 
 /** Returns the mildest final action of the resources, because any of them may be the one that is left. */
-function finalActionOf({ spec, raised: maybeActiveCount }: GroupRun): GroupFinalAction {
-  const actions = spec.resources.slice(0, maybeActiveCount).map(({ deactivateFinalAction }) => deactivateFinalAction);
+function finalActionOf({ spec, raised: maybeActiveCount }: GroupRun, byDefault: GroupFinalAction): GroupFinalAction {
+  const actions = spec.resources.slice(0, maybeActiveCount).map((one) =>
+    one.hasDefaultFinalAction ? byDefault : one.deactivateFinalAction
+  );
   return ACTIONS_BY_SEVERITY.find((action) => actions.includes(action)) ?? "none";
 }

@@ -84,18 +84,26 @@ export const GROUP_TEXTS: ProblemFormatters<Kinds> = {
       `then run \`baton stop ${name}\` to retry the stop, or \`baton start ${name}\` to start the whole group again`,
     ],
   }),
-  "group-blocked": ({ server, why, away }, { name }) => ({
-    what: `${name} is blocked by a failed stop on ${server}`,
-    why: `A resource failed to start and then failed to stop there${why ? `: ${clause(why)}` : ""}. ` +
-      `Part of it may still be running, so no server may start ${name}.`,
-    todo: away
-      ? [bringBackStep(away, "the other servers"), `if ${server} does not come back, ${confirmOffStep(server)}`]
-      : [
-        `fix the stop script on ${server}, or correct the configuration: baton apply FILE`,
-        `if you are sure that all resources of ${name} have stopped on ${server}, allow the group to start again: ` +
-        `baton unblock ${name} --yes`,
-      ],
-  }),
+  "group-blocked": ({ server, why, away }, { name }) => {
+    const staysOn = why?.kind === "stop-failed" ? why.staysOn : undefined;
+    return {
+      what: `${name} is blocked by a failed stop on ${server}`,
+      why: `No server may start ${name}, because part of it may still be running${why ? `: ${clause(why)}` : ""}.` +
+        (staysOn ? ` ${server} stays on, because ${clause(staysOn)}.` : ""),
+      todo: away
+        ? [bringBackStep(away, "the other servers"), `if ${server} does not come back, ${confirmOffStep(server)}`]
+        : [
+          staysOn
+            ? `on ${server}, fix the cause (see \`baton explain ${name}\`); Baton keeps retrying the stop`
+            : `fix the stop script on ${server}, or correct the configuration: baton apply FILE`,
+          `if you are sure that ${
+            staysOn ? "the resource has" : `all resources of ${name} have`
+          } stopped on ${server}, ` +
+          `allow the group to start again: baton unblock ${name} --yes`,
+          ...staysOn ? [`if nothing can stop the resource, reboot ${server}`] : [],
+        ],
+    };
+  },
   "no-reserve": ({ carrier: activeServer, servers }, { name }) => ({
     what: `${name} has no eligible standby`,
     why: `If ${activeServer} fails, no other server can take over ${name}. ${servers.map(unreadyText).join("; ")}.`,
