@@ -89,9 +89,9 @@ const DEACTIVATION_KEYS = {
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
     description: "what to do if the resource fails to stop. The value `shutdown` shuts down the server. The " +
-      "value `stop-service` stops the Baton agent. If you omit this key, Baton uses `shutdown` for a resource " +
-      "that has been online before. For a resource that has never been online, omitting the key only blocks the " +
-      "group from starting on any server",
+      "value `stop-service` stops the Baton agent. If you omit this key, Baton shuts down the server (or reboots it, " +
+      "with `emergencyStop: reboot`) only if a kill has not helped and another server can then serve. Otherwise it " +
+      "blocks the group from starting on any server",
   },
   onTimeout: {
     type: "string",

@@ -178,9 +178,7 @@ export interface Problems {
   "group-unknown": { lastKnown: string | null; agoMs: number | null; votes: MissingVotes; witnessed: string | null };
   /** Part of the group could not be stopped on `server`. */
   "group-stuck": { server: string };
-  /**
-   * A resource that has never been online has failed to stop. `why` is null if its server has not reported the cause.
-   */
+  /** A resource has failed to stop, and its server stays on. `why` is null if that has not reported the cause. */
   "group-blocked": { server: string; why: Why | null; away: OfflineServer | null };
   "no-majority": { votes: MissingVotes };
   /** The state directory is unusable. The agent exits when it can't persist its next vote. */

@@ -27,7 +27,7 @@ const service: ResourcePlugin<ServiceOptions> = {
       max: 86_400_000,
       default: "60s",
       description: "how long Baton delays recovery while the service is being restarted or upgraded from outside " +
-        "Baton; 0s disables the wait",
+        "Baton; 0s disables the wait. If omitted, it is raised to deactivation.timeout plus activation.timeout",
     },
     readyOn: {
       type: "string",

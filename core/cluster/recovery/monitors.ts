@@ -206,7 +206,7 @@ export class Monitors implements RecoveryActions {
   hasStarted({ group, resource }: { group: string; resource: string }): boolean {
     const run = this.#byName.get(group);
     if (!run?.isResourceUp(resource)) return false;
-    if (run.phase !== "activating") return isOnline(run);
+    if (run.phase !== "activating") return isOnline(run) || run.mayServe;
     return run.awaited !== null || run.starting !== resource;
   }
 
@@ -214,7 +214,8 @@ export class Monitors implements RecoveryActions {
     // Equivalent to using `#targets`, but builds no list, because each monitor calls this in each step.
     if (target.kind !== "group" && target.kind !== "resource") return this.groups.some(isOnline);
     const run = this.#byName.get(target.group);
-    return run !== undefined && isOnline(run) && (target.kind === "group" || run.isResourceUp(target.resource));
+    return run !== undefined && (isOnline(run) || run.mayServe) &&
+      (target.kind === "group" || run.isResourceUp(target.resource));
   }
 
   targetPaused(target: RecoveryTarget): boolean {

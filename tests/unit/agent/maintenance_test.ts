@@ -111,15 +111,18 @@ timerTest("maintenance: a crash or a plain stop counts at once, also during a wa
   assert.deepEqual(it.lines, ["maintenance-wait", "failed"]);
 });
 
-timerTest("maintenance: one job after the other gets 60 s in all, and then even the watch fails", async () => {
-  await using it = await online();
-  for (let second = 0; second < 60; second++) {
-    assert.equal(await it.check({ ...second % 2 ? RUNS : STARTING, run: `r${second}` }), "nothing");
-  }
-  assert.deepEqual([await it.check(STARTING), await it.check(STARTING, CHANGING, "dbw")], ["error", "error"]);
-  assert.partialDeepStrictEqual(it.counted, [{ code: FAULT_CODES.service, symptom: "service-down" }]);
-  assert.deepEqual([it.lines, it.watch.troubles()], [["maintenance-wait", "timeout"], []]);
-});
+timerTest(
+  "maintenance: one job after the other gets the time of a stop and a start, and then even the watch fails",
+  async () => {
+    await using it = await online();
+    for (let second = 0; second < 240; second++) {
+      assert.equal(await it.check({ ...second % 2 ? RUNS : STARTING, run: `r${second}` }), "nothing");
+    }
+    assert.deepEqual([await it.check(STARTING), await it.check(STARTING, CHANGING, "dbw")], ["error", "error"]);
+    assert.partialDeepStrictEqual(it.counted, [{ code: FAULT_CODES.service, symptom: "service-down" }]);
+    assert.deepEqual([it.lines, it.watch.troubles()], [["maintenance-wait", "timeout"], []]);
+  },
+);
 
 timerTest("maintenance: only monitors that depend on the service wait", async () => {
   await using it = await online();
@@ -180,8 +183,8 @@ timerTest("maintenance: a check whose login is refused waits like any other, unt
 timerTest("maintenance: a young run that this agent did not start is somebody's restart", async () => {
   for (
     const [fresh, ageMs, restarts, expected] of [
-      ["inherited", 58_500, 0, "nothing nothing error"],
-      ["inherited", 61_000, 0, "error error error"],
+      ["inherited", 238_500, 0, "nothing nothing error"],
+      ["inherited", 241_000, 0, "error error error"],
       ["inherited", 2_000, 1, "error error error"],
       ["started", 2_000, 0, "error error error"],
     ] as const
