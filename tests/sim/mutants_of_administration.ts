@@ -23,7 +23,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     within: 50,
     admin: true,
     file: "recovery/service_maintenance.ts",
-    from: " && (passedMs.get(name) ?? -Infinity) < jobSeenMs;",
+    from: " && (passedMs.get(monitor.name) ?? -Infinity) < jobSeenMs;",
     to: ";",
   },
   {

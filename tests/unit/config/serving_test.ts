@@ -153,6 +153,11 @@ Deno.test("each explicit value turns off the part of the adaptive recovery that 
   assert.deepEqual(await off("", "failovers: 1"), ["shortRestart", "keepsService"]);
 });
 
+Deno.test("a check tells the default of onTimeout from the same value in the file", async () => {
+  assert.equal(named(await checked(), "app-check").hasDefaultOnTimeout, true);
+  assert.equal(named(await checked("onTimeout: recover"), "app-check").hasDefaultOnTimeout, undefined);
+});
+
 Deno.test("no start waits for a monitor that only reports, or for one under healthy", async () => {
   const monitor = (steps) => `m: { type: tcp, host: a, port: 80, recovery: { target: g, ${steps} } }`;
   const reports = await read(APP, monitor("reactivations: 0, failovers: 0"));
