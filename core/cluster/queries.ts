@@ -108,13 +108,6 @@ export class Queries {
     return run !== undefined && this.takeoverAssessment.whyNoTakeover(run, "release") === undefined;
   }
 
-  /** Returns whether a server other than `me` could take the group over now. */
-  hasStandby(group: string, me: string): boolean {
-    const run = this.groups.find(({ name }) => name === group);
-    return run !== undefined &&
-      this.candidateServers.of(run).some(({ server, alive, ready }) => server !== me && alive && ready);
-  }
-
   /** Returns the groups that another server is handing over to this one. */
   expected(): string[] {
     return this.groups.filter((run) => this.candidateServers.isNextAfterHandover(run)).map(({ name }) => name);

@@ -22,11 +22,11 @@ Deno.test("a failed stop blocks the group of a new resource, and shuts down the 
   const kit = await Cluster.on(loopback);
   using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const path = (name: string) => join(kit.directory, name);
-  const resource = (name: string, conf = "ctl") => {
+  const resource = (name: string, conf = "ctl", more = "") => {
     const command = (verb: string) => JSON.stringify(["sh", path("ctl"), name, verb, conf]);
     return `${name}: { type: script, start: ${command("start")}, stop: ${
       command("stop")
-    }, activation: { retries: 0 } }`;
+    }, activation: { retries: 0 }${more} }`;
   };
   const base = `cluster: shop
 key: baton.key
@@ -74,6 +74,11 @@ groups:
         /CRITICAL: added is blocked.*still fails.*status 5: typo is missing/
           .test((await machine.baton("status", "--url", machine.statusUrl)).text.replaceAll(/\s+/g, " ")),
     );
+  const reportsBlock = (machine: Machine, because: string) =>
+    wait(`${machine.name} reports a block: ${because}`, async () => {
+      const { answer } = await machine.baton("status", "--json", "--url", machine.statusUrl);
+      return answer.includes('"group-blocked"') && answer.includes(`"${because}"`);
+    });
   const step = async (name: string, work: () => Promise<void>) => {
     assert.ok(await t.step(name, work), name);
     assert.deepEqual(machines.map(powerFile).filter(existsSync), []);
@@ -112,7 +117,8 @@ groups:
     await step("a corrected file starts it, and touches no other group", async () => {
       forgetCalls();
       await Deno.writeTextFile(path("app.conf"), "");
-      await apply(resource("app", "app.conf"));
+      const check = `, check: { type: script, command: [test, "!", -e, ${path("broken")}], interval: 1s }`;
+      await apply(resource("app", "app.conf", check));
       await find("added", "online");
       assert.deepEqual(calls(/ db /), []);
     });
@@ -122,17 +128,14 @@ groups:
       await Deno.remove(path("app.conf"));
       const { status, text } = await active.baton("stop", "added", "--url", active.statusUrl);
       assert.equal(status, 1, text);
-      await wait(
-        "the standby reports the block",
-        async () => (await standby.status())?.problems.some(({ kind }) => kind === "group-blocked") === true,
-      );
+      await reportsBlock(standby, "stopped");
       await run(standby, "unblock", "added", "--yes");
       await wait("it is down", async () => (await groupOn(active, "added"))?.status === "offline");
       await Deno.writeTextFile(path("app.conf"), "");
       await run(active, "start", "added");
     });
 
-    await step("if a standby waits, the machine ends after the other group has left, and tells why", async () => {
+    await step("once its check fails, the machine ends after the other group has left, and tells why", async () => {
       const [active, standby] = await find("added", "online");
       await run(active, "move", "old", active.name);
       // A standby that still cools down after its failed start would keep the machine on.
@@ -143,6 +146,8 @@ groups:
       forgetCalls();
       await Deno.remove(path("app.conf"));
       await active.baton("move", "added", standby.name, "--wait", "0", "--url", active.statusUrl);
+      await reportsBlock(standby, "still-serves");
+      await Deno.writeTextFile(path("broken"), "");
       await wait("the machine is off", () => existsSync(powerFile(active)) && active.pid === undefined);
       await find("old", "online");
       assert.deepEqual(calls(/ db /), [`${active.name} db stop`, `${standby.name} db start`]);
@@ -151,6 +156,7 @@ groups:
         /graceful stop of old[^]*Released old/,
       );
       await Deno.writeTextFile(path("app.conf"), "");
+      await Deno.remove(path("broken"));
       await Deno.remove(powerFile(active));
       active.start();
       await wait("the agent is back", async () => (await groupOn(active, "old"))?.carrier === standby.name);

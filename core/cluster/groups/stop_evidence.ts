@@ -6,7 +6,7 @@
  */
 import type { EngineVerdict } from "../events.ts";
 import type { Why } from "../reasons/why.ts";
-import { isRefusal } from "../recovery/evidence.ts";
+import { isNoAnswer, isRefusal } from "../recovery/evidence.ts";
 import { groupOf } from "../recovery/grace.ts";
 import type { GroupSpec, MonitorSpec, ResourceSpec } from "../spec.ts";
 import type { GroupState } from "./group_state.ts";
@@ -45,11 +45,11 @@ export function mayStillServe(
 
 /** Returns whether a check shows that clients are not served. The silence of a cloud API does not. */
 export function showsOutage(group: GroupSpec, monitor: MonitorSpec, verdict: EngineVerdict): boolean {
-  const { status, symptom, timedOut } = verdict;
+  const { status, symptom, activity } = verdict;
   if (isOfAddress(group, monitor)) return status === "error";
   if (!monitor.service || isRefusal(verdict)) return false;
-  const isSilent = status === "unknown" && (timedOut || symptom === "too-slow" || symptom === "silent");
-  return status === "error" || isSilent || symptom === "service-down";
+  if (status !== "warning" && isNoAnswer(verdict)) return activity !== "serving";
+  return status === "error" || symptom === "service-down";
 }
 
 function resourceOf({ resources }: GroupSpec, monitor: MonitorSpec): ResourceSpec | undefined {
