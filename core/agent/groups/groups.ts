@@ -154,7 +154,10 @@ export class Groups {
         mayExtendStart: (resource) => this.parts.mayExtendStart(group.name, resource),
         staysUp: () => this.parts.staysUp(group.name),
         isAwaited: () => this.parts.engine.queries.isAwaited(group.name),
-        why: () => this.parts.engine.state().groups.find(({ name }) => name === group.name)?.why,
+        why: () => {
+          const state = this.parts.engine.state().groups.find(({ name }) => name === group.name);
+          return (state?.failedStop ?? state)?.why;
+        },
         latestStopMs: () => (this.#leavingSinceMs ?? Infinity) + SHUTDOWN_EXTENSION_MS,
         scanBarrier: this.#scanBarrier,
         startupCleanupQueue: this.#startupCleanupQueue,
