@@ -16,7 +16,13 @@ const signedMs = z.number().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
 const text = z.string().check(z.maxLength(65_536));
 const status = z.enum(["online", "offline", "online-pending", "offline-pending", "online-failure", "offline-failure"]);
 const failure = z.exactOptional(
-  z.object({ code: number, symptom: z.exactOptional(text), message: text, timedOut: z.exactOptional(z.boolean()) }),
+  z.object({
+    code: number,
+    symptom: z.exactOptional(text),
+    message: text,
+    timedOut: z.exactOptional(z.boolean()),
+    isSpared: z.exactOptional(z.literal(true)),
+  }),
 );
 
 const heartbeatFields = { peer: name, incarnation: name, sentMs: clockMs };
