@@ -99,6 +99,8 @@ export const SMB: Protocol = {
     packet.writeUInt16LE(count === 0 ? 36 : 4, 64); // the size of the body
     if (count === 0) {
       packet.writeUInt16LE(1, 66); // one dialect
+      // Samba hands all connections with the same client ID to one process.
+      crypto.getRandomValues(packet.subarray(76, 92));
       packet.writeUInt16LE(0x210, 100);
     }
     return Buffer.concat([int32(packet.length), packet]);

@@ -245,6 +245,8 @@ http { access_log off; server { listen 80; root /web; ${SLOW_LOCATION} } }\n`,
   await guest.run(`${PAGE} && ${makeDownload("/srv/web")} && cp -P /lib* /srv`);
 }
 
+/** Like `docker stop`. Baton itself kills only the containers of an engine. */
+const STOP_CONTAINER = "crun kill web TERM; timeout 10 tail -s 0.05 --pid $MAINPID -f /dev/null || crun kill web KILL";
 const REMOVE_CONTAINER = "! crun state web || crun delete --force web";
 const IN_CONTAINER = /^\/usr\/sbin\/nginx -c/;
 
@@ -337,7 +339,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
       await makeContainer(guest);
       // The lab's containers share one quota of kernel keyrings.
       const commands =
-        `ExecStart=crun run --no-new-keyring -b /opt/web web\nExecStop=-crun kill web TERM\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
+        `ExecStart=crun run --no-new-keyring -b /opt/web web\nExecStop=-sh -c '${STOP_CONTAINER}'\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
       await guest.write(`${UNITS}/web.service`, `[Service]\n${commands}\n`);
     },
   },
