@@ -159,7 +159,7 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     within: 200,
     recovery: true,
     file: "recovery/assessment.ts",
-    from: "wait && !showsProgress(verdict) ?",
+    from: "wait && !getsWorkDone(verdict) ?",
     to: "wait ?",
   },
   {
@@ -217,5 +217,13 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     file: "recovery/assessment.ts",
     from: "followsPolicy && !hasDefaultOnTimeout",
     to: "false",
+  },
+  {
+    name: "condition: a saturated machine hides a stall",
+    within: 200,
+    recovery: true,
+    file: "recovery/assessment.ts",
+    from: "answeredLate === true",
+    to: 'activity === "starved"',
   },
 ];

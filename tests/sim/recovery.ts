@@ -132,9 +132,9 @@ export class RecoveryStories {
     const story = random.pick(["busy", "busy", "serves", "late", "wrong"]);
     if (story === "busy") {
       const busy = { symptom: random.pick(["overloaded", "lock-wait"]) };
-      stays("busy", { ...busy, activity: random.pick(["busy", "serving", "starved"] as const) }, GRACE_MS + errorMs);
+      stays("busy", { ...busy, activity: random.pick(["busy", "serving"] as const) }, GRACE_MS + errorMs);
       stays("busy", { ...busy, isStorageHung: true }, GRACE_MS - 2 * intervalMs);
-      stays("stalled", busy, 3 * intervalMs + errorMs);
+      stays("stalled", { ...busy, ...random.chance(0.5) && { activity: "starved" } }, 3 * intervalMs + errorMs);
       isRecovered("a stalled service whose storage hangs", { ...busy, isStorageHung: true }, 0);
     } else if (story === "late") {
       const late: CheckFault = { ...HANGS, answeredLate: true }, works: CheckFault = { ...late, activity: "busy" };

@@ -96,7 +96,7 @@ export function assess(evidence: Evidence): ServiceCondition {
   if (evidence.isForced) return "wrong-answer";
   const isOverdue = wait?.isBusy === saysBusy(verdict) && isOver(wait, evidence);
   if (saysBusy(verdict)) {
-    if (!isOverdue || !evidence.countsWork || showsProgress(verdict)) return "busy";
+    if (!isOverdue || !evidence.countsWork || getsWorkDone(verdict)) return "busy";
     return verdict.isStorageHung && evidence.recoversStall && !isMirrorHeld ? "hung" : "stalled";
   }
   if (isRefusal(verdict) && !evidence.recoversRefusal) return "refused";
@@ -120,6 +120,14 @@ function isWorking({ verdict, wait, nowMs, countsWork }: Evidence): boolean {
     nowMs - wait.workedMs <= wait.workedMs - wait.sinceMs;
 }
 
+/**
+ * Returns whether a busy service works. Competing for a CPU proves that only together with a right answer, because
+ * turning away clients and checks takes CPU time too.
+ */
+function getsWorkDone({ activity, answeredLate }: EngineVerdict): boolean {
+  return activity === "busy" || activity === "serving" || answeredLate === true;
+}
+
 function worksInBursts(verdict: EngineVerdict): boolean {
   return servesOthers(verdict) || (mayBeCrashRecovery(verdict) && verdict.activity === "busy");
 }
@@ -138,7 +146,7 @@ export function newWait(sinceMs: number, isBusy = false): Wait {
 export function nextWait(evidence: Evidence, condition: ServiceCondition): Wait | null {
   const { verdict, nowMs } = evidence;
   const wait = evidence.wait?.isBusy === saysBusy(verdict) ? evidence.wait : null;
-  if (saysBusy(verdict)) return wait && !showsProgress(verdict) ? wait : newWait(nowMs, true);
+  if (saysBusy(verdict)) return wait && !getsWorkDone(verdict) ? wait : newWait(nowMs, true);
   if (condition !== "mirror-wait" && !isWorking(evidence)) return wait;
   return { ...wait ?? newWait(nowMs), ...worksInBursts(verdict) && { workedMs: nowMs } };
 }
