@@ -35,6 +35,12 @@ export function troubleProblems({ view, troubles = [] }: ObservedState): Problem
         return [problem("maintenance-wait", resource, { server, work: trouble.message ?? null })];
       case "unpausable":
         return [problem("group-unpausable", resource, { server, cause: trouble.message ?? null })];
+      case "busy": {
+        const { status } = view.monitors.find((one) => one.name === name) ?? {};
+        if (status === "warning" || status === "unknown") return [];
+        const facts = { status: "warning", failure: failure ?? { message: "" }, condition: kind } as const;
+        return [problem("monitor-unsure", { kind: "monitor", name, group }, facts)];
+      }
       case "stalled":
         return [problem("service-stalled", { kind: "monitor", name, group }, { server, failure })];
       case "unchecked": {

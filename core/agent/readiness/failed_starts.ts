@@ -126,9 +126,8 @@ export class FailedStarts {
     const nowMs = this.parts.nowMs();
     for (const { heartbeat } of this.parts.state().peers.values()) {
       if (heartbeat?.groups[group]?.status !== "online") continue;
-      if (heartbeat.troubles?.some(({ kind, name }) => kind !== "not-listening" && failed.checks.includes(name))) {
-        return true;
-      }
+      const failing = heartbeat.troubles?.filter(({ kind }) => kind !== "not-listening" && kind !== "busy");
+      if (failing?.some(({ name }) => failed.checks.includes(name))) return true;
       if (nowMs - (failed.onlineElsewhereMs ??= nowMs) >= CHECK_TRUSTED_AFTER_MS) failed.checks = [];
     }
     return false;

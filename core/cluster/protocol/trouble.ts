@@ -11,6 +11,7 @@ import type { KeepReason } from "../reasons/recovery.ts";
  *
  * - `monitor-error`, `resource-down`: a monitor is in error, or a resource is down.
  * - `unchecked`: no check of the service has passed for a long time; `name` is one of the checks.
+ * - `busy`: the check `name` finds the service busy.
  * - `stalled`: the check `name` has long found the service busy, and it does no work.
  * - `awaited`: a start is waiting for the check `name`.
  * - `not-listening`: the check passes on loopback at `port`, but nothing listens on the address `is`.
@@ -23,6 +24,7 @@ export const TROUBLE_KINDS = [
   "monitor-error",
   "resource-down",
   "unchecked",
+  "busy",
   "stalled",
   "stray",
   "awaited",
@@ -36,8 +38,8 @@ export const TROUBLE_KINDS = [
 /** Something that is wrong with a group on one server. */
 export interface Trouble {
   /**
-   * One of monitor-error, resource-down, unchecked, stalled, stray, awaited, not-listening, maintenance, unpausable,
-   * restarting or stopping; later versions may add more.
+   * One of monitor-error, resource-down, unchecked, busy, stalled, stray, awaited, not-listening, maintenance,
+   * unpausable, restarting or stopping; later versions may add more.
    *
    * @open
    */
@@ -89,8 +91,9 @@ const MAX_OUTAGE_MESSAGE_LENGTH = 600;
 /** Trims the troubles to fit into a heartbeat. One trouble of each group comes first, and outages precede the rest. */
 export function troublesForHeartbeat(troubles: readonly Trouble[]): Trouble[] {
   const sorted = troubles.toSorted((a, b) => Number(b.unserved ?? false) - Number(a.unserved ?? false));
-  const firstOfGroup = new Map(sorted.toReversed().map((one) => [one.group, one]));
-  const priority = (one: Trouble) => one.kind === "unpausable" ? -1 : Number(firstOfGroup.get(one.group) === one);
+  const firstOfGroup = new Map(sorted.filter(({ kind }) => kind !== "busy").reverse().map((one) => [one.group, one]));
+  const priority = (one: Trouble) =>
+    one.kind === "unpausable" || one.kind === "busy" ? -1 : Number(firstOfGroup.get(one.group) === one);
   return sorted.sort((a, b) => priority(b) - priority(a)).slice(0, MAX_TROUBLES).map(
     ({ message, ...trouble }, index) => {
       if (message === undefined || index >= MAX_MESSAGES) return trouble;

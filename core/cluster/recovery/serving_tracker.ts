@@ -108,7 +108,8 @@ export class ServingTracker {
   troubles(): Trouble[] {
     const ofMonitors = this.monitors.flatMap((monitor, index) => {
       const spec = this.local.spec.monitors[index]!, { target } = spec.recovery;
-      const isWrong = (monitor.status === "error" || monitor.status === "unknown" || raisesAlarm(monitor)) &&
+      const isBusy = monitor.status === "warning" && serviceCondition(spec, monitor) === "busy";
+      const isWrong = (monitor.status === "error" || monitor.status === "unknown" || isBusy || raisesAlarm(monitor)) &&
         !monitor.forcedBy;
       const run = isWrong && "group" in target ? this.#group(target.group) : undefined;
       return (run?.phase === "online" ? this.#troubleOf(run, monitor, spec) : undefined) ?? [];
@@ -123,8 +124,9 @@ export class ServingTracker {
     const checks = this.state.get(run.name);
     const unserved = checks && (isOnline(run) ? this.#isFailing(checks, name) : checks.failing.has(name));
     if (status === "unknown" && !unserved && !this.#unanswered(checks).includes(name)) return undefined;
+    const ofWarning = raisesAlarm(monitor) ? "stalled" : "busy";
     return {
-      kind: status === "error" ? "monitor-error" : status === "unknown" ? "unchecked" : "stalled",
+      kind: status === "error" ? "monitor-error" : status === "unknown" ? "unchecked" : ofWarning,
       group: run.name,
       name,
       message,
