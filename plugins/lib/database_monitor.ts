@@ -12,6 +12,7 @@ import type { Symptom } from "../../core/base/symptom.ts";
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { type Finding, okFinding, warningFinding } from "../../core/plugin/finding.ts";
 import { socketFault } from "../../core/plugin/http.ts";
+import type { CheckContext } from "../../core/plugin/check_context.ts";
 import { hostAndPort } from "../../core/plugin/tcp.ts";
 import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { ClientCache } from "./aws_store_options.ts";
@@ -248,7 +249,7 @@ function isWrongAnswer({ status, symptom }: Verdict): boolean {
 /** Makes one connection, and records the role if it can be read. */
 async function attempt(
   database: Database,
-  context: PluginContext<DatabaseOptions>,
+  context: CheckContext<DatabaseOptions>,
   login?: Login,
   limitMs = Infinity,
 ): Promise<Verdict> {
@@ -261,7 +262,7 @@ async function attempt(
   try {
     await withDeadline(signal, Math.min(requestTimeout, limitMs), async (within) => {
       within.throwIfAborted();
-      using own = session = new Session(within);
+      using own = session = new Session(within, context.hasStrictTimeout);
       await database.connect({ host, port, tls, login, monitor }, own);
     });
   } catch (thrown) {

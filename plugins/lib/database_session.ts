@@ -14,6 +14,8 @@ const LOGOUT_TIMEOUT_MS = 200;
 const CANCEL_RESERVE = { share: 0.2, mostMs: 1_000 } as const;
 /** A lock wait ends at this share of the query's limit, so that the server names the lock as the cause. */
 const LOCK_SHARE = 0.9;
+/** With a strict timeout, the query is canceled this long after the check. MySQL limits lock waits in whole seconds. */
+const CLEANUP_DELAY_MS = 1_100;
 
 export type Role = "primary" | "replica";
 
@@ -38,7 +40,7 @@ export class Session implements Disposable {
   readonly #closed = Promise.withResolvers<void>();
   readonly #signal: AbortSignal;
 
-  constructor(private readonly deadline: AbortSignal) {
+  constructor(private readonly deadline: AbortSignal, private readonly hasStrictTimeout = false) {
     this.#signal = AbortSignal.any([deadline, this.#failed.signal]);
     this.adopt(this.socket);
     // The drivers have no option for the resolver.
@@ -73,6 +75,10 @@ export class Session implements Disposable {
   /** Returns the limits for a query that is sent now. A server that keeps them is busy, and any other is silent. */
   queryLimits(): QueryLimits {
     const leftMs = Math.max(1, remainingMs(this.deadline) ?? 0);
+    if (this.hasStrictTimeout) {
+      const limitMs = Math.ceil(leftMs) + CLEANUP_DELAY_MS;
+      return { queryMs: limitMs, lockMs: limitMs };
+    }
     const queryMs = Math.ceil(leftMs - Math.min(CANCEL_RESERVE.mostMs, CANCEL_RESERVE.share * leftMs));
     return { queryMs, lockMs: Math.ceil(LOCK_SHARE * queryMs) };
   }

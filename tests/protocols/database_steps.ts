@@ -61,13 +61,14 @@ export async function databaseSteps(t: Deno.TestContext, subject: Subject): Prom
     await db.expect("warning overloaded", { ...login, query: subject.slowQuery, requestTimeout: "3500ms" });
     await noneLeft();
   });
-  await t.step("a lock wait is a warning, and hides no wrong role", async () => {
+  await t.step("a lock wait is a warning unless the timeout is strict, and hides no wrong role", async () => {
     await subject.sql(subject.createTable);
     const reading = { ...login, query: "SELECT 1 FROM lab.orders", role: "primary", requestTimeout: "3500ms" };
     {
       await using _ = await subject.lock();
       await Promise.all([
         db.expect("warning lock-wait", reading),
+        db.check(reading, { hasStrictTimeout: true }).then(({ symptom }) => assert.equal(symptom, "silent")),
         db.expect("error role-wrong", { ...reading, role: "replica" }),
       ]);
       await noneLeft();

@@ -8,6 +8,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
+import type { CheckContext } from "../../core/plugin/check_context.ts";
 import { parseOptions } from "../../core/plugin/option_values.ts";
 import type { Verdict } from "../../core/plugin/verdict.ts";
 import { batonCommand } from "../baton.ts";
@@ -85,13 +86,13 @@ export class ServerFixture<Options> implements AsyncDisposable {
     return (await log()).slice(length).split("\n").filter(Boolean);
   }
 
-  async check(written: Written): Promise<Verdict> {
+  async check(written: Written, more: Pick<CheckContext, "hasStrictTimeout"> = {}): Promise<Verdict> {
     const place = "url" in written ? {} : { host: "127.0.0.1", port: this.port };
     const { values, problems } = parseOptions(this.plugin.options, { ...place, ...written }, {
       baseDir: this.bench.folder,
     });
     assert.deepEqual([...problems, ...this.plugin.validate?.(values as Options) ?? []], []);
-    const verdict = await this.plugin.check(this.bench.context(values as Options));
+    const verdict = await this.plugin.check({ ...this.bench.context(values as Options), ...more });
     assert.ok(!verdict.message.includes(PASSWORD), verdict.message);
     return verdict;
   }

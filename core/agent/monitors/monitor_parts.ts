@@ -35,6 +35,9 @@ export function monitorPartsOf(host: MonitorHost, { orders }: Pick<Groups, "orde
   return {
     markOf,
     processesOf,
+    hasStrictTimeout: ({ name, hasDefaultOnTimeout, recovery: { onUnknown, onTimeout = onUnknown } }) =>
+      (onTimeout === "recover" && !hasDefaultOnTimeout) ||
+      config().groups.some(({ healthy }) => healthy?.monitors.includes(name)),
     leftoversOf: (monitor) => new CheckLeftovers(monitor, markOf(`monitor ${monitor}`), os, record),
     repair: async (group, resource, timeoutMs) => await orders.get(group)?.repair(resource, timeoutMs) ?? false,
     sample: (monitor, signal, scope) => {

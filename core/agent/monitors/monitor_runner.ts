@@ -19,6 +19,7 @@ import type { MonitorConfig } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import { startingFor } from "../../os/programs.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
+import type { CheckContext } from "../../plugin/check_context.ts";
 import { sanitizeVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/quick_check.ts";
 import type { Contexts, Subject } from "../contexts.ts";
@@ -87,6 +88,7 @@ export interface MonitorRunnerParts {
   /** The interval of the local probes between two checks. */
   localProbeMs?: number;
   leftovers?: CheckLeftovers | undefined;
+  hasStrictTimeout?(): boolean | undefined;
   newCrashWatch?(): CrashWatch | undefined;
   newActivityWatch?(isStarting: boolean): ActivityWatch | undefined;
   /** The process mark of its group, so that only that group's dead man's switch tracks the programs of its checks. */
@@ -288,9 +290,9 @@ export class MonitorRunner {
     return true;
   }
 
-  #context(signal: AbortSignal): PluginContext {
-    const context = this.contexts.of(this.#subject, signal);
-    return this.parts.leftovers?.context(context) ?? context;
+  #context(signal: AbortSignal): CheckContext {
+    const plain = this.contexts.of(this.#subject, signal), context = this.parts.leftovers?.context(plain) ?? plain;
+    return this.parts.hasStrictTimeout?.() ? { ...context, hasStrictTimeout: true } : context;
   }
 
   #report(verdict: Verdict, timedOut: boolean, tookMs: number, found: Partial<CheckTiming> = {}): void {

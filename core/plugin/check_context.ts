@@ -1,0 +1,7 @@
+/** The context that the agent gives to the checks of built-in monitor types. */
+import type { PluginContext } from "./contract.ts";
+
+export interface CheckContext<Options = Record<string, unknown>> extends PluginContext<Options> {
+  /** True if the configuration makes a late answer a failure, so the check must not turn it into a warning. */
+  readonly hasStrictTimeout?: true;
+}
