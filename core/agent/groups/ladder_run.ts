@@ -61,6 +61,8 @@ export class LadderRun {
     const rung = nextRung(policy, { ...this.#facts(), failure: isLate ? "timeout" : "error" });
     if (rung.do === "fail") return { ...failure, ...rung.isSpared && target.hasProcesses && { isSpared: true } };
 
+    const askAgain = () => withDeadline(signal, Math.min(policy.timeoutMs, STOP_AFTER_KILL_MS), ask);
+    if (!isLate && !policy.hung && await this.#endPrograms()) return await askAgain();
     this.#isKillingAll = true;
     const afterMs = Math.round(Math.min(this.#elapsedMs, this.#untilMs));
     const processes = await this.#evidence();
@@ -69,7 +71,13 @@ export class LadderRun {
     if (hasKilled) report({ afterMs, ...defined({ processes, message: isLate ? undefined : failure.message }) });
     // The stop command may have failed only because the hung service was killed under it.
     else if (isLate || this.#killed.size === 0) return failure;
-    return await withDeadline(signal, Math.min(policy.timeoutMs, STOP_AFTER_KILL_MS), ask);
+    return await askAgain();
+  }
+
+  /** A stop command may give up while its daemon still saves data, so the daemon gets the rest of the timeout. */
+  #endPrograms(): Promise<boolean> {
+    const end = (within: AbortSignal) => this.parts.target.end(this.#beganMs + this.#untilMs, within);
+    return bounded(this.signal, Math.max(0, this.#untilMs - this.#elapsedMs), end).catch(() => false);
   }
 
   /** Records the states of processes that are about to be killed, unless they were killed before. */

@@ -23,6 +23,8 @@ export interface StopTarget {
   /** Returns the total I/O of processes; undefined if it can't be read. */
   ioOf(pids: readonly number[], signal: AbortSignal): Promise<ProcessIo | undefined>;
   describe(pids: readonly number[], signal: AbortSignal): Promise<string>;
+  /** Ends the resource's programs by `untilMs`, as after a successful stop command. Returns false if none runs. */
+  end(untilMs: number, signal: AbortSignal): Promise<boolean>;
   kill(pids: readonly number[]): void;
   /** Kills everything of the resource. Returns false if there is nothing to kill, or if that would not end it. */
   killAll(signal: AbortSignal): Promise<boolean>;
@@ -48,6 +50,11 @@ export function stopTargetOf(
     inspect: async (signal) => service === undefined ? inspectPrograms?.() : await os.inspectStop?.(service, signal),
     ioOf: totalIo,
     describe: describeWaits,
+    async end(untilMs: number, signal: AbortSignal): Promise<boolean> {
+      if (!hasPrograms || (await processes.of(resource, signal)).length === 0) return false;
+      await processes.terminate(resource, untilMs, signal);
+      return true;
+    },
     kill: (pids) => send(pids, "SIGKILL"),
     async killAll(signal: AbortSignal): Promise<boolean> {
       if (fences.of(resource) && fences.fence(resource, "kill", true) === undefined) return true;

@@ -34,6 +34,11 @@ async function stop(facts, signal = new AbortController().signal) {
           readBytes: 0,
         }),
       describe: () => Promise.resolve(isDead ? "" : "db (7) sleeping"),
+      async end(_untilMs, within) {
+        if (facts.exitsAt === undefined) return false;
+        while (now() < facts.exitsAt) await delay(250, within);
+        return isDead = true;
+      },
       kill: () => kill("kill"),
       killAll: () => Promise.resolve(!facts.isUnreachable && kill("kill-all")),
     },
@@ -89,6 +94,12 @@ const CASES = {
   "an extension ends before the agent is killed": [{ worksUntil: 900, latest: 480 }, "kill-all 480, down 480"],
   "a timer alone kills nothing that nobody awaits": [{ ...ALONE, ...BLIND }, "spared 120"],
   "a failed stop is followed by a kill": [{ fails: true, stopsAt: 1 }, "kill-all 1, down 1"],
+  "a daemon that outlasts its failed stop command is not killed": [
+    { fails: true, stopsAt: 60, exitsAt: 90 },
+    "down 90",
+  ],
+  "that daemon gets only the rest of the timeout": [{ fails: true, stopsAt: 60, exitsAt: 150 }, AT_TIMEOUT],
+  "a hung daemon does not get it": [{ ...HUNG, fails: true, stopsAt: 1, exitsAt: 90 }, "kill-all 1, down 1"],
   "a stop that the kill has made fail is repeated": [{ ...HUNG, fails: true, isUnreachable: true }, "kill 10, down 10"],
   "a kill that can't fence is a failure": [{ isUnreachable: true }, "failed 120"],
   "a kill without effect is a failure": [{ isImmortal: true }, "kill-all 120, failed 180"],
