@@ -25,7 +25,7 @@ export function hungResource(group: GroupSpec, monitors: readonly MonitorSpec[],
 
 /**
  * Returns whether a group whose stop has just failed counts as serving until a check shows otherwise. It must have been
- * healthy, and still have an address. If the stop has reached more than addresses, a check must be able to tell.
+ * healthy, and have all its addresses. If the stop has reached more than addresses, a check must be able to tell.
  */
 export function mayStillServe(
   group: GroupSpec,
@@ -35,7 +35,7 @@ export function mayStillServe(
   if (cause === "emergency-stop" || startedFrom !== Infinity) return false;
   const failing = monitors.find(({ name }) => why.kind === "monitor-error" && name === why.monitor);
   if (failing && !isOfAddress(group, failing)) return false;
-  if (group.resources.findIndex(({ address }) => address) >= raised) return false;
+  if (group.resources.findLastIndex(({ address }) => address) >= raised) return false;
   const reached = group.resources.slice(raised - 1), [failed, ...stopped] = reached;
   if (reached.every(({ address }) => address)) return true;
   const checks = monitors.filter((one) => one.service?.group === group.name && !isOfAddress(group, one));

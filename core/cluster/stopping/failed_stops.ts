@@ -38,7 +38,12 @@ import type { TakeoverAssessment } from "../recovery/takeover_assessment.ts";
 
 /** Returns whether a server reports that a group is blocked there under its lease. */
 export function reportsBlock(condition: Condition | null | undefined): boolean {
-  return condition?.kind === "stuck" && condition.why?.kind === "stop-failed" && condition.why.staysOn !== undefined;
+  return whyStaysOn(condition) !== undefined;
+}
+
+/** Returns why the failed stop that a server reports causes no power action. */
+export function whyStaysOn(condition: Condition | null | undefined): Why | undefined {
+  return condition?.kind === "stuck" && condition.why?.kind === "stop-failed" ? condition.why.staysOn : undefined;
 }
 
 /** The failed stops of one server. */

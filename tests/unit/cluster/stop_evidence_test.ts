@@ -42,6 +42,8 @@ Deno.test("stop evidence: a healthy group may serve while its address and its ch
   assert.ok(!serves("db vip", 2, "db", { why: FAILED }));
   assert.ok(!serves("db vip", 2, "db", { startedFrom: 0 }));
   assert.ok(!serves("db vip", 1, "db"));
+  assert.ok(!serves("db vip1 vip2", 2, "db"));
+  assert.ok(!serves("vip1 db vip2", 2, "db"));
   assert.ok(!serves("vip db", 1, "db"));
   assert.ok(!serves("vip db", 2, "vip"));
 });

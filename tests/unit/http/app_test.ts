@@ -120,6 +120,15 @@ Deno.test("/groups/NAME/active is 200 only where the group is online", async () 
   assert.deepEqual([missing.status, missing.body.error], [404, "there is no group nothing (explain 311)"]);
 });
 
+Deno.test("/groups/NAME/active keeps clients on a blocked group only if it still serves", async () => {
+  for (const [kind, expected] of [["still-serves", 200], ["manual-failover", 503]] as const) {
+    const state = viewOf({ status: "offline-failure" });
+    const why = { kind: "stop-failed", resource: "app", failure: { message: "status 1" }, staysOn: { kind } };
+    Object.assign(state.view.groups[0]!.servers[0]!, { why: { kind: "stuck", why } });
+    assert.equal((await endpoint(state).call("/groups/failover1/active")).status, expected, kind);
+  }
+});
+
 Deno.test("operations without the token are refused and do not reach the agent", async () => {
   const { requests, operate, call } = endpoint();
   for (const token of [null, "", "x".repeat(64), TOKEN.slice(1), `${TOKEN}f`]) {
