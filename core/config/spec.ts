@@ -94,18 +94,20 @@ function groupSpec(group: GroupConfig, { monitors }: ClusterConfig, needingServi
 function managedService(resource: ResourceConfig, needingService: readonly MonitorSpec[]): ResourceSpec["service"] {
   const monitors = needingService.filter(({ covers }) => covers?.includes(resource.name)).map(({ name }) => name);
   const entries = [...resource.options].flatMap(([server]) => {
-    const { occupies } = traitsOf(resource, server), waitMs = maintenanceWaitMs(resource, server);
+    const { occupies } = traitsOf(resource, server);
     if (occupies?.kind !== "service") return [];
-    return [[server, { unit: occupies.name, waitMs, waitText: duration(waitMs), monitors }] as const];
+    const waitMs = maintenanceWaitMs(resource, server, resource.deactivateTimeoutMs + resource.activateTimeoutMs);
+    const afterJobMs = maintenanceWaitMs(resource, server, resource.activateTimeoutMs);
+    return [[server, { unit: occupies.name, waitMs, waitText: duration(waitMs), afterJobMs, monitors }] as const];
   });
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-/** By default, an administrator's restart gets at least as long as one by Baton. */
-function maintenanceWaitMs(resource: ResourceConfig, server: string): number {
+/** By default, an administrator's work gets at least `ownMs`, which Baton would allow itself. */
+function maintenanceWaitMs(resource: ResourceConfig, server: string, ownMs: number): number {
   const waitMs = Number(resource.options.get(server)?.["maintenanceWait"] ?? 0);
   if (waitMs === 0 || resource.written.get(server)?.has("maintenanceWait")) return waitMs;
-  return Math.max(waitMs, resource.deactivateTimeoutMs + resource.activateTimeoutMs);
+  return Math.max(waitMs, ownMs);
 }
 
 /** Returns the addresses whose preactivation waits for no other resource. */

@@ -15,7 +15,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     within: 50,
     admin: true,
     file: "recovery/service_maintenance.ts",
-    from: "return agoMs < this.spec.waitMs && ",
+    from: "return agoMs < afterJobMs && ",
     to: "return false && ",
   },
   {
@@ -40,7 +40,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     admin: true,
     file: "recovery/service_maintenance.ts",
     from: 'report?.detail === "stopped" && agoMs < JOB_GAP_MS;',
-    to: "agoMs < this.spec.waitMs;",
+    to: "agoMs < afterJobMs;",
   },
   {
     name: "admin: the failure counts beside the repair",

@@ -286,7 +286,8 @@ class Service {
     if (report?.state !== "running") return report?.detail === "stopped" && agoMs < JOB_GAP_MS;
     // A recovery in progress is not delayed, even if its own script has restarted the service.
     if (monitor.status === "error" && !keptBecause(monitor)) return false;
-    return agoMs < this.spec.waitMs && (passedMs.get(monitor.name) ?? -Infinity) < jobSeenMs;
+    const afterJobMs = this.spec.afterJobMs ?? this.spec.waitMs;
+    return agoMs < afterJobMs && (passedMs.get(monitor.name) ?? -Infinity) < jobSeenMs;
   }
 
   /** Describes the job for the journal and the status. */

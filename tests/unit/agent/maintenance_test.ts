@@ -183,8 +183,8 @@ timerTest("maintenance: a check whose login is refused waits like any other, unt
 timerTest("maintenance: a young run that this agent did not start is somebody's restart", async () => {
   for (
     const [fresh, ageMs, restarts, expected] of [
-      ["inherited", 238_500, 0, "nothing nothing error"],
-      ["inherited", 241_000, 0, "error error error"],
+      ["inherited", 118_500, 0, "nothing nothing error"],
+      ["inherited", 121_000, 0, "error error error"],
       ["inherited", 2_000, 1, "error error error"],
       ["started", 2_000, 0, "error error error"],
     ] as const
