@@ -9,11 +9,16 @@ import { type TcpSocket, tcpSockets } from "../../os/linux/tcp_sockets.ts";
 
 /** The rates that count, in bytes per second. The first excludes keepalives, however many clients get them. */
 const MIN_RATES = { connection: 256, total: 4 * 1024 } as const;
+/**
+ * The kernel goes on sending what a hung service has written, to a slow client for minutes. That alone counts only with
+ * this many clients: they may have filled the service up, and a restart would cut them all off.
+ */
+const MIN_DRAINING_CLIENTS = 8;
 /** The number of processes that are searched for listeners. A server opens them before it forks its workers. */
 const SEARCHED_PROCESSES = 3;
 
-/** The bytes delivered so far, by connection. */
-export type Deliveries = ReadonlyMap<bigint, number>;
+/** The counters of sent data, by connection. */
+export type Deliveries = ReadonlyMap<bigint, Pick<TcpSocket, "deliveredBytes" | "queuedBytes">>;
 
 /** The facts that tell a service's clients from other connections. */
 export interface ClientFilter {
@@ -43,15 +48,19 @@ export async function readDeliveries({ port, pids, peers, agentUid }: ClientFilt
   const clients = sockets.filter(({ isListening, local, remote }) =>
     !isListening && ports.has(local.port) && !peerIps.has(remote.ip) && !own.has(keyOf(remote))
   );
-  return new Map(clients.map(({ id, deliveredBytes }) => [id, deliveredBytes]));
+  return new Map(clients.map(({ id, deliveredBytes, queuedBytes }) => [id, { deliveredBytes, queuedBytes }]));
 }
 
 /** Compares two readings. New connections don't count, because a deadlocked server may still complete TLS handshakes. */
 export function isServing(before: Deliveries, now: Deliveries, elapsedMs: number): boolean {
-  let total = 0;
-  for (const [id, bytes] of now) {
-    const rate = (bytes - (before.get(id) ?? bytes)) * 1_000 / elapsedMs;
-    if (rate >= MIN_RATES.connection) total += rate;
+  let [total, clients, hasWritten] = [0, 0, false];
+  for (const [id, counters] of now) {
+    const { deliveredBytes, queuedBytes } = before.get(id) ?? counters;
+    const bytes = counters.deliveredBytes - deliveredBytes, rate = bytes * 1_000 / elapsedMs;
+    if (rate < MIN_RATES.connection) continue;
+    total += rate;
+    clients += 1;
+    hasWritten ||= bytes > queuedBytes - counters.queuedBytes;
   }
-  return total >= MIN_RATES.total;
+  return total >= MIN_RATES.total && (hasWritten || clients >= MIN_DRAINING_CLIENTS);
 }

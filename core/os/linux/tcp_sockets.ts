@@ -20,7 +20,18 @@ const [ESTABLISHED, CLOSE_WAIT, LISTEN] = [1, 8, 10];
 /** The sizes of `nlmsghdr`, `inet_diag_req_v2`, and the largest datagram of a dump. */
 const [HEADER_BYTES, REQUEST_BYTES, DATAGRAM_BYTES] = [16, 56, 32_768];
 /** Offsets in `inet_diag_msg`. */
-const AT = { state: 1, sport: 4, dport: 6, src: 8, dst: 24, cookie: 44, uid: 64, inode: 68, attributes: 72 } as const;
+const AT = {
+  state: 1,
+  sport: 4,
+  dport: 6,
+  src: 8,
+  dst: 24,
+  cookie: 44,
+  wqueue: 60,
+  uid: 64,
+  inode: 68,
+  attributes: 72,
+} as const;
 /** The offset of `tcpi_bytes_acked` in its attribute. */
 const BYTES_ACKED_AT = 4 + 120;
 /** The limits for each IP version. The listeners come first, and the others in a stable order, so a part is useful. */
@@ -37,6 +48,8 @@ export interface TcpSocket {
   inode: number;
   /** The data that the other end has acknowledged. */
   deliveredBytes: number;
+  /** The data that the program has written, and that the kernel still holds. */
+  queuedBytes: number;
 }
 
 let listing: Promise<TcpSocket[]> | undefined;
@@ -106,6 +119,7 @@ function parseSocket(entry: Buffer): TcpSocket {
     uid: entry.readUInt32LE(AT.uid),
     inode: entry.readUInt32LE(AT.inode),
     deliveredBytes,
+    queuedBytes: entry.readUInt32LE(AT.wqueue),
   };
 }
 

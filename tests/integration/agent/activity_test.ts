@@ -61,7 +61,10 @@ Deno.test("activity: data for clients is counted, but not that for other servers
   await client.write(new Uint8Array(1_234));
   const read = async (
     more = {},
-  ) => [...(await readDeliveries({ port, pids: [], peers: [], agentUid: null, ...more })).values()];
+  ) =>
+    [...(await readDeliveries({ port, pids: [], peers: [], agentUid: null, ...more })).values()].map((one) =>
+      one.deliveredBytes
+    );
   await eventually("the acknowledgement", async () => (await read()).join() === "4321");
   assert.deepEqual(await read({ peers: ["localhost"] }), []);
   assert.deepEqual(await read({ peers: ["127.0.0.2"] }), [4_321]);
@@ -78,5 +81,8 @@ Deno.test("activity: the clients on a port that is not checked are found through
   await output.cancel();
   using _ = await Deno.connect({ hostname: "127.0.0.1", port });
   const filter = { port: undefined, pids: [service.pid], peers: [], agentUid: null };
-  await eventually("the delivery", async () => [...(await readDeliveries(filter)).values()].join() === "777");
+  await eventually(
+    "the delivery",
+    async () => [...(await readDeliveries(filter)).values()].map((one) => one.deliveredBytes).join() === "777",
+  );
 });

@@ -18,7 +18,7 @@ function watched({ retries = 1, isStarting = false } = {}) {
   const service = { diskBytes: 0, readBytes: 0, sentBytes: 0, samples: 0, more: {} };
   const watch = new ActivityWatch({ timeoutMs: 3_500, retries }, (_, { clients }) => {
     service.samples++;
-    const deliveries = clients ? new Map([[1n, service.sentBytes]]) : undefined;
+    const deliveries = clients ? new Map([[1n, { deliveredBytes: service.sentBytes, queuedBytes: 0 }]]) : undefined;
     return Promise.resolve({ io: new Map([[7, { ...service }]]), deliveries, ...service.more });
   }, isStarting);
   const check = async (verdict, tookMs = 0) => {
@@ -105,11 +105,17 @@ timerTest("activity: a short gap between deliveries is no hang, but a long one i
 });
 
 Deno.test("activity: neither many keepalives nor many handshakes are deliveries", () => {
-  const clients = (count, bytes) => new Map(Array.from({ length: count }, (_, id) => [BigInt(id), bytes]));
+  const clients = (length: number, deliveredBytes: number, queuedBytes = 0) =>
+    new Map(Array.from({ length }, (_, id) => [BigInt(id), { deliveredBytes, queuedBytes }]));
   assert.equal(isServing(clients(5_000, 0), clients(5_000, 100), 1_000), false);
   assert.equal(isServing(clients(0, 0), clients(100, 5 * KIB), 1_000), false);
   assert.equal(isServing(clients(1, 0), clients(1, KIB), 1_000), false);
   assert.equal(isServing(clients(5, 0), clients(5, KIB), 1_000), true);
+  const drains = (count: number, leftKiB: number) =>
+    isServing(clients(count, 0, 900 * KIB), clients(count, 20 * KIB, leftKiB * KIB), 1_000);
+  assert.equal(drains(2, 880), false, "only the kernel sends");
+  assert.equal(drains(2, 890), true, "the service has written more");
+  assert.equal(drains(30, 880), true, "slow clients fill the service up");
 });
 
 timerTest("activity: the storage of a busy service hangs if one wait lasts, not if it waits often", async () => {
