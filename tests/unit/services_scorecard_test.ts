@@ -1,13 +1,13 @@
 /** The order of the scorecard's tries, and its tables. */
 import assert from "node:assert/strict";
 import { PAGES, rendered, sectionOf } from "../services/scorecard/pages.ts";
-import { TABLES, turnsOf } from "../services/scorecard/tables.ts";
+import { TABLES, turnsOf, withRounds } from "../services/scorecard/tables.ts";
 
 /** Each try takes a second longer than the one before. */
-function measured() {
+function measured(table = TABLES.mirror) {
   const figures = { recovered: true, failedRequests: 2, powerActions: 0, overlapMs: 0, load: 0 };
   const results = [];
-  for (const cell of turnsOf(TABLES.mirror).flat()) {
+  for (const cell of turnsOf(table).flat()) {
     const earlier = results.filter(({ column, event }) => column === cell.column && event === cell.event);
     results.push({ ...cell, ...figures, downMs: 1_000 * (1 + earlier.length) });
   }
@@ -34,6 +34,15 @@ Deno.test("scorecard: a section gives the range of the load under which it was m
   const recorded = measured();
   recorded.results[3].load = 2.5;
   assert.match(sectionOf("mirror", recorded), /Load average: 0\.0 to 2\.5\.$/);
+});
+
+Deno.test("scorecard: a section states its rounds, marks lost clients, and omits a row that can't happen", () => {
+  const recorded = { ...measured(withRounds("conditions", 3)), rounds: 3 };
+  recorded.results.find(({ event }) => event === "lock").cutOff = 1;
+  const text = sectionOf("conditions", recorded);
+  assert.match(text, /table lock +\| 2\.0 \(1\.0–3\.0\) C \|[^]*Rounds: 3\./);
+  assert.doesNotMatch(text, /nginx.*lock/);
+  assert.throws(() => sectionOf("conditions", { ...recorded, rounds: 4 }), /has 3 of 4 tries/);
 });
 
 Deno.test("scorecard: a missing try is refused", () => {

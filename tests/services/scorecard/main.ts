@@ -4,19 +4,20 @@ import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { run } from "../../lab/commands.ts";
 import { inLanes } from "../../lab/lanes.ts";
 import { judge, nameOf, type Result } from "../judge.ts";
-import { chosen, executableOf, logDirectory, needRoot } from "../options.ts";
+import { chosen, executableOf, logDirectory, needRoot, whole } from "../options.ts";
 import { playCluster, prepare, type Run } from "../run.ts";
 import { PAGES, type Recorded, recordOf, rendered, sectionOf } from "./pages.ts";
-import { type TableName, TABLES, turnsOf } from "./tables.ts";
+import { type TableName, TABLES, turnsOf, withRounds } from "./tables.ts";
 
-const USAGE = `deno task lab:scorecard [--table NAME] [--executable FILE] [--logs FOLDER]
+const USAGE = `deno task lab:scorecard [--table NAME] [--rounds N] [--executable FILE] ...
 deno task lab:scorecard --render
 
 Measures docs/scorecard.md, one cluster at a time. Run nothing else on the
 machine meanwhile. Needs what deno task lab:services needs.
 
-  --table NAME       services (in containers) or mirror (in user-mode Linux);
-                     default: both
+  --table NAME       services, conditions (a hang, a lock, a connection limit)
+                     or mirror (in user-mode Linux); default: all
+  --rounds N         N rounds of one try each, instead of the table's own
   --executable FILE  Baton; default: BATON_EXECUTABLE, or a new build
   --logs FOLDER      keep the logs of the latest try of each cell there
   --render           only renew the pages from the recorded results
@@ -26,6 +27,7 @@ Exit status: 0 recorded, 1 a cell of Baton failed or the run is incomplete,
 
 const options = taskOptions(USAGE, {
   table: { type: "string", default: "*" },
+  rounds: { type: "string" },
   executable: { type: "string" },
   logs: { type: "string" },
   render: { type: "boolean", default: false },
@@ -37,7 +39,8 @@ const STARTS = 2;
 
 /** Returns whether all of Baton's cells passed. Throws if a cell could not be measured. */
 async function measure(name: TableName): Promise<boolean> {
-  const turns = turnsOf(TABLES[name]);
+  const rounds = options.rounds === undefined ? undefined : whole("rounds", options.rounds);
+  const turns = turnsOf(withRounds(name, rounds));
   await prepare(turns.flat(), RELEASE);
   await using parts = new AsyncDisposableStack();
   const [executable, logs] = [await executableOf(options.executable, parts), await logDirectory(options.logs, parts)];
@@ -56,13 +59,15 @@ async function measure(name: TableName): Promise<boolean> {
   const version = /\d+\.\d+\.\d+/.exec(await run([executable, "version"]))![0];
   const recorded: Recorded = {
     setup: `Baton ${version}, Debian ${RELEASE}, ${cpus().length} cores (${cpus()[0]!.model}).`,
+    rounds,
     results: results.map(({ service, column, event, busy, downMs, recovered, failedRequests, ...more }) => ({
       ...{ service, column, event, busy, downMs: Math.round(downMs), recovered, failedRequests },
-      ...{ powerActions: more.powerActions, overlapMs: more.overlapMs, load: more.load },
+      ...{ cutOff: more.cutOff, powerActions: more.powerActions, overlapMs: more.overlapMs, load: more.load },
     })),
   };
   const lines = recorded.results.map((result) => `  ${JSON.stringify(result)}`).join(",\n");
-  await Deno.writeTextFile(recordOf(name), `{"setup": ${JSON.stringify(recorded.setup)}, "results": [\n${lines}\n]}\n`);
+  const head = `"setup": ${JSON.stringify(recorded.setup)}${rounds === undefined ? "" : `, "rounds": ${rounds}`}`;
+  await Deno.writeTextFile(recordOf(name), `{${head}, "results": [\n${lines}\n]}\n`);
   console.log(`\n${sectionOf(name, recorded)}\n`);
   return results.every((result) => judge(result, results).failed.length === 0);
 }

@@ -1,9 +1,10 @@
 /** Generates the tables of `docs/scorecard.md` and README.md from the recorded results. */
+import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { aligned } from "../../lab/table.ts";
 import { type Cell, exists, nameOf, type Result, seconds } from "../judge.ts";
 import type { Column } from "../manager.ts";
-import { type Table, type TableName, TABLES, TRIES } from "./tables.ts";
+import { type Table, type TableName, withRounds } from "./tables.ts";
 
 const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
 export const PAGES = [pathOf("../../../docs/scorecard.md"), pathOf("../../../README.md")];
@@ -12,9 +13,11 @@ export const PAGES = [pathOf("../../../docs/scorecard.md"), pathOf("../../../REA
 export interface Recorded {
   /** The versions and the machine, as a sentence. */
   setup: string;
+  /** The number of rounds, unless they were the table's own. */
+  rounds?: number | undefined;
   results: Pick<
     Result,
-    keyof Cell | "downMs" | "recovered" | "failedRequests" | "powerActions" | "overlapMs" | "load"
+    keyof Cell | "downMs" | "recovered" | "failedRequests" | "cutOff" | "powerActions" | "overlapMs" | "load"
   >[];
 }
 
@@ -34,6 +37,8 @@ const EVENTS: Readonly<Record<string, string>> = {
   "move": "switchover",
   "crash": "crash",
   "hang": "hang",
+  "limit": "20 s at its limit",
+  "lock": "20 s table lock",
   "power": "power loss",
   "cut": "network loss",
   "reboot": "reboot",
@@ -64,7 +69,11 @@ function spread(
 }
 
 function outage(tries: Tries): string {
-  const marks = [tries.some((one) => one.powerActions > 0) && "P", tries.some((one) => one.overlapMs > 0) && "O"];
+  const marks = [
+    tries.some((one) => one.cutOff) && "C",
+    tries.some((one) => one.powerActions > 0) && "P",
+    tries.some((one) => one.overlapMs > 0) && "O",
+  ];
   return [spread(tries, ({ downMs }) => downMs, seconds), ...marks.filter(Boolean)].join(" ");
 }
 
@@ -76,14 +85,16 @@ function tableOf(table: Table, { results }: Recorded, title: string, textOf: (tr
   const cell = (cell: Cell): string => {
     if (!exists(cell)) return "–";
     const tries = results.filter((one) => nameOf(one) === nameOf(cell));
-    const wanted = table.repeated.includes(cell.event) && tries[0]?.recovered ? TRIES : 1;
+    const wanted = table.repeated.includes(cell.event) && tries[0]?.recovered
+      ? table.rounds.reduce((sum, tries) => sum + tries)
+      : 1;
     if (tries.length < wanted) throw new Error(`${nameOf(cell)} has ${tries.length} of ${wanted} tries`);
     return textOf(tries);
   };
   return aligned([
     [title, ...table.columns.map((column) => HEADS[column])],
     ...table.services.flatMap((service) =>
-      events.map((event) => [
+      events.filter((event) => exists({ service, column: "baton", event, busy: false })).map((event) => [
         `${SERVICES[service]}, ${EVENTS[event]}`,
         ...table.columns.map((column) => cell({ service, column, event, busy: false })),
       ])
@@ -99,19 +110,23 @@ function loadOf({ results }: Recorded): string {
 
 /** Returns the generated text for a table in the manual. Throws if the results are incomplete. */
 export function sectionOf(name: TableName, recorded: Recorded): string {
+  const table = withRounds(name, recorded.rounds);
   return [
-    tableOf(TABLES[name], recorded, "Seconds without service", outage),
-    tableOf(TABLES[name], recorded, "Failed requests", failures),
-    `${recorded.setup} ${loadOf(recorded)}`,
+    tableOf(table, recorded, "Seconds without service", outage),
+    tableOf(table, recorded, "Failed requests", failures),
+    `${recorded.setup}\n\nRounds: ${table.rounds.length}. ${loadOf(recorded)}`,
   ].join("\n\n");
 }
 
-/** Returns the text of a generated part: a table by its name, or `headline`, the medians of the repeated events. */
-function partOf(name: TableName | "headline"): string {
-  const recorded: Recorded = JSON.parse(Deno.readTextFileSync(recordOf(name === "headline" ? "services" : name)));
-  if (name !== "headline") return sectionOf(name, recorded);
+/** Returns the text of a generated part: a table by its name, or the medians of its repeated events or of the hangs. */
+function partOf(part: TableName | "headline" | "hangs"): string {
+  const name = part === "headline" ? "services" : part === "hangs" ? "conditions" : part;
+  if (!existsSync(recordOf(name))) return `No run is recorded: \`deno task lab:scorecard --table ${name}\`.`;
+  const recorded: Recorded = JSON.parse(Deno.readTextFileSync(recordOf(name)));
+  if (part === name) return sectionOf(name, recorded);
   const median = (tries: Tries): string => spread(tries, ({ downMs }) => downMs, seconds, false);
-  return tableOf({ ...TABLES.services, once: [] }, recorded, "Seconds without service", median);
+  const table = { ...withRounds(name, recorded.rounds), once: [], ...part === "hangs" && { repeated: ["hang"] } };
+  return tableOf(table, recorded, "Seconds without service", median);
 }
 
 /** Returns a page with its generated parts renewed. Each lies between `<!-- scorecard: NAME -->` and `<!-- end -->`. */

@@ -2,9 +2,6 @@
 import { type Cell, exists } from "../judge.ts";
 import { type Column, COLUMNS } from "../manager.ts";
 
-/** How often a repeated event is measured. */
-export const TRIES = 5;
-
 /** A table, which is measured in one run. */
 export interface Table {
   services: readonly string[];
@@ -20,9 +17,17 @@ export const TABLES = {
   services: {
     services: ["nginx", "postgresql"],
     columns: COLUMNS,
-    repeated: ["crash", "move", "hang", "power"],
+    repeated: ["crash", "move", "power"],
     once: ["quorum-15s", "kill", "reboot", "cut"],
     rounds: [1, 1, 1, 1, 1],
+  },
+  conditions: {
+    services: ["nginx", "postgresql"],
+    columns: COLUMNS,
+    // The lock comes last, because it replaces the check.
+    repeated: ["limit", "hang", "lock"],
+    once: [],
+    rounds: [1],
   },
   mirror: {
     services: ["postgresql-mirror"],
@@ -34,6 +39,11 @@ export const TABLES = {
   },
 } as const satisfies Record<string, Table>;
 export type TableName = keyof typeof TABLES;
+
+/** Returns a table with its own rounds, or with this many rounds of one try. */
+export function withRounds(name: TableName, rounds?: number): Table {
+  return { ...TABLES[name], ...rounds !== undefined && { rounds: Array.from({ length: rounds }, () => 1) } };
+}
 
 /** Returns the cells of each new cluster. The columns take turns, so that a change of the machine's speed hits all. */
 export function turnsOf({ services, columns, repeated, once, rounds }: Table): Cell[][] {
