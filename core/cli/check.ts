@@ -115,7 +115,7 @@ function describe(options: Options, config: ClusterConfig, text: string): void {
       ...assumesPause(config) ? [folded(UNVERIFIED_PAUSE)] : [],
       ...(verbose ? ["", ...facts] : describeVote(config)).map((line) => folded(line)),
       ...suggestWitness(config),
-      ...verbose ? [] : ["Times exclude the service's own stop and start. For details, add --verbose."],
+      ...verbose ? [] : ["Times exclude the service's normal stop and start. For details, add --verbose."],
     ].join("\n");
   });
 }
@@ -138,8 +138,13 @@ function assumesPause({ servers, groups }: ClusterConfig): boolean {
 function describeFailures(config: ClusterConfig): string[] {
   const alike = Map.groupBy(
     failureSummaries(config),
-    ([, { crash, powerLoss, networkOutage }]) =>
-      Object.entries({ "service crash": crash, "power loss": powerLoss, "network outage": networkOutage })
+    ([, { crash, hang, powerLoss, networkOutage }]) =>
+      Object.entries({
+        "service crash": crash,
+        "service hang": hang,
+        "power loss": powerLoss,
+        "network outage": networkOutage,
+      })
         .map(([failure, response]) => folded(`  ${failure}`.padEnd(COLUMN) + response, COLUMN)).join("\n"),
   );
   return [...alike].flatMap(([rows, groups]) => {

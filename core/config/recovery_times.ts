@@ -8,6 +8,7 @@ import { duration, formatMinimum } from "../base/durations.ts";
 import { GRACE_CHECK_DELAY, RESTART_BUDGET, restartBudgetMs } from "../cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../cluster/spec.ts";
 import type { GroupConfig, MonitorConfig } from "./config.ts";
+import { hangTimes } from "./hang_times.ts";
 
 type Timed = MonitorSpec & Pick<MonitorConfig, "intervalMs" | "timeoutMs" | "scripts">;
 
@@ -56,20 +57,23 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   const group = groups.find((one) => "group" in target && one.name === target.group);
   if (!adaptive || maxFailovers === 0 || group?.failover !== "auto" || group.servers.length < 2) return [];
   const { errorMs, scriptsMs, restarts, restartMs, totalMs } = recoveryBound(monitor, 0);
+  const { stopMs = 0 } = hangTimes(monitor, group, Deno.build.os === "windows") ?? {};
   const parts = [
     `error detection ${formatMinimum(errorMs)}`,
     ...scriptsMs > 0 ? [`scripts ${formatMinimum(scriptsMs)}`] : [],
+    ...stopMs > 0 ? [`stop of the hung service ${formatMinimum(stopMs)}`] : [],
     ...restarts > 0 ? [`${restarts > 1 ? `${restarts} * ` : ""}local restart attempt ${formatMinimum(restartMs)}`] : [],
   ];
   const promptMs = recoveryBound({ ...monitor, timeoutMs: 0 }, 0).totalMs;
   const fullMs = recoveryBound(monitor, Infinity).totalMs;
-  const bound = `monitor ${name}: a service whose checks time out fails over within ${formatMinimum(totalMs)} ` +
+  const bound =
+    `monitor ${name}: a service whose checks time out fails over within ${formatMinimum(totalMs + stopMs)} ` +
     `(${parts.join(" + ")}); one whose checks fail immediately, within ${
       formatMinimum(promptMs)
     }. Both times exclude the ` +
-    "service's stop and start commands";
-  const longer = `monitor ${name}: in the worst case, failover takes ${formatMinimum(fullMs)}. Baton first restarts ` +
-    "the service locally and waits for the check to pass. Normally, Baton stops waiting early, after " +
+    `service's ${stopMs > 0 ? "other " : ""}stop and start commands`;
+  const longer = `monitor ${name}: in the worst case, failover takes ${formatMinimum(fullMs + stopMs)}. Baton first ` +
+    "restarts the service locally and waits for the check to pass. Normally, Baton stops waiting early, after " +
     `${RESTART_BUDGET.factor} times the service's usual start time (at least ` +
     `${duration(RESTART_BUDGET.leastMs)}). Baton waits longer, up to the worst case, if the usual start time ` +
     "is not yet known or the service still appears to be starting";

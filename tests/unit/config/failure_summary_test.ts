@@ -51,3 +51,22 @@ Deno.test("failure summary: it promises no pause for a script, or on Windows", a
   assert.match((await summary({ resources: SCRIPT })).networkOutage, /, then is stopped;/);
   assert.doesNotMatch((await summary({ isWindows: true })).networkOutage, /paused/);
 });
+
+Deno.test("failure summary: the time for a hang includes the stop", async (t) => {
+  const hang = async (check, keys = "", more = {}) => {
+    const resources = `db: { type: service, service: db, ${keys} check: { type: postgresql, retries: 1, ${check} } }`;
+    return (await summary({ resources, ...more })).hang;
+  };
+  const seconds = async (...parts) => (await hang(...parts)).match(/[\d.]+(?= s)/g)?.map(Number);
+  const quick = "interval: 1s, timeout: 3500ms";
+  assert.deepEqual(await seconds(quick), [17, 18, 10]);
+  assert.deepEqual(await seconds(quick, "deactivation: { killAfter: 2s },"), [9, 10, 2]);
+  assert.deepEqual(await seconds(quick, "deactivation: { timeout: 40s },"), [48, 40]);
+  assert.deepEqual(await seconds("interval: 8s, requestTimeout: 2s"), [20, 28, 10]);
+  assert.equal(await seconds(`${quick}, recovery: { onTimeout: warn }`), undefined);
+  await wording(t, [
+    await hang(quick),
+    await hang(`${quick}, recovery: { reactivations: 0 }`),
+    await hang(quick, "", { isWindows: true }),
+  ]);
+});
