@@ -32,11 +32,11 @@ for (
       socket: "",
       defaultDatabase: "",
       symptomOf: ({ message }) => message === "read-only" ? undefined : message as Symptom,
-      connect({ login }) {
-        if (answer === "read-only" && !login?.query) return Promise.resolve("replica");
-        return answer === "primary" || answer === "replica"
-          ? Promise.resolve(answer)
-          : Promise.reject(new Error(answer));
+      connect({ login }, session) {
+        if (answer === "primary" || answer === "replica") session.role = answer;
+        if (answer === "read-only") session.role = "replica";
+        const fails = answer === "read-only" ? login?.query : session.role === undefined;
+        return fails ? Promise.reject(new Error(answer)) : Promise.resolve();
       },
     });
     const options = { host: "127.0.0.1", port: 1, user: "u", role: "primary", query: "q", requestTimeout: 1_000 };
