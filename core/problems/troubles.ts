@@ -3,6 +3,7 @@
  * its heartbeats (`core/cluster/protocol/trouble.ts`).
  */
 import type { Trouble } from "../cluster/protocol/trouble.ts";
+import { whyStaysOn } from "../cluster/stopping/failed_stops.ts";
 import type { GroupView } from "../cluster/view.ts";
 import { type Problem, problem } from "./problem.ts";
 import type { ObservedState } from "./observed_state.ts";
@@ -77,6 +78,12 @@ export function serves({ troubles = [] }: Pick<ObservedState, "troubles">, group
     status === "online" && name === (server ?? name) &&
     !troubles.some((one) => one.unserved && one.group === group.name && one.server === name)
   );
+}
+
+/** Returns whether clients belong on `server`. No other server takes over a blocked group that still serves. */
+export function takesClients(observed: Pick<ObservedState, "troubles">, group: GroupView, server: string): boolean {
+  return serves(observed, group, server) ||
+    whyStaysOn(group.servers.find(({ name }) => name === server)?.why)?.kind === "still-serves";
 }
 
 /** Returns the error of the check or the start, if the trouble includes it. */

@@ -7,11 +7,10 @@
 import * as z from "zod/mini";
 import { hasRight } from "../access.ts";
 import { Refused } from "../refusal.ts";
-import { whyStaysOn } from "../../cluster/stopping/failed_stops.ts";
 import type { View } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
-import { serves } from "../../problems/troubles.ts";
+import { takesClients } from "../../problems/troubles.ts";
 import { json, reply, type Route, route } from "../route.ts";
 import { text } from "../fields.ts";
 
@@ -105,9 +104,7 @@ const active = route({
     const { view, server } = status;
     const group = view.groups.find(({ name }) => name === path.group);
     if (!group) throw new Refused(404, `there is no group ${path.group}`);
-    // No other server takes over a blocked group that still serves, so its clients must keep coming here.
-    const active = serves(status, group, server) ||
-      whyStaysOn(group.servers.find(({ name }) => name === server)?.why)?.kind === "still-serves";
+    const active = takesClients(status, group, server);
     const more = { group: group.name, server, carrier: group.carrier };
     return reply(active ? 200 : 503, { active, ...hasRight(caller, "view") ? more : {} });
   },
