@@ -162,8 +162,8 @@ export interface ManagedService {
   /** The longest time for which failed checks are withheld (`maintenanceWait`), and that time as text. */
   waitMs: number;
   waitText: string;
-  /** How long a job that has ended still explains failed checks. Default: `waitMs`. */
-  afterJobMs?: number;
+  /** How long a start, or a job that has ended, explains failed checks. Default: `waitMs`. */
+  startMs?: number;
   /** The monitors that fail while the service is down. */
   monitors: readonly string[];
 }

@@ -97,8 +97,8 @@ function managedService(resource: ResourceConfig, needingService: readonly Monit
     const { occupies } = traitsOf(resource, server);
     if (occupies?.kind !== "service") return [];
     const waitMs = maintenanceWaitMs(resource, server, resource.deactivateTimeoutMs + resource.activateTimeoutMs);
-    const afterJobMs = maintenanceWaitMs(resource, server, resource.activateTimeoutMs);
-    return [[server, { unit: occupies.name, waitMs, waitText: duration(waitMs), afterJobMs, monitors }] as const];
+    const startMs = maintenanceWaitMs(resource, server, resource.activateTimeoutMs);
+    return [[server, { unit: occupies.name, waitMs, waitText: duration(waitMs), startMs, monitors }] as const];
   });
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }

@@ -15,7 +15,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     within: 50,
     admin: true,
     file: "recovery/service_maintenance.ts",
-    from: "return agoMs < afterJobMs && ",
+    from: "return agoMs < this.#startLimitMs && ",
     to: "return false && ",
   },
   {
@@ -31,7 +31,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     within: 50,
     admin: true,
     file: "recovery/service_maintenance.ts",
-    from: "if (nowMs - tracking.wait.sinceMs < limitMs) return",
+    from: "if (nowMs - tracking.wait.sinceMs < limitMs && !hasStartHung) return",
     to: "return",
   },
   {
@@ -40,7 +40,7 @@ export const MUTANTS_OF_ADMINISTRATION: readonly Mutant[] = [
     admin: true,
     file: "recovery/service_maintenance.ts",
     from: 'report?.detail === "stopped" && agoMs < JOB_GAP_MS;',
-    to: "agoMs < afterJobMs;",
+    to: "agoMs < this.#startLimitMs;",
   },
   {
     name: "admin: the failure counts beside the repair",

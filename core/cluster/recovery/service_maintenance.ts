@@ -45,6 +45,8 @@ interface ServiceState {
   report: Omit<ServiceReport, "ages"> | null;
   /** When a job, or its end, was last seen. */
   jobSeenMs: number;
+  /** When the start that is in progress was first seen; null if there is none. */
+  startingMs: number | null;
   /** Monitor -> when its latest passing check began. */
   passedMs: Map<string, number>;
   /** `monitors`: those whose latest failure the job explains. */
@@ -156,7 +158,7 @@ export class ServiceMaintenance {
     if (outcomes.includes("withheld")) return undefined;
     const overdue = services[outcomes.indexOf("overdue")];
     if (!overdue || verdict.status !== "warning") return verdict;
-    const message = `${verdict.message} after ${overdue.spec.waitText}`;
+    const message = `${verdict.message} after ${overdue.waitedText}`;
     return { ...verdict, status: "error", code: SERVICE_CODE, symptom: "service-down", message };
   }
 
@@ -217,8 +219,8 @@ class Service {
       this.state.endedMs.set(this.resource, this.local.nowMs);
     } else if (!tracking && isUp) {
       const isInherited = !this.state.startedHere.has(group);
-      const fresh = { epoch, isInherited, report: null, jobSeenMs: -Infinity, passedMs: new Map(), wait: null };
-      this.state.services.set(this.resource, fresh);
+      const unseen = { report: null, jobSeenMs: -Infinity, startingMs: null, wait: null };
+      this.state.services.set(this.resource, { epoch, isInherited, passedMs: new Map(), ...unseen });
     }
   }
 
@@ -233,6 +235,7 @@ class Service {
     }
     const before = tracking.report ?? report;
     tracking.report = report;
+    tracking.startingMs = report.detail === "starting" ? tracking.startingMs ?? nowMs : null;
     const hasCrashed = report.restarts > before.restarts || report.state === "changing";
     const isNewRun = report.state === "running" && (before.work !== undefined || before.run !== report.run);
     if (report.work !== undefined) tracking.jobSeenMs = nowMs;
@@ -268,10 +271,17 @@ class Service {
       this.local.log(info({ kind: "maintenance-wait", ...this.#subject, ...facts }));
     }
     tracking.wait.monitors.add(monitor.name);
-    if (nowMs - tracking.wait.sinceMs < limitMs) return "withheld";
+    const hasStartHung = nowMs - (tracking.startingMs ?? nowMs) >= this.#startLimitMs;
+    if (nowMs - tracking.wait.sinceMs < limitMs && !hasStartHung) return "withheld";
     this.#logEnd("timeout");
     tracking.wait.isOverdue = true;
     return "overdue";
+  }
+
+  /** The limit that an overdue wait has reached. */
+  get waitedText(): string {
+    const isSpent = this.local.nowMs - this.tracking!.wait!.sinceMs >= this.spec.waitMs;
+    return isSpent ? this.spec.waitText : "activation.timeout";
   }
 
   trouble(): Trouble | undefined {
@@ -286,8 +296,7 @@ class Service {
     if (report?.state !== "running") return report?.detail === "stopped" && agoMs < JOB_GAP_MS;
     // A recovery in progress is not delayed, even if its own script has restarted the service.
     if (monitor.status === "error" && !keptBecause(monitor)) return false;
-    const afterJobMs = this.spec.afterJobMs ?? this.spec.waitMs;
-    return agoMs < afterJobMs && (passedMs.get(monitor.name) ?? -Infinity) < jobSeenMs;
+    return agoMs < this.#startLimitMs && (passedMs.get(monitor.name) ?? -Infinity) < jobSeenMs;
   }
 
   /** Describes the job for the journal and the status. */
@@ -312,6 +321,10 @@ class Service {
     const waitedMs = Math.round(this.local.nowMs - wait.sinceMs);
     const entry = outcome === "back" || outcome === "dropped" ? info : warning;
     this.local.log(entry({ kind: "maintenance-over", ...this.#subject, outcome, waitedMs }));
+  }
+
+  get #startLimitMs(): number {
+    return this.spec.startMs ?? this.spec.waitMs;
   }
 
   get #subject(): { group: string; epoch: number; resource: string } {

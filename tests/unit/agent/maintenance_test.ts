@@ -104,6 +104,12 @@ timerTest("maintenance: a restart that was too quick to be seen counts, unless i
   assert.equal(await it.check({ ...RUNS, run: "3", restarts: 1 }), "error");
 });
 
+timerTest("maintenance: a start that hangs gets only the time of a start", async () => {
+  await using it = await online();
+  for (let second = 0; second < 120; second++) assert.equal(await it.check(STARTING), "nothing");
+  assert.deepEqual([await it.check(STARTING), it.lines], ["error", ["maintenance-wait", "timeout"]]);
+});
+
 timerTest("maintenance: a crash or a plain stop counts at once, also during a wait", async () => {
   await using it = await online();
   assert.deepEqual([await it.check(CRASHED), await it.check(STOPPED), it.lines], ["error", "error", []]);
