@@ -15,7 +15,7 @@ import { httpFault, shownUrl } from "../../core/plugin/http.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
 import { readCa } from "../lib/ca_file.ts";
-import { isReset, resetVerdict, serviceVerdict } from "../lib/service_verdict.ts";
+import { isReset, mayBeFull, resetVerdict, serviceVerdict } from "../lib/service_verdict.ts";
 
 /** Options of an HTTP probe. */
 export interface HttpOptions {
@@ -143,7 +143,7 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
         message: `${label} did not respond within ${duration(requestTimeout)}`,
       };
     }
-    return isReset(error) ? resetVerdict(label, context.options.closesWhenFull) : faultVerdict(error);
+    return isReset(error) ? resetVerdict(label, await mayBeFull(context)) : faultVerdict(error);
   }
 }
 

@@ -11,7 +11,7 @@ import type { Symptom } from "../../core/base/symptom.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { hostAndPort, tcpOpen } from "../../core/plugin/tcp.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
-import { isReset, resetVerdict, serviceVerdict } from "../lib/service_verdict.ts";
+import { isReset, mayBeFull, resetVerdict, serviceVerdict } from "../lib/service_verdict.ts";
 import type { TcpOptions } from "./probe.ts";
 
 export interface ExchangeOptions extends TcpOptions {
@@ -35,10 +35,10 @@ const REPLIES: readonly (readonly [Symptom, RegExp])[] = [
 
 /** Returns normal as soon as the response contains `expect`. */
 export async function tcpExchange(
-  { options, signal }: PluginContext<ExchangeOptions>,
+  context: PluginContext<ExchangeOptions>,
   expect: string,
 ): Promise<Verdict> {
-  const { host, port, connectTimeout, send = "", sendHex, closesWhenFull } = options;
+  const { options: { host, port, connectTimeout, send = "", sendHex }, signal } = context;
   const place = hostAndPort(host, port);
   const request = sendHex === undefined ? Buffer.from(send) : Buffer.from(sendHex.replace(/\s/g, ""), "hex");
   const startedMs = performance.now();
@@ -62,11 +62,11 @@ export async function tcpExchange(
           "silent",
           `${place} accepts connections, but did not respond within ${duration(connectTimeout)}`,
         )
-        : resetVerdict(place, closesWhenFull);
+        : resetVerdict(place, await mayBeFull(context));
     });
   } catch (error) {
     signal.throwIfAborted();
-    return isReset(error) ? resetVerdict(place, closesWhenFull) : faultVerdict(error);
+    return isReset(error) ? resetVerdict(place, await mayBeFull(context)) : faultVerdict(error);
   }
 }
 

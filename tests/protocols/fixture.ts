@@ -86,7 +86,7 @@ export class ServerFixture<Options> implements AsyncDisposable {
     return (await log()).slice(length).split("\n").filter(Boolean);
   }
 
-  async check(written: Written, more: Pick<CheckContext, "hasStrictTimeout"> = {}): Promise<Verdict> {
+  async check(written: Written, more: Partial<CheckContext<Options>> = {}): Promise<Verdict> {
     const place = "url" in written ? {} : { host: "127.0.0.1", port: this.port };
     const { values, problems } = parseOptions(this.plugin.options, { ...place, ...written }, {
       baseDir: this.bench.folder,

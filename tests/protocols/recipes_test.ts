@@ -1,5 +1,7 @@
 /** The checks of the recipes against nginx, HAProxy and Samba: without a backend, at the connection limit, and hung. */
+import assert from "node:assert/strict";
 import { parse } from "yaml";
+import { hasNoClients } from "../../core/agent/monitors/client_traffic.ts";
 import { RECIPES, SAMPLE_ADDRESS } from "../../core/features/setup/init/recipes.ts";
 import http from "../../plugins/http/monitor.ts";
 import tcp from "../../plugins/tcp/monitor.ts";
@@ -49,6 +51,26 @@ Deno.test("recipes: nginx", async () => {
   await nginx.expect("error connection-reset", former);
   using _hang = nginx.freeze();
   await nginx.expect("error silent", { ...check, requestTimeout: "300ms" });
+});
+
+Deno.test("recipes: an nginx that closes every connection is full only while it has clients", async () => {
+  await using nginx = await ServerFixture.create(http);
+  const { directory, port } = nginx, check = { ...checkOf("nginx", port), url: `http://127.0.0.1:${port}/` };
+  const otherPort = freePorts(1)[0]!;
+  await Deno.writeTextFile(
+    `${directory}/nginx.conf`,
+    `daemon off; master_process off; pid pid; events {}
+    http { access_log off; server { listen 127.0.0.1:${port}; listen 127.0.0.1:${otherPort}; return 444; } }`,
+  );
+  nginx.start("/usr/sbin/nginx", "-e", "stderr", "-p", directory, "-c", "nginx.conf");
+  await nginx.until("warning overloaded", check);
+  const pids = [Number(await Deno.readTextFile(`${directory}/pid`))];
+  const symptom = async (of: number[]) =>
+    (await nginx.check(check, { isDeserted: () => hasNoClients(port, of) })).symptom;
+  assert.equal(await symptom(pids), "connection-reset");
+  assert.equal(await symptom([]), "overloaded", "the clients of unknown processes can't be counted");
+  using _client = await Deno.connect({ hostname: "127.0.0.1", port: otherPort });
+  await eventually("the client's connection", async () => await symptom(pids) === "overloaded");
 });
 
 Deno.test("recipes: HAProxy", async () => {

@@ -34,13 +34,10 @@ export interface ClientFilter {
 /** Reads the counters of the clients on all ports of a service: its check may use HTTP, and its clients HTTPS. */
 export async function readDeliveries({ port, pids, peers, agentUid }: ClientFilter): Promise<Deliveries> {
   if (port === undefined && pids.length === 0) return new Map();
-  const files = new Set<string>();
-  for (const pid of pids.slice(0, SEARCHED_PROCESSES)) for (const file of await firstOpenFiles(pid)) files.add(file);
   const resolved = await Promise.all(peers.map((host) => resolver.lastGood(host).catch(() => undefined)));
   const peerIps = new Set(resolved.flatMap((one) => one?.addresses ?? []).map(canonicalIp));
   const sockets = await tcpSockets();
-  const listeners = sockets.filter(({ isListening, inode }) => isListening && files.has(`socket:[${inode}]`));
-  const ports = new Set([port, ...listeners.map(({ local }) => local.port)]);
+  const ports = new Set([port, ...await portsOf(pids, sockets)]);
   const keyOf = ({ ip, port }: TcpSocket["local"]): string => `${ip} ${port}`;
   const own = new Set(
     sockets.filter(({ uid, remote }) => uid === agentUid && ports.has(remote.port)).map(({ local }) => keyOf(local)),
@@ -49,6 +46,21 @@ export async function readDeliveries({ port, pids, peers, agentUid }: ClientFilt
     !isListening && ports.has(local.port) && !peerIps.has(remote.ip) && !own.has(keyOf(remote))
   );
   return new Map(clients.map(({ id, deliveredBytes, queuedBytes }) => [id, { deliveredBytes, queuedBytes }]));
+}
+
+/** Returns whether these processes listen on the checked port, and have accepted no connection on any of their ports. */
+export async function hasNoClients(port: number, pids: readonly number[]): Promise<boolean> {
+  const sockets = await tcpSockets(), ports = await portsOf(pids, sockets);
+  // A connection has an inode once it is accepted.
+  return ports.includes(port) &&
+    !sockets.some(({ isListening, inode, local }) => !isListening && inode !== 0 && ports.includes(local.port));
+}
+
+async function portsOf(pids: readonly number[], sockets: readonly TcpSocket[]): Promise<number[]> {
+  const files = new Set<string>();
+  for (const pid of pids.slice(0, SEARCHED_PROCESSES)) for (const file of await firstOpenFiles(pid)) files.add(file);
+  return sockets.filter(({ isListening, inode }) => isListening && files.has(`socket:[${inode}]`))
+    .map(({ local }) => local.port);
 }
 
 /** Compares two readings. New connections don't count, because a deadlocked server may still complete TLS handshakes. */

@@ -7,12 +7,12 @@ import type { Engine } from "../../cluster/engine.ts";
 import type { Reason } from "../../cluster/reasons.ts";
 import { groupOf } from "../../cluster/recovery/grace.ts";
 import { loopbackPort } from "../../config/checked_ports.ts";
-import type { ClusterConfig } from "../../config/config.ts";
+import type { ClusterConfig, MonitorConfig } from "../../config/config.ts";
 import { inCgroup } from "../../os/linux/cgroups.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Contexts } from "../contexts.ts";
 import type { Groups } from "../groups/groups.ts";
-import { sampleService } from "./service_sample.ts";
+import { isDeserted, type SampleParts, sampleService } from "./service_sample.ts";
 import { CheckLeftovers } from "./monitor_runner.ts";
 import type { MonitorsParts } from "./monitors.ts";
 
@@ -32,6 +32,12 @@ export function monitorPartsOf(host: MonitorHost, { orders }: Pick<Groups, "orde
   const processesOf = (group: string, resource: string): number[] => inCgroup(resourceMark(markOf(group), resource));
   const isOffline = (group: string): boolean =>
     engine.state().groups.find(({ name }) => name === group)?.phase === "offline";
+  const samplePartsOf = (monitor: MonitorConfig): SampleParts => {
+    const groups = config().groups.filter(({ name }) => name === groupOf(monitor) && !isOffline(name));
+    const peers = config().servers.filter(({ name }) => name !== server)
+      .flatMap(({ interconnect }) => interconnect.map(({ host }) => host));
+    return { os, server, groups, markOf, port: loopbackPort(monitor, server), peers };
+  };
   return {
     markOf,
     processesOf,
@@ -40,13 +46,8 @@ export function monitorPartsOf(host: MonitorHost, { orders }: Pick<Groups, "orde
       config().groups.some(({ healthy }) => healthy?.monitors.includes(name)),
     leftoversOf: (monitor) => new CheckLeftovers(monitor, markOf(`monitor ${monitor}`), os, record),
     repair: async (group, resource, timeoutMs) => await orders.get(group)?.repair(resource, timeoutMs) ?? false,
-    sample: (monitor, signal, scope) => {
-      const groups = config().groups.filter(({ name }) => name === groupOf(monitor) && !isOffline(name));
-      const peers = config().servers.filter(({ name }) => name !== server)
-        .flatMap(({ interconnect }) => interconnect.map(({ host }) => host));
-      const port = loopbackPort(monitor, server);
-      return sampleService(monitor, { os, server, groups, markOf, port, peers }, signal, scope);
-    },
+    sample: (monitor, signal, scope) => sampleService(monitor, samplePartsOf(monitor), signal, scope),
+    isDeserted: (monitor, signal) => isDeserted(monitor, samplePartsOf(monitor), signal),
     starts: {
       contexts,
       markOf,

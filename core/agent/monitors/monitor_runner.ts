@@ -89,6 +89,7 @@ export interface MonitorRunnerParts {
   localProbeMs?: number;
   leftovers?: CheckLeftovers | undefined;
   hasStrictTimeout?(): boolean | undefined;
+  isDeserted?(signal: AbortSignal): Promise<boolean> | undefined;
   newCrashWatch?(): CrashWatch | undefined;
   newActivityWatch?(isStarting: boolean): ActivityWatch | undefined;
   /** The process mark of its group, so that only that group's dead man's switch tracks the programs of its checks. */
@@ -292,7 +293,8 @@ export class MonitorRunner {
 
   #context(signal: AbortSignal): CheckContext {
     const plain = this.contexts.of(this.#subject, signal), context = this.parts.leftovers?.context(plain) ?? plain;
-    return this.parts.hasStrictTimeout?.() ? { ...context, hasStrictTimeout: true } : context;
+    const isDeserted = async (): Promise<boolean> => await this.parts.isDeserted?.(signal) ?? false;
+    return { ...context, isDeserted, ...this.parts.hasStrictTimeout?.() && { hasStrictTimeout: true } };
   }
 
   #report(verdict: Verdict, timedOut: boolean, tookMs: number, found: Partial<CheckTiming> = {}): void {

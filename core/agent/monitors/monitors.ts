@@ -23,6 +23,8 @@ export interface MonitorsParts {
   repair?(group: string, resource: string, timeoutMs: number): Promise<boolean>;
   /** Samples the processes of a monitor's service. */
   sample?(monitor: MonitorConfig, signal: AbortSignal, scope: SampleScope): Promise<Sample>;
+  /** Returns whether a monitor's service certainly has no client. */
+  isDeserted?(monitor: MonitorConfig, signal: AbortSignal): Promise<boolean>;
   /** Returns whether the configuration makes a late answer to this monitor a failure. */
   hasStrictTimeout?(monitor: MonitorConfig): boolean;
   markOf?(group: string): string;
@@ -95,7 +97,7 @@ export class Monitors {
 
   #runner(config: MonitorConfig): MonitorRunner {
     const { name: monitor, watches, retries, repairs, adaptive, recovery: { target } } = config;
-    const { leftoversOf, processesOf, repair, sample, markOf, starts, hasStrictTimeout } = this.parts;
+    const { leftoversOf, processesOf, repair, sample, markOf, starts, hasStrictTimeout, isDeserted } = this.parts;
     return new MonitorRunner(
       config,
       this.contexts,
@@ -108,6 +110,7 @@ export class Monitors {
         newActivityWatch: (isStarting) =>
           adaptive && sample && new ActivityWatch(config, (signal, scope) => sample(config, signal, scope), isStarting),
         hasStrictTimeout: () => hasStrictTimeout?.(config),
+        isDeserted: (signal) => isDeserted?.(config, signal),
         groupMark: "group" in target ? markOf?.(target.group) : undefined,
         findDeath: (signal) => starts && findDeath(config, starts, signal),
         repair: (timeoutMs) => repairs && repair?.(repairs.group, repairs.resource, timeoutMs),

@@ -10,7 +10,7 @@ import { diskWaits, ioOf, isSaturated, type ProcessIo, threadStates } from "../.
 import { pidOf, resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
-import { type Deliveries, readDeliveries } from "./client_traffic.ts";
+import { type Deliveries, hasNoClients, readDeliveries } from "./client_traffic.ts";
 
 /** The time limit for reading the connections. The rest of a sample is valid without them. */
 const CLIENTS_TIMEOUT_MS = 1_000;
@@ -47,13 +47,21 @@ export interface SampleParts {
   peers: readonly string[];
 }
 
-/** Samples the processes of the resource that a monitor checks, or else those of its recovery target. */
-export async function sampleService(
-  { checks, recovery }: Pick<MonitorConfig, "checks" | "recovery">,
-  { os, server, groups, markOf, port, peers }: SampleParts,
+/** The processes of a monitor's service. */
+interface ServiceProcesses {
+  group: GroupConfig | undefined;
+  pids: number[];
+  isAbsent: boolean;
+}
+
+type Watched = Pick<MonitorConfig, "checks" | "recovery">;
+
+/** Finds the processes of the resource that a monitor checks, or else those of its recovery target. */
+async function findProcesses(
+  { checks, recovery }: Watched,
+  { os, server, groups, markOf }: SampleParts,
   signal: AbortSignal,
-  { clients, storage }: SampleScope = {},
-): Promise<Sample> {
+): Promise<ServiceProcesses> {
   const target = checks ?? recovery.target;
   const group = groups.find(({ name, servers }) =>
     "group" in target && name === target.group && servers.includes(server)
@@ -73,6 +81,25 @@ export async function sampleService(
       pids.push(...inside.length > 0 ? inside : (await os.marked(mark, signal)).map(pidOf));
     }
   }
+  return { group, pids, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
+}
+
+/** Returns whether a monitor's service certainly has no client. Never rejects. */
+export function isDeserted(monitor: Watched, parts: SampleParts, signal: AbortSignal): Promise<boolean> {
+  const find = async (within: AbortSignal): Promise<boolean> =>
+    Deno.build.os === "linux" && parts.port !== undefined &&
+    await hasNoClients(parts.port, (await findProcesses(monitor, parts, within)).pids);
+  return bounded(signal, CLIENTS_TIMEOUT_MS, find, 0).catch(() => false);
+}
+
+/** Samples the processes of a monitor's service. */
+export async function sampleService(
+  monitor: Watched,
+  parts: SampleParts,
+  signal: AbortSignal,
+  { clients, storage }: SampleScope = {},
+): Promise<Sample> {
+  const { port, peers } = parts, { group, pids, isAbsent } = await findProcesses(monitor, parts, signal);
   const deliveries = clients && group && Deno.build.os === "linux"
     ? bounded(signal, CLIENTS_TIMEOUT_MS, () => readDeliveries({ port, pids, peers, agentUid: Deno.uid() }), 0)
       .catch(() => undefined)
@@ -91,6 +118,5 @@ export async function sampleService(
     isStarved ||= saturated && states.includes("R");
     if (storage && states.includes("D")) waitIds.push(...await diskWaits(pid, signal));
   }
-  const isAbsent = hasPrograms && !hasUnit && pids.length === 0;
   return { io, isBlocked, isStarved, isAbsent, waitIds, deliveries: await deliveries };
 }
