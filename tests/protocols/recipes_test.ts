@@ -66,11 +66,15 @@ Deno.test("recipes: an nginx that closes every connection is full only while it 
   await nginx.until("warning overloaded", check);
   const pids = [Number(await Deno.readTextFile(`${directory}/pid`))];
   const symptom = async (of: number[]) =>
-    (await nginx.check(check, { isDeserted: () => hasNoClients(port, of) })).symptom;
+    (await nginx.check(check, { isDeserted: () => hasNoClients(port, of, new AbortController().signal) })).symptom;
   assert.equal(await symptom(pids), "connection-reset");
   assert.equal(await symptom([]), "overloaded", "the clients of unknown processes can't be counted");
-  using _client = await Deno.connect({ hostname: "127.0.0.1", port: otherPort });
+  const client = await Deno.connect({ hostname: "127.0.0.1", port: otherPort });
   await eventually("the client's connection", async () => await symptom(pids) === "overloaded");
+  client.close();
+  await eventually("the client's end", async () => await symptom(pids) === "connection-reset");
+  using _local = Deno.listen({ transport: "unix", path: `${directory}/local` });
+  assert.equal(await symptom([...pids, Deno.pid]), "overloaded", "the clients of a Unix socket can't be counted");
 });
 
 Deno.test("recipes: HAProxy", async () => {
@@ -108,6 +112,8 @@ Deno.test("recipes: Samba", async () => {
   );
   samba.start("/usr/sbin/smbd", "--foreground", "-l", directory, "-s", `${directory}/smb.conf`);
   await samba.until("normal", check);
+  const pids = [Number(await Deno.readTextFile(`${directory}/smbd.pid`))];
+  await eventually("no client", () => hasNoClients(port, pids, new AbortController().signal));
   using _clients = await fill(port, "", async () => (await samba.check(check)).status !== "normal");
   await samba.expect("warning overloaded", check);
   await samba.expect("error connection-reset", { ...check, closesWhenFull: false });

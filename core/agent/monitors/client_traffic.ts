@@ -4,7 +4,7 @@
  * @module
  */
 import { resolver } from "../../base/resolver.ts";
-import { canonicalIp, firstOpenFiles } from "../../os/linux/listeners.ts";
+import { canonicalIp, firstOpenFiles, servesWithoutTcp } from "../../os/linux/listeners.ts";
 import { type TcpSocket, tcpSockets } from "../../os/linux/tcp_sockets.ts";
 
 /** The rates that count, in bytes per second. The first excludes keepalives, however many clients get them. */
@@ -36,8 +36,8 @@ export async function readDeliveries({ port, pids, peers, agentUid }: ClientFilt
   if (port === undefined && pids.length === 0) return new Map();
   const resolved = await Promise.all(peers.map((host) => resolver.lastGood(host).catch(() => undefined)));
   const peerIps = new Set(resolved.flatMap((one) => one?.addresses ?? []).map(canonicalIp));
-  const sockets = await tcpSockets();
-  const ports = new Set([port, ...await portsOf(pids, sockets)]);
+  const files = await filesOf(pids), { sockets } = await tcpSockets();
+  const ports = new Set([port, ...portsOf(files, sockets)]);
   const keyOf = ({ ip, port }: TcpSocket["local"]): string => `${ip} ${port}`;
   const own = new Set(
     sockets.filter(({ uid, remote }) => uid === agentUid && ports.has(remote.port)).map(({ local }) => keyOf(local)),
@@ -48,17 +48,22 @@ export async function readDeliveries({ port, pids, peers, agentUid }: ClientFilt
   return new Map(clients.map(({ id, deliveredBytes, queuedBytes }) => [id, { deliveredBytes, queuedBytes }]));
 }
 
-/** Returns whether these processes listen on the checked port, and have accepted no connection on any of their ports. */
-export async function hasNoClients(port: number, pids: readonly number[]): Promise<boolean> {
-  const sockets = await tcpSockets(), ports = await portsOf(pids, sockets);
+/** Returns whether these processes listen on the checked port, and certainly have no client on any of their ports. */
+export async function hasNoClients(port: number, pids: readonly number[], signal: AbortSignal): Promise<boolean> {
+  const files = await filesOf(pids), { sockets, isComplete } = await tcpSockets(), ports = portsOf(files, sockets);
   // A connection has an inode once it is accepted.
-  return ports.includes(port) &&
-    !sockets.some(({ isListening, inode, local }) => !isListening && inode !== 0 && ports.includes(local.port));
+  const isClient = ({ isListening, inode, local }: TcpSocket): boolean =>
+    !isListening && inode !== 0 && ports.includes(local.port);
+  return isComplete && ports.includes(port) && !sockets.some(isClient) && !await servesWithoutTcp(files, signal);
 }
 
-async function portsOf(pids: readonly number[], sockets: readonly TcpSocket[]): Promise<number[]> {
+async function filesOf(pids: readonly number[]): Promise<Set<string>> {
   const files = new Set<string>();
   for (const pid of pids.slice(0, SEARCHED_PROCESSES)) for (const file of await firstOpenFiles(pid)) files.add(file);
+  return files;
+}
+
+function portsOf(files: ReadonlySet<string>, sockets: readonly TcpSocket[]): number[] {
   return sockets.filter(({ isListening, inode }) => isListening && files.has(`socket:[${inode}]`))
     .map(({ local }) => local.port);
 }

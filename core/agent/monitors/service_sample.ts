@@ -88,7 +88,7 @@ async function findProcesses(
 export function isDeserted(monitor: Watched, parts: SampleParts, signal: AbortSignal): Promise<boolean> {
   const find = async (within: AbortSignal): Promise<boolean> =>
     Deno.build.os === "linux" && parts.port !== undefined &&
-    await hasNoClients(parts.port, (await findProcesses(monitor, parts, within)).pids);
+    await hasNoClients(parts.port, (await findProcesses(monitor, parts, within)).pids, within);
   return bounded(signal, CLIENTS_TIMEOUT_MS, find, 0).catch(() => false);
 }
 

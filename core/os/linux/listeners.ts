@@ -18,6 +18,8 @@ export interface Listener {
 
 /** The socket states LISTEN and CLOSE, as `/proc/net` prints them. */
 const LISTENING = { tcp: "0A", udp: "07" } as const;
+/** The flags of a listening Unix socket. */
+const ACCEPTS_CONNECTIONS = "00010000";
 
 /**
  * How many of a process's descriptors are read. A server opens its listeners early, and may have very many connections.
@@ -71,6 +73,16 @@ export async function* listeningSockets(
       yield { protocol, ip: parseIp(hex), port: parseInt(port, 16), file: `socket:[${inode}]` };
     }
   }
+}
+
+/** Returns whether one of these open files is a UDP socket that waits for clients, or a listening Unix socket. */
+export async function servesWithoutTcp(files: ReadonlySet<string>, signal: AbortSignal): Promise<boolean> {
+  for await (const { file } of listeningSockets(["udp", "udp6"], signal)) if (files.has(file)) return true;
+  for await (const line of linesOf("/proc/net/unix", signal)) {
+    const [, , , flags, , , inode] = line.trim().split(/\s+/);
+    if (flags === ACCEPTS_CONNECTIONS && files.has(`socket:[${inode}]`)) return true;
+  }
+  return false;
 }
 
 /** Yields the lines of a file, or none if it does not exist. */

@@ -16,6 +16,7 @@ const SYMBOLS = {
 
 const [AF_INET, AF_INET6, AF_NETLINK, SOCK_RAW, SOCK_NONBLOCK, SOCK_CLOEXEC] = [2, 10, 16, 3, 0o4000, 0o2000000];
 const [NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, DUMP_REQUEST, IPPROTO_TCP, INET_DIAG_INFO] = [4, 20, 0x301, 6, 2];
+const NLMSG_DONE = 3;
 const [ESTABLISHED, CLOSE_WAIT, LISTEN] = [1, 8, 10];
 /** The sizes of `nlmsghdr`, `inet_diag_req_v2`, and the largest datagram of a dump. */
 const [HEADER_BYTES, REQUEST_BYTES, DATAGRAM_BYTES] = [16, 56, 32_768];
@@ -52,30 +53,37 @@ export interface TcpSocket {
   queuedBytes: number;
 }
 
-let listing: Promise<TcpSocket[]> | undefined;
+/** The sockets of this machine, as far as the kernel has listed them within the limits. */
+export interface SocketList {
+  sockets: TcpSocket[];
+  isComplete: boolean;
+}
 
-/** Returns none if the kernel does not list them. Callers share a listing, so one that hangs occupies one thread. */
-export function tcpSockets(): Promise<TcpSocket[]> {
+let listing: Promise<SocketList> | undefined;
+
+/** Callers share a listing, so one that hangs occupies one thread. */
+export function tcpSockets(): Promise<SocketList> {
   return listing ??= list().finally(() => listing = undefined);
 }
 
-async function list(): Promise<TcpSocket[]> {
+async function list(): Promise<SocketList> {
   const libc = Deno.dlopen("libc.so.6", SYMBOLS);
   try {
-    return (await dump(libc, AF_INET)).concat(await dump(libc, AF_INET6));
+    const [v4, v6] = [await dump(libc, AF_INET), await dump(libc, AF_INET6)];
+    return { sockets: v4.sockets.concat(v6.sockets), isComplete: v4.isComplete && v6.isComplete };
   } finally {
     libc.close();
   }
 }
 
-async function dump(libc: Deno.DynamicLibrary<typeof SYMBOLS>, family: number): Promise<TcpSocket[]> {
+async function dump(libc: Deno.DynamicLibrary<typeof SYMBOLS>, family: number): Promise<SocketList> {
   const { socket, send, recv, close } = libc.symbols;
   const [request, datagram] = [dumpRequest(family), Buffer.alloc(DATAGRAM_BYTES)];
   const fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-  if (fd < 0) return [];
+  const sockets: TcpSocket[] = [], partial = { sockets, isComplete: false };
+  if (fd < 0) return partial;
   try {
-    if (Number(await send(fd, request, BigInt(request.length), 0)) !== request.length) return [];
-    const sockets: TcpSocket[] = [];
+    if (Number(await send(fd, request, BigInt(request.length), 0)) !== request.length) return partial;
     for (
       const untilMs = performance.now() + MAX_DUMP_MS;
       sockets.length < MAX_SOCKETS && performance.now() < untilMs;
@@ -83,12 +91,12 @@ async function dump(libc: Deno.DynamicLibrary<typeof SYMBOLS>, family: number): 
       const size = Number(await recv(fd, datagram, BigInt(DATAGRAM_BYTES), 0));
       if (size <= 0) break;
       for (let at = 0; at < size; at += aligned(datagram.readUInt32LE(at))) {
-        // Any other message is an error, or the end of the dump.
-        if (datagram.readUInt16LE(at + 4) !== SOCK_DIAG_BY_FAMILY) return sockets;
+        const type = datagram.readUInt16LE(at + 4);
+        if (type !== SOCK_DIAG_BY_FAMILY) return { sockets, isComplete: type === NLMSG_DONE };
         sockets.push(parseSocket(datagram.subarray(at + HEADER_BYTES, at + datagram.readUInt32LE(at))));
       }
     }
-    return sockets;
+    return partial;
   } finally {
     close(fd);
   }
