@@ -72,6 +72,8 @@ export interface ServiceReport {
   restarts: number;
   /** A clause that describes the job or package upgrade in progress on the service, if any. */
   work?: string;
+  /** Present if that job has got as far as starting the service. */
+  isStarting?: true;
   /** Changes with each start. Absent if the manager does not report it. */
   run?: string;
   /**

@@ -46,6 +46,8 @@ export interface ServiceHealth {
    * none, or if the service has crashed.
    */
   work?: string;
+  /** Present if that job has got as far as starting the service. */
+  isStarting?: true;
   /** An id that changes with each start. Absent if the manager does not report one. */
   run?: string;
   /** When its latest start completed, as a `performance.now()` value. Absent if the manager does not report it. */
@@ -56,7 +58,8 @@ export interface ServiceHealth {
 export function healthByState(service: string, state: ServiceState): ServiceHealth {
   const known = { detail: state, restarts: 0 };
   if (state !== "starting" && state !== "stopping") return { state: state === "running" ? state : "down", ...known };
-  return { state: "changing", ...known, work: `the service manager is ${state} ${service}` };
+  const work = `the service manager is ${state} ${service}`;
+  return { state: "changing", ...known, work, ...state === "starting" && { isStarting: true } };
 }
 
 /** The occasions on which the manager starts a service by itself. */

@@ -235,7 +235,7 @@ class Service {
     }
     const before = tracking.report ?? report;
     tracking.report = report;
-    tracking.startingMs = report.detail === "starting" ? tracking.startingMs ?? nowMs : null;
+    tracking.startingMs = !report.isStarting ? null : before.run === report.run ? tracking.startingMs ?? nowMs : nowMs;
     const hasCrashed = report.restarts > before.restarts || report.state === "changing";
     const isNewRun = report.state === "running" && (before.work !== undefined || before.run !== report.run);
     if (report.work !== undefined) tracking.jobSeenMs = nowMs;
@@ -278,10 +278,10 @@ class Service {
     return "overdue";
   }
 
-  /** The limit that an overdue wait has reached. */
+  /** How long an overdue wait has lasted. */
   get waitedText(): string {
-    const isSpent = this.local.nowMs - this.tracking!.wait!.sinceMs >= this.spec.waitMs;
-    return isSpent ? this.spec.waitText : "activation.timeout";
+    const waitedMs = this.local.nowMs - this.tracking!.wait!.sinceMs;
+    return waitedMs >= this.spec.waitMs ? this.spec.waitText : `${Math.round(waitedMs / 1_000)} s`;
   }
 
   trouble(): Trouble | undefined {

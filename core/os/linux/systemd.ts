@@ -74,7 +74,7 @@ import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { endedUnits, UnitStarts } from "./unit_starts.ts";
 import { inspectStop } from "./unit_stopping.ts";
 import { ExternalProcesses, stopAdopted } from "./unit_external.ts";
-import { hasCrashed, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
+import { hasCrashed, isStarting, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The intervals for polling the kernel and for polling systemd. */
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS] = [20, 200];
@@ -229,6 +229,7 @@ export class Systemd implements ServiceControl {
     if (uptimeMs > 0) health.startedMs = performance.now() - Math.max(0, Deno.osUptime() * 1_000 - uptimeMs);
     const work = jobOf(family) ?? (health.state === "down" ? await this.#packageWork(family, signal) : undefined);
     if (work !== undefined) health.work = work;
+    if (work !== undefined && isStarting(family)) health.isStarting = true;
     // The process of a package manager can outlive its work, and its process id can be reused.
     if ((await withPackageBar(family)).length > 0 && !await runningPackageManager()) {
       await liftPackageBars(family).catch(() => {});

@@ -28,6 +28,12 @@ export function jobOf(family: readonly Unit[]): string | undefined {
   return verb ? `systemd is ${verb} ${unit.Id}` : `systemd has queued a job for ${unit.Id}`;
 }
 
+/** Returns whether a job is starting a part of a family. A unit that only waits for another one's stop is not starting. */
+export function isStarting(family: readonly Unit[]): boolean {
+  const states = lastingUnits(family).filter(({ Job }) => Job !== "").map(({ ActiveState }) => ActiveState);
+  return states.includes("activating") && !states.includes("deactivating");
+}
+
 /** Describes the package operation for which a family was stopped; undefined after a crash, or if there is none. */
 export async function packageWorkOf(family: readonly Unit[], evidence: WorkEvidence): Promise<string | undefined> {
   const down = lastingUnits(family).filter((unit) => isDown(unit) || unit.ActiveState === "deactivating");

@@ -104,10 +104,13 @@ timerTest("maintenance: a restart that was too quick to be seen counts, unless i
   assert.equal(await it.check({ ...RUNS, run: "3", restarts: 1 }), "error");
 });
 
-timerTest("maintenance: a start that hangs gets only the time of a start", async () => {
+timerTest("maintenance: a start that hangs gets only the time of a start, from when the stop has ended", async () => {
   await using it = await online();
-  for (let second = 0; second < 120; second++) assert.equal(await it.check(STARTING), "nothing");
-  assert.deepEqual([await it.check(STARTING), it.lines], ["error", ["maintenance-wait", "timeout"]]);
+  const begun = { ...STARTING, isStarting: true };
+  for (let second = 0; second < 220; second++) assert.equal(await it.check(second < 100 ? STARTING : begun), "nothing");
+  // The first report of the start may be a second late.
+  await it.check(begun);
+  assert.deepEqual([await it.check(begun), it.lines], ["error", ["maintenance-wait", "timeout"]]);
 });
 
 timerTest("maintenance: a crash or a plain stop counts at once, also during a wait", async () => {

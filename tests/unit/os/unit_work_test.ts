@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseUnits, type Unit } from "../../../core/os/linux/unit_family.ts";
 import { quoteLog } from "../../../core/os/linux/unit_journal.ts";
-import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "../../../core/os/linux/unit_work.ts";
+import { isStarting, jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "../../../core/os/linux/unit_work.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -19,6 +19,7 @@ Deno.test("unit work: a requested job on a part is work, an automatic restart is
     "ActiveState=inactive Job=7",
   ];
   await wording(t, working.map((part) => `${part}: ${jobOf(family(part)) ?? assert.fail(part)}`));
+  assert.deepEqual(working.map((part) => isStarting(family(part))), [false, true, false]);
   const idle = [
     "ActiveState=deactivating",
     "ActiveState=activating Job=7 NRestarts=1",
