@@ -24,6 +24,7 @@ import {
   planOf,
   printDryRun,
   printPlan,
+  readText,
   refusalIn,
   sendApply,
   waitMsOf,
@@ -53,10 +54,11 @@ ${OPTIONS_HELP}`,
     const path = await configPath(options.string("config"));
     if (options.string("config") === undefined) await refuseStaleCopy(path);
     printStep(options, `Reloading ${resolve(path)}`);
+    const edited = await readText(path);
     const { plan, ...sent } = await reloadWhenFree(options, path);
     const { changed, stops, raisesVersion } = sent.applied;
     const isDry = options.boolean("dry-run");
-    if (!changed && !isDry) await refuseReplacedEdit(path, sent);
+    if (!changed && !isDry) await refuseReplacedEdit(path, edited, sent.status.file?.by);
     if (changed) printPlan(options, plan);
     else printStep(options, "Nothing has changed.");
     if (isDry && changed) printDryRun(options, plan, sent.applied);
@@ -88,10 +90,14 @@ async function refuseStaleCopy(path: string): Promise<void> {
   );
 }
 
-/** Throws if `cluster.yaml` is unchanged only because another server's apply has overwritten the edit. */
-async function refuseReplacedEdit(path: string, { status }: AcceptedApply): Promise<void> {
-  const { store } = await readServerFiles(path);
-  if (await store.takeOverwriteNotice()) throw supersededError(status.file?.by, store.setAsidePath, store.path);
+/**
+ * Throws if `cluster.yaml` is unchanged only because another apply has overwritten the edit. `edited` is the text at
+ * the beginning of the reload: an apply that was begun on this server leaves no notice.
+ */
+export async function refuseReplacedEdit(path: string, edited: string, by: string | undefined): Promise<void> {
+  const { store, text } = await readServerFiles(path);
+  const isSetAside = text !== edited && await readText(store.setAsidePath).catch(() => undefined) === edited;
+  if (await store.takeOverwriteNotice() || isSetAside) throw supersededError(by, store.setAsidePath, store.path);
 }
 
 function supersededError(by: string | undefined, kept: string, agentPath: string): WorkError {
