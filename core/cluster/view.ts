@@ -604,16 +604,22 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
 
 /**
  * Returns whether a group that an operator has stopped may still be running on its silent holder. No server claims a
- * stopped group, so no claim would find that out.
+ * stopped group, so no claim would find that out. The holder may also keep its lease through a voter that still hears it.
  */
 function mayRunDespiteStop(
-  { intents, voter, peers, waits, witness }: Parts,
+  { local, intents, voter, peers, waits, witness }: Parts,
   { name }: GroupRun,
   absent: readonly string[],
 ): boolean {
   const { holder, released } = voter.voteRecord(name);
   if (intents.of(name).run || released || holder === null || !absent.includes(holder)) return false;
-  return peers.silentMs(holder) < waits.waitMs(name) || witness.refusal(name)?.kind === "witness-waits";
+  const stillWaits = (server: string): boolean => {
+    if (!peers.isReachable(server) || !peers.heartbeat(server)?.votes.length) return false;
+    const report = peers.groupReport(server, name);
+    return report?.open === false && report.voteRecord.holder === holder && !report.voteRecord.released;
+  };
+  return peers.silentMs(holder) < waits.waitMs(name) || witness.refusal(name)?.kind === "witness-waits" ||
+    local.others.some(stillWaits);
 }
 
 /** Returns the server whose lease at the witness keeps this one waiting; null if there is none. */
