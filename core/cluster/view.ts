@@ -618,8 +618,9 @@ function mayRunDespiteStop(
     const report = peers.groupReport(server, name);
     return report?.open === false && report.voteRecord.holder === holder && !report.voteRecord.released;
   };
+  // A block makes the voters wait for ever, and is reported as such.
   return peers.silentMs(holder) < waits.waitMs(name) || witness.refusal(name)?.kind === "witness-waits" ||
-    local.others.some(stillWaits);
+    (local.pins.blockedOn(name) !== holder && local.others.some(stillWaits));
 }
 
 /** Returns the server whose lease at the witness keeps this one waiting; null if there is none. */

@@ -54,7 +54,7 @@ ${OPTIONS_HELP}`,
     const path = await configPath(options.string("config"));
     if (options.string("config") === undefined) await refuseStaleCopy(path);
     printStep(options, `Reloading ${resolve(path)}`);
-    const edited = await readText(path);
+    const edited = await unappliedEdit(path);
     const { plan, ...sent } = await reloadWhenFree(options, path);
     const { changed, stops, raisesVersion } = sent.applied;
     const isDry = options.boolean("dry-run");
@@ -90,20 +90,26 @@ async function refuseStaleCopy(path: string): Promise<void> {
   );
 }
 
+/** Returns the text of `cluster.yaml` if it is not the committed one. The reload itself reports an unreadable file. */
+export async function unappliedEdit(path: string): Promise<string | undefined> {
+  const files = await readServerFiles(path).catch(() => undefined);
+  return files?.text === (await files?.store.committed())?.text ? undefined : files?.text;
+}
+
 /**
- * Throws if `cluster.yaml` is unchanged only because another apply has overwritten the edit. `edited` is the text at
+ * Throws if `cluster.yaml` is unchanged only because another apply has overwritten the edit. `edited` is the edit at
  * the beginning of the reload: an apply that was begun on this server leaves no notice.
  */
-export async function refuseReplacedEdit(path: string, edited: string, by: string | undefined): Promise<void> {
+export async function refuseReplacedEdit(path: string, edited?: string, by?: string): Promise<void> {
   const { store, text } = await readServerFiles(path);
-  const isSetAside = text !== edited && await readText(store.setAsidePath).catch(() => undefined) === edited;
+  const isSetAside = text !== edited && await readText(store.setAsidePath).catch(() => null) === edited;
   if (await store.takeOverwriteNotice() || isSetAside) throw supersededError(by, store.setAsidePath, store.path);
 }
 
 function supersededError(by: string | undefined, kept: string, agentPath: string): WorkError {
   return new WorkError(
-    `your edit was not applied, because ${by || "another operator"} changed the configuration first. Your version is ` +
-      `in ${kept}. Make your change again in ${agentPath}, and reload`,
+    `your edit was not applied, because another change came first (by ${by || "another operator"}). Your version ` +
+      `is in ${kept}. Make your change again in ${agentPath}, and reload`,
   );
 }
 

@@ -1,17 +1,19 @@
 /** A reload whose edit was overwritten while it waited for an earlier one. */
 import assert from "node:assert/strict";
-import { refuseReplacedEdit } from "../../../../core/features/apply/reload.ts";
+import { refuseReplacedEdit, unappliedEdit } from "../../../../core/features/apply/reload.ts";
 
 Deno.test("reload: it fails if its own edit was set aside, but not for an older one", async () => {
   const directory = await Deno.makeTempDir(), path = `${directory}/cluster.yaml`;
   const [applied, edited] = ["applied", "edited"].map((name) => `cluster: ${name}\nstate: state\n`);
   try {
+    assert.equal(await unappliedEdit(path), undefined, "a missing file");
     await Deno.mkdir(`${directory}/state`, { mode: 0o700 });
     await Deno.writeTextFile(path, applied, { mode: 0o600 });
     await refuseReplacedEdit(path, edited, "alice");
     await Deno.writeTextFile(`${directory}/state/set-aside.yaml`, edited);
     await assert.rejects(refuseReplacedEdit(path, edited, "alice"), /set-aside\.yaml/);
     await refuseReplacedEdit(path, applied, "alice");
+    await refuseReplacedEdit(path, undefined, "alice");
   } finally {
     await Deno.remove(directory, { recursive: true });
   }
