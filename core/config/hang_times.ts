@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { traitsOf } from "../plugin/stop_plan.ts";
 import { isShallow } from "./checked_service.ts";
 import type { GroupConfig, MonitorConfig } from "./config.ts";
 import { observedBy } from "./coverage.ts";
@@ -35,7 +36,8 @@ export function hangTimes(monitor: MonitorConfig, group: GroupConfig, isWindows:
   const stops = group.resources
     .filter(({ name, address, plugin }) => checked ? name === checked : !address && plugin.mirrored === undefined)
     .map((resource) => {
-      const killMs = isWindows ? undefined : hungKillMs(resource);
+      const isService = group.servers.some((server) => traitsOf(resource, server).occupies?.kind === "service");
+      const killMs = isWindows && !isService ? undefined : hungKillMs(resource);
       const { deactivateTimeoutMs: stopTimeoutMs } = resource;
       return { stopMs: Math.min(killMs ?? Infinity, stopTimeoutMs), stopTimeoutMs };
     });

@@ -73,7 +73,7 @@ const DEACTIVATION_KEYS = {
   },
   killAfter: {
     ...DEADLINE,
-    description: "on Linux, how long the stop of a hung service may show no progress before Baton kills the service; " +
+    description: "how long the stop of a hung service may show no progress before Baton kills the service; " +
       "default: 10s (2s for the type redis). The default does not apply if you set `timeout`, `finalAction`, " +
       "`onTimeout` or `leftovers: keep`, or if the unit has SendSIGKILL=no",
   },

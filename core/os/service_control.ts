@@ -28,6 +28,8 @@ export interface StoppingService {
   stopping: readonly string[];
   /** True if a unit asks not to be killed. */
   forbidsKill: boolean;
+  /** A number that the service raises as its stop advances. Windows only. */
+  checkpoint?: number;
 }
 
 /** A request to be notified as soon as a starting service listens on its port. */

@@ -28,6 +28,7 @@ export const kernel32 = library("kernel32", {
   FormatMessageW: { parameters: ["u32", "buffer", "u32", "u32", "buffer", "u32", "buffer"], result: "u32" },
   GetCurrentProcess: { parameters: [], result: "usize" },
   GetExitCodeProcess: { parameters: ["usize", "buffer"], result: "i32" },
+  GetProcessIoCounters: { parameters: ["usize", "buffer"], result: "i32" },
   GetProcessTimes: { parameters: ["usize", "buffer", "buffer", "buffer", "buffer"], result: "i32" },
   GetStdHandle: { parameters: ["i32"], result: "usize" },
   GetSystemFirmwareTable: { parameters: ["u32", "u32", "buffer", "u32"], result: "u32", nonblocking: true },

@@ -82,6 +82,9 @@ export const PROCESSENTRY32W = {
 export const PROCESS_MEMORY_COUNTERS = { size: 72, fields: { WorkingSetSize: [16, 8] } } as const;
 
 /** From winnt.h. */
+export const IO_COUNTERS = { size: 48, fields: { ReadTransferCount: [24, 8], WriteTransferCount: [32, 8] } } as const;
+
+/** From winnt.h. */
 export const JOBOBJECT_EXTENDED_LIMIT_INFORMATION = {
   size: 144,
   fields: { "BasicLimitInformation.LimitFlags": [16, 4] },

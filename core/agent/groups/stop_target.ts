@@ -6,11 +6,10 @@
  */
 import type { ResourceConfig } from "../../config/config.ts";
 import { inCgroup } from "../../os/linux/cgroups.ts";
-import { ioOf, type ProcessIo } from "../../os/linux/process_io.ts";
-import { describeWaits } from "../../os/linux/process_waits.ts";
-import { send } from "../../os/linux/unit_fence.ts";
+import type { ProcessIo } from "../../os/linux/process_io.ts";
 import { parentOf } from "../../os/linux/unit_reach.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
+import { PROCESS_CONTROL } from "../../os/process_control.ts";
 import type { StoppingService } from "../../os/service_control.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { GroupStopsParts } from "./group_stops.ts";
@@ -49,19 +48,19 @@ export function stopTargetOf(
     hasProcesses: service !== undefined || hasPrograms,
     inspect: async (signal) => service === undefined ? inspectPrograms?.() : await os.inspectStop?.(service, signal),
     ioOf: totalIo,
-    describe: describeWaits,
+    describe: PROCESS_CONTROL.describe,
     async end(untilMs: number, signal: AbortSignal): Promise<boolean> {
       if (!hasPrograms || (await processes.of(resource, signal)).length === 0) return false;
       await processes.terminate(resource, untilMs, signal);
       return true;
     },
-    kill: (pids) => send(pids, "SIGKILL"),
+    kill: PROCESS_CONTROL.kill,
     async killAll(signal: AbortSignal): Promise<boolean> {
       if (fences.of(resource) && fences.fence(resource, "kill", true) === undefined) return true;
       if (service === undefined) return hasPrograms && await processes.kill(resource, signal);
       // The kill command leaves a container to its engine.
       const { killable = [] } = await os.inspectStop?.(service, signal) ?? {};
-      send(killable, "SIGKILL");
+      PROCESS_CONTROL.kill(killable);
       return (await os.exec(os.killServiceCommand(service), { signal })).status === 0 || killable.length > 0;
     },
   };
@@ -82,7 +81,7 @@ async function totalIo(pids: readonly number[], signal: AbortSignal): Promise<Pr
   const all: ProcessIo[] = [];
   for (const pid of pids) {
     signal.throwIfAborted();
-    const io = await ioOf(pid);
+    const io = await PROCESS_CONTROL.ioOf(pid);
     if (io) all.push(io);
   }
   const sum = (key: keyof ProcessIo): number => all.reduce((total, io) => total + io[key], 0);

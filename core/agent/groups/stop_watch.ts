@@ -1,6 +1,7 @@
 /**
  * Measures the progress of a stop: I/O at the rates that also count as work for a check, or the exit of one of the
- * service's processes. In a hung service an exit means nothing, because only its idle workers still react.
+ * service's processes. In a hung service an exit means nothing, because only its idle workers still react. The
+ * checkpoint of a Windows service counts too, because its counters miss mapped files, and may be absent.
  *
  * @module
  */
@@ -15,6 +16,7 @@ import type { StopTarget } from "./stop_target.ts";
 const [HUNG_INTERVAL_MS, HEALTHY_INTERVAL_MS] = [500, 2_000];
 /** I/O counts once it is this far ahead of the rates for work, so that the flush of a log buffer does not. */
 const MIN_LEAD_MS = 1_000;
+const NO_IO: ProcessIo = { diskBytes: 0, readBytes: 0 };
 
 export class StopWatch {
   latest: StoppingService | undefined;
@@ -54,7 +56,10 @@ export class StopWatch {
 
   async #sample(signal: AbortSignal): Promise<void> {
     const service = await this.target.inspect(signal);
-    const io = service?.isComplete ? await this.target.ioOf(service.pids, signal) : undefined;
+    const measured = service?.isComplete ? await this.target.ioOf(service.pids, signal) : undefined;
+    const checkpoint = service?.isComplete ? service.checkpoint : undefined;
+    const hasAdvanced = checkpoint !== undefined && checkpoint !== this.latest?.checkpoint;
+    const io = measured ?? (checkpoint === undefined ? undefined : NO_IO);
     const [before, atMs, pids] = [this.#counters, performance.now(), new Set(service?.pids)];
     // Each part of a service gets its own time, from when it is asked to stop.
     if (before && service?.stopping.some((unit) => !this.latest?.stopping.includes(unit))) {
@@ -65,7 +70,7 @@ export class StopWatch {
     if (service?.stopping.length) this.allowedAtMs = atMs;
     const hasShrunk = !this.policy.hung && this.#original?.isSubsetOf(pids) === false;
     this.#original = this.#original?.intersection(pids) ?? pids;
-    if (!io || !before || hasShrunk) return this.noteProgress();
+    if (!io || !before || hasShrunk || hasAdvanced) return this.noteProgress();
     const workMs = (key: keyof ProcessIo): number => 1_000 * (io[key] - before.io[key]) / BUSY_RATES[key];
     const gainMs = Math.max(workMs("diskBytes"), workMs("readBytes")) - (atMs - before.atMs);
     this.#leadMs = Math.max(0, this.#leadMs + gainMs);

@@ -16,6 +16,7 @@ import { END_MACHINE } from "./last_resort.ts";
 import { powerSteps } from "./power.ts";
 import {
   dependentServices,
+  inspectStop,
   namedProcesses,
   selfStarts,
   serviceHealth,
@@ -56,6 +57,7 @@ export class WindowsOs implements Os {
   readonly dependentServices = dependentServices;
   readonly startService = startService;
   readonly stopService = stopService;
+  readonly inspectStop = inspectStop;
   readonly exec = exec;
   readonly marked = marked;
   readonly killMarked = killMarked;

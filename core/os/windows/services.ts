@@ -18,8 +18,9 @@ import {
   SERVICE_STATUS_PROCESS,
 } from "../../win32/structures.ts";
 import { errorText } from "../../win32/texts.ts";
+import { ENGINE_CLIENTS, REMOTE_SHELLS } from "../engine_clients.ts";
 import { healthByState, type SelfStarts, type ServiceHealth, type ServiceState } from "../machine_state.ts";
-import type { StopOptions } from "../service_control.ts";
+import type { StopOptions, StoppingService } from "../service_control.ts";
 import { SERVICE_NAME } from "../service_manager.ts";
 import { ERROR, windowsFault } from "./fault.ts";
 import { killProcess, processParents, programOf } from "./processes.ts";
@@ -35,6 +36,7 @@ export const AUTO_START = 2;
 export const RESTART = 1;
 /** The action that runs a program, which may do the same: that of IIS does. */
 const RUN_COMMAND = 3;
+const NO_ACTION = 0;
 /** The levels of `ChangeServiceConfig2W`. */
 export const CONFIG = { description: 1, failureActions: 2, delayedStart: 3, preshutdown: 7 } as const;
 /** The states of a service, from winsvc.h. */
@@ -64,11 +66,23 @@ const POLL_INTERVAL_MS = 25;
 const PROCESS_SCAN_INTERVAL_MS = 5_000;
 /** The longest wait for processes that outlive a stop, before they are killed. In milliseconds. */
 const MAX_WAIT_BEFORE_KILL_MS = 10_000;
+/** Programs that only ask another manager to run the service. */
+const CLIENTS: ReadonlySet<string> = new Set(
+  [...ENGINE_CLIENTS, ...REMOTE_SHELLS, "vboxmanage"].map((name) => `${name}.exe`),
+);
+/** The service manager gets this long to notice that a process has exited. */
+const UNNOTICED_EXIT_MS = 1_000;
 
 type Status = Struct<keyof typeof SERVICE_STATUS_PROCESS.fields>;
 
 /** When the processes of each monitored service were last scanned. */
 const lastScanMs = new Map<string, number>();
+
+/** The services that their latest stop has got as far as asking. */
+const askedToStop = new Set<string>();
+
+/** When the main processes of services were last seen running. */
+const seenAliveMs = new Map<number, number>();
 
 /** Connections open one at a time. Under Wine, concurrent ones were seen to get handles that later calls reject. */
 let connecting: Promise<unknown> = Promise.resolve();
@@ -131,6 +145,7 @@ export async function serviceHealth(name: string, signal: AbortSignal): Promise<
  * them.
  */
 export async function startService(name: string, signal: AbortSignal): Promise<void> {
+  askedToStop.delete(name);
   // If Windows refuses, the start continues, and the preflight check keeps warning about the recovery actions.
   if (name !== SERVICE_NAME) await removeRecovery(name, signal).catch(() => signal.throwIfAborted());
   const status = await withService(name, SERVICE_ACCESS.start, signal, async (service) => {
@@ -168,11 +183,15 @@ export async function stopService(
   const stop = (one: string) =>
     withService(one, SERVICE_ACCESS.stop, signal, async (service) => {
       stopped.add(one);
+      askedToStop.delete(one);
       await processesOf(one, signal);
       for (;; await delay(POLL_INTERVAL_MS, signal)) {
         // Dependent services keep running after a crash of the service.
         for (const dependent of await dependentsOf(service, SERVICE_ACTIVE)) await stop(dependent);
+        // A service that is still starting can't be asked yet.
+        if (await stateOf(service) !== STATE.starting) askedToStop.add(one);
         if (await settled(service, signal) === STATE.stopped) return;
+        askedToStop.add(one);
         await control(service, CONTROL.stop);
       }
     });
@@ -187,6 +206,23 @@ export async function stopService(
       if (performance.now() >= killAtMs) pids.forEach(killProcess);
     }
   }
+}
+
+/**
+ * Returns the state of a service's stop. A service that shares its process has none to measure or kill, and killing a
+ * mere client, such as `docker run`, would make the stop succeed while its work goes on. A service with recovery
+ * actions is left to {@linkcode killService}, which first keeps Windows from restarting it.
+ */
+export async function inspectStop(name: string, signal: AbortSignal): Promise<StoppingService> {
+  const status = await withService(name, SERVICE_ACCESS.query, signal, statusOf);
+  const pids = status && !isShared(status) ? await processesOf(name, signal) : [];
+  const hasClient = pids.some((pid) => CLIENTS.has(programOf(pid)?.toLowerCase() ?? ""));
+  // Until it is asked, the time goes to the stops of its dependents.
+  const isComplete = askedToStop.has(name) && pids.length > 0 && !hasClient;
+  const mayKill = isComplete && !(await until(failureActionsOf(name), signal)).some((type) => type !== NO_ACTION);
+  // Windows sets no limit on a stop, so none is extended.
+  const checkpoint = status?.number("dwCheckPoint") ?? 0;
+  return { pids, isComplete, killable: mayKill ? pids : [], stopping: [], forbidsKill: false, checkpoint };
 }
 
 /** Returns when Windows starts a service by itself. A boot also starts what an automatic service depends on. */
@@ -276,10 +312,13 @@ function isShared(status: Status): boolean {
 }
 
 async function restartsItself(name: string): Promise<boolean> {
+  return (await failureActionsOf(name)).some((type) => type === RESTART || type === RUN_COMMAND);
+}
+
+async function failureActionsOf(name: string): Promise<number[]> {
   const failures = await readValue(`${SERVICES_KEY}\\${name}`, "FailureActions");
   // The registry has SERVICE_FAILURE_ACTIONSW with pointers of four bytes, and the actions behind it.
-  const types = failures?.subarray(20).filter((_, at) => at % SC_ACTION.size === 0);
-  return types?.some((type) => type === RESTART || type === RUN_COMMAND) ?? false;
+  return [...failures?.subarray(20).filter((_, at) => at % SC_ACTION.size === 0) ?? []];
 }
 
 async function removeRecovery(name: string, signal: AbortSignal): Promise<void> {
@@ -308,12 +347,24 @@ async function stateOf(service: Handle): Promise<number> {
 async function statusOf(service: Handle): Promise<Status> {
   const status = new Struct(SERVICE_STATUS_PROCESS);
   if (await advapi32().QueryServiceStatusEx(service, 0, status.bytes, status.bytes.length, new Uint32Array(1))) {
-    return status;
+    return hasDiedWhileStopping(status) ? status.set({ dwCurrentState: STATE.stopped }) : status;
   }
   throw new Fault(FAULT_CODES.internal, "the service manager does not respond", {
     symptom: "command-failed",
     uncertain: true,
   });
+}
+
+/**
+ * Returns whether a pending stop can never finish, because the service's own process has exited. Windows notices that at
+ * once, but Wine never does. Only a process ID from a steady state is trusted.
+ */
+function hasDiedWhileStopping(status: Status): boolean {
+  const [pid, nowMs] = [status.number("dwProcessId"), performance.now()];
+  const isStopping = status.number("dwCurrentState") === STATE.stopping && seenAliveMs.has(pid);
+  if (isShared(status) || !(isSteady(status) || isStopping)) return false;
+  if (programOf(pid) !== undefined) seenAliveMs.set(pid, nowMs);
+  return isStopping && nowMs - seenAliveMs.get(pid)! >= UNNOTICED_EXIT_MS;
 }
 
 async function control(service: Handle, controlCode: number): Promise<void> {

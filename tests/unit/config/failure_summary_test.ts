@@ -64,9 +64,10 @@ Deno.test("failure summary: the time for a hang includes the stop", async (t) =>
   assert.deepEqual(await seconds(quick, "deactivation: { timeout: 40s },"), [48, 40]);
   assert.deepEqual(await seconds("interval: 8s, requestTimeout: 2s"), [20, 28, 10]);
   assert.equal(await seconds(`${quick}, recovery: { onTimeout: warn }`), undefined);
+  assert.deepEqual(await seconds(quick, "", { isWindows: true }), [17, 18, 10]);
   await wording(t, [
     await hang(quick),
     await hang(`${quick}, recovery: { reactivations: 0 }`),
-    await hang(quick, "", { isWindows: true }),
+    await hang(quick, "deactivation: { timeout: 120s },"),
   ]);
 });

@@ -86,8 +86,8 @@ test("a service that does not stop is killed", async () => {
   await eventually(async () => await os.serviceState("deaf-service", signal) === "stopping");
   late.abort(new Error("too late"));
   await assert.rejects(stopping, /too late/);
-  // Wine does not notice that a service has exited. So `source_test.ts` checks for its process.
   assert.equal((await os.exec(os.killServiceCommand("deaf-service"), { signal })).status, 0);
+  await eventually(async () => await os.serviceState("deaf-service", signal) === "stopped");
 });
 
 /** Starts the wrapper, and returns its processes. */

@@ -4,15 +4,24 @@
 #include <stdio.h>
 
 static SERVICE_STATUS_HANDLE service;
-static BOOL deaf;
+static BOOL deaf, slow;
+static DWORD checkpoint;
 
 static void report(DWORD state) {
-  SERVICE_STATUS status = {SERVICE_WIN32_OWN_PROCESS, state, SERVICE_ACCEPT_STOP};
+  SERVICE_STATUS status = {SERVICE_WIN32_OWN_PROCESS, state, SERVICE_ACCEPT_STOP, 0, 0, checkpoint};
   SetServiceStatus(service, &status);
 }
 
+static DWORD WINAPI stop_slowly(void *unused) {
+  for (; ++checkpoint < 25; Sleep(200)) report(SERVICE_STOP_PENDING);
+  report(SERVICE_STOPPED);
+  return 0;
+}
+
 static void WINAPI on_control(DWORD order) {
-  if (order == SERVICE_CONTROL_STOP) report(deaf ? SERVICE_STOP_PENDING : SERVICE_STOPPED);
+  if (order != SERVICE_CONTROL_STOP) return;
+  report(deaf || slow ? SERVICE_STOP_PENDING : SERVICE_STOPPED);
+  if (slow) CreateThread(NULL, 0, stop_slowly, NULL, 0, NULL);
 }
 
 static void WINAPI serve(DWORD count, wchar_t **words) {
@@ -91,9 +100,10 @@ int wmain(int count, wchar_t **words) {
   if (IS("sleep") || IS("hang")) Sleep(INFINITE);
   /* A wrapper: the work is done by a grandchild that outlives it. */
   if (IS("wrapper-service")) start_daemon(L"hang", L"wrapped");
-  if (IS("service") || IS("deaf-service") || IS("wrapper-service")) {
+  if (IS("service") || IS("deaf-service") || IS("slow-service") || IS("wrapper-service")) {
     SERVICE_TABLE_ENTRYW table[] = {{L"", serve}, {0}};
     deaf = IS("deaf-service");
+    slow = IS("slow-service");
     StartServiceCtrlDispatcherW(table);
   }
   /* Prints each further word on a line, in the code page that the first one names. */
