@@ -17,6 +17,11 @@
  *
  * **Why a kill needs no thaw.** SIGKILL terminates a frozen process without letting it return to user mode.
  *
+ * **Why a kill avoids a unit's own `cgroup.kill`.** On kernels with commit b69bb476dee9 but not 8e3599202166, a write
+ * to that file also kills every process that is later cloned into the cgroup, which is how systemd 256 starts
+ * `ExecStopPost=`. Signals to the listed processes do the same job once the kernel reports `frozen 1`: every thread is
+ * in the trap then, so no fork is in progress that the list could miss.
+ *
  * @module
  */
 import { basename, dirname, join } from "node:path";
@@ -24,7 +29,8 @@ import { delay } from "../../base/deadline.ts";
 
 /** The name of the child that holds paused processes. */
 const PAUSED_CHILD = "baton-paused";
-const CONFIRM_POLL_MS = 2;
+const [CONFIRM_POLL_MS, KILL_POLL_MS] = [2, 0.5];
+const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
 /**
  * The number of threads or processes handled per turn of the event loop. One turn for each would be slow under load.
  */
@@ -65,7 +71,7 @@ export function processesOf(cgroup: string): number[] {
 /** Resolves once no thread can run its program. Throws if the cgroup was thawed. */
 export async function confirmFrozen(cgroup: string, signal: AbortSignal): Promise<void> {
   const all = tree(cgroup);
-  const isReported = () => all.length === 1 && read(cgroup, "cgroup.events").includes("frozen 1");
+  const isReported = () => all.length === 1 && isReportedFrozen(cgroup);
   const waiting = all.flatMap((one) => ids(one, "cgroup.threads"));
   while (waiting.length > 0 && !isReported()) {
     waiting.push(...waiting.splice(0, BATCH).filter(isRunnable));
@@ -113,17 +119,19 @@ export function thaw(cgroup: string): void {
   unfreeze(cgroup);
 }
 
-/** Sends SIGKILL to all processes. The cgroup stays frozen, so that nothing that is started in it later can run. */
-export function kill(cgroup: string): void {
+/**
+ * Sends SIGKILL to all processes. The cgroup stays frozen, so that nothing that is started in it later can run.
+ *
+ * If a command is to run in the cgroup afterwards, `freezeByMs` says until when (`performance.now()`) this may block to
+ * wait for the freeze.
+ */
+export function kill(cgroup: string, freezeByMs?: number): void {
   freeze(cgroup);
-  if (!killPaused(cgroup) && !write(cgroup, "cgroup.kill", 1)) killEach(cgroup);
+  if (killPaused(cgroup) || (freezeByMs !== undefined && killOnceFrozen(cgroup, freezeByMs))) return;
+  if (!write(cgroup, "cgroup.kill", 1)) killEach(cgroup);
 }
 
-/**
- * Kills a paused cgroup through its child, and returns whether that has reached every process. On kernels with commit
- * b69bb476dee9 but not 8e3599202166, a write to `cgroup.kill` also kills every process that is later cloned into that
- * cgroup, which is how systemd 256 starts `ExecStopPost=`.
- */
+/** Kills a paused cgroup through its child, and returns whether that has reached every process. */
 function killPaused(cgroup: string): boolean {
   const child = join(cgroup, PAUSED_CHILD);
   const paused = new Set(ids(child, "cgroup.procs"));
@@ -131,6 +139,31 @@ function killPaused(cgroup: string): boolean {
   if (paused.size === 0 || others().length > 0 || !write(child, "cgroup.kill", 1)) return false;
   // A thaw by another process may have moved one out meanwhile.
   return !others().some((pid) => paused.has(pid));
+}
+
+/** Signals the processes of a cgroup once they are frozen, and returns whether that has reached all of them. */
+function killOnceFrozen(cgroup: string, byMs: number): boolean {
+  if (tree(cgroup).length !== 1) return false;
+  try {
+    while (!isReportedFrozen(cgroup)) {
+      if (performance.now() >= byMs) return false;
+      Atomics.wait(NEVER_NOTIFIED, 0, 0, KILL_POLL_MS);
+    }
+    const pids = read(cgroup, "cgroup.procs").split("\n").filter(Boolean).map(Number);
+    // A process of another PID namespace is listed as 0.
+    if (pids.includes(0)) return false;
+    // One pass, because a second one could hit the command that systemd starts when the main process has ended.
+    for (const pid of pids) unlessGone(() => Deno.kill(pid, "SIGKILL"));
+  } catch {
+    return false;
+  }
+  // A thaw by another program would have let a process fork before its signal.
+  return isFrozen(cgroup) || !isPopulated(cgroup);
+}
+
+/** Reliable only for a cgroup without children. */
+function isReportedFrozen(cgroup: string): boolean {
+  return read(cgroup, "cgroup.events").includes("frozen 1");
 }
 
 /** Kills the processes of a frozen cgroup one by one, for kernels without `cgroup.kill` (before 5.14). */

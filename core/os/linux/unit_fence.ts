@@ -65,6 +65,8 @@ import {
 
 /** The intervals at which a fence polls the kernel and systemd, and the timeout for the latter. */
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
+/** The time for which a kill may block, with the service's freeze requested, to spare its clean-up (`freezer.ts`). */
+const FREEZE_WAIT_MS = 20;
 const UNEXAMINED = "Baton does not know yet which processes belong to the service";
 
 /** The systemd queries that a fence needs. */
@@ -281,7 +283,12 @@ export class UnitFence implements ServiceFence {
     this.#killing?.[Symbol.dispose]();
     this.#killing = keepKilling(this.#targets);
     const areBarred = tryEach(this.#targets, setBar);
-    const kill = (units: readonly Target[]): boolean => tryEach(units, ({ cgroup }) => freezer.kill(cgroup));
+    // No unit may run on while the kill of another one waits.
+    tryEach(this.#all, ({ cgroup }) => freezer.freeze(cgroup));
+    const freezeByMs = performance.now() + FREEZE_WAIT_MS;
+    const hasCleanUp = (unit: Target): boolean => cleansUp && unit.ExecStopPost !== "" && this.#targets.includes(unit);
+    const kill = (units: readonly Target[]): boolean =>
+      tryEach(units, (unit) => freezer.kill(unit.cgroup, hasCleanUp(unit) ? freezeByMs : undefined));
     const areKilled = kill(this.#all);
     let extras: Target[] = [];
     const isFenced = tryEach([this], () => extras = this.#findExtras()) && kill(extras) && areKilled && areBarred;

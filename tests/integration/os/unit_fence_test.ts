@@ -5,8 +5,10 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import * as freezer from "../../../core/os/linux/freezer.ts";
-import { killFenced, resumeUnits } from "../../../core/os/linux/unit_fence.ts";
+import { killFenced, resumeUnits, type UnitFence } from "../../../core/os/linux/unit_fence.ts";
 import { DROP_INS, eventually, test } from "./fenced_unit.ts";
+
+const WITH_CLEAN_UP = `${DROP_INS}\nExecStopPost={ path=/bin/true }`;
 
 test("paused processes resume in their own cgroups, whenever the hold is aborted", async (unit) => {
   const { fence, cgroup, signal } = unit;
@@ -123,14 +125,46 @@ for (const isMixed of [false, true]) {
     fence.freeze();
     await freezer.moveToFrozenChild(cgroup, signal);
     const children = isMixed ? [main, spawn()] : [main];
-    const [write, written] = [Deno.writeTextFileSync, [] as string[]];
-    Deno.writeTextFileSync = (path, ...rest) => (written.push(String(path)), write(path, ...rest));
-    try {
-      assert.equal(fence.kill(), true);
-    } finally {
-      Deno.writeTextFileSync = write;
-    }
-    assert.equal(written.includes(`${cgroup}/cgroup.kill`), isMixed);
+    assert.equal(writesOfKill(fence, false).includes(`${cgroup}/cgroup.kill`), isMixed);
     for (const child of children) assert.equal((await child.status).signal, "SIGKILL");
   });
+}
+
+test(
+  "a forking unit with a clean-up command is killed whole, without a write to its own cgroup.kill",
+  async ({ cgroup, fence, main }) => {
+    const script = 'echo $$ >"$0/cgroup.procs"; while :; do sleep 60 & sleep 0.002; done';
+    const forker = new Deno.Command("sh", { args: ["-c", script, cgroup], stdout: "null", stderr: "null" }).spawn();
+    await eventually(() => freezer.processesOf(cgroup).length > 5);
+    // On a busy machine, the freeze could take longer than a kill waits for it.
+    freezer.freeze(cgroup);
+    await eventually(() => Deno.readTextFileSync(`${cgroup}/cgroup.events`).includes("frozen 1"));
+    assert.equal(writesOfKill(fence, true).includes(`${cgroup}/cgroup.kill`), false);
+    for (const child of [main, forker]) assert.equal((await child.status).signal, "SIGKILL");
+    await eventually(() => !freezer.isPopulated(cgroup));
+  },
+  WITH_CLEAN_UP,
+);
+
+test(
+  "a unit with a clean-up command is killed as a whole if its freeze can't be confirmed",
+  async ({ cgroup, fence, main, spawn }) => {
+    await Deno.mkdir(`${cgroup}/own`);
+    const worker = spawn(`${cgroup}/own`);
+    assert.equal(writesOfKill(fence, true).includes(`${cgroup}/cgroup.kill`), true);
+    for (const child of [main, worker]) assert.equal((await child.status).signal, "SIGKILL");
+  },
+  WITH_CLEAN_UP,
+);
+
+/** Kills a service, and returns the files that this has written. */
+function writesOfKill(fence: UnitFence, cleansUp: boolean): string[] {
+  const [write, written] = [Deno.writeTextFileSync, [] as string[]];
+  Deno.writeTextFileSync = (path, ...rest) => (written.push(String(path)), write(path, ...rest));
+  try {
+    assert.equal(fence.kill({ cleansUp }), true);
+  } finally {
+    Deno.writeTextFileSync = write;
+  }
+  return written;
 }
