@@ -99,7 +99,7 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
     if (changeId !== undefined) await awaitSync(context, recordsOf(context), changeId);
   },
 
-  repair: { symptoms: ["record-changed"], run: writeRecord },
+  repair: { symptoms: ["record-changed"], run: (context) => writeRecord(context, { isRepair: true }) },
 
   leadsHere: isWritten,
 
@@ -156,13 +156,17 @@ function isAsWanted(found: FoundRecord | null, wanted: DnsRecord): boolean {
 }
 
 /** Points the record to this server. Returns the ID of the change, or undefined if none was needed. */
-async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<string | undefined> {
+async function writeRecord(
+  context: PluginContext<AwsDnsOptions>,
+  { isRepair = false } = {},
+): Promise<string | undefined> {
   const { options, log } = context;
   const wanted = wantedRecord(options);
   let changeId: string | undefined, isCurrent = false;
   await pointHere(context, {
     what: `the update of ${recordLabel(wanted)}`,
     api: "Route 53",
+    isRepair,
     // Each attempt first reads the record, so that a change whose response was lost is not made twice.
     async point() {
       const found = await findRecord(context);

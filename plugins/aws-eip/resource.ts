@@ -54,7 +54,7 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
     await configurePrivateIp(context);
   },
 
-  repair: { symptoms: ["elastic-ip-elsewhere"], run: associate },
+  repair: { symptoms: ["elastic-ip-elsewhere"], run: (context) => associate(context, { isRepair: true }) },
 
   async leadsHere({ options, signal, ec2 }) {
     return isInPlace(await (await ec2()).elasticIp(options.allocation, { signal }), options);
@@ -91,12 +91,13 @@ export function isInPlace(eip: ElasticIp, { eni, privateIp }: AwsEipOptions): bo
   return eip.eniId === eni && (privateIp === undefined || eip.privateIp === privateIp);
 }
 
-async function associate(context: PluginContext<AwsEipOptions>): Promise<void> {
+async function associate(context: PluginContext<AwsEipOptions>, { isRepair = false } = {}): Promise<void> {
   const { options, signal, log } = context;
   const ec2 = await context.ec2();
   await pointHere(context, {
     what: `the association of ${options.allocation} with ${options.eni}`,
     api: "EC2",
+    isRepair,
     async prepare(isKnown) {
       if (!isKnown) await ownInterface(ec2, context, context.os.nics(signal));
     },

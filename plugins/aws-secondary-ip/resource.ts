@@ -72,7 +72,8 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
     symptoms: ["secondary-ip-elsewhere"],
     async run(context) {
       const ec2 = await context.ec2();
-      await assign(ec2, context, async () => void await ownInterface(ec2, context, context.os.nics(context.signal)));
+      const prepare = async (): Promise<void> => void await ownInterface(ec2, context, context.os.nics(context.signal));
+      await assign(ec2, context, prepare, { isRepair: true });
     },
   },
 
@@ -111,11 +112,13 @@ async function assign(
   ec2: Ec2,
   context: PluginContext<AwsSecondaryIpOptions>,
   prepare: (isKnown: boolean) => Promise<void>,
+  { isRepair = false } = {},
 ): Promise<void> {
   const { options: { ip, eni: eniId }, signal, log } = context;
   await pointHere(context, {
     what: `the assignment of ${ip} to ${eniId}`,
     api: "EC2",
+    isRepair,
     prepare,
     async point() {
       const { vpcId } = await networkInterface(ec2, eniId, context);

@@ -98,7 +98,7 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
     async run(context) {
       const ec2 = await context.ec2();
       const prepare = async (): Promise<void> => void await ownInterface(ec2, context, context.os.nics(context.signal));
-      await pointHere(context, { ...new RouteChange(ec2, context), prepare });
+      await pointHere(context, { ...new RouteChange(ec2, context), prepare, isRepair: true });
     },
   },
 

@@ -25,6 +25,8 @@ export interface CloudChange {
   /** Names the change in messages. */
   what: string;
   api: "EC2" | "Route 53";
+  /** A repair always sends the change, because the agent orders one only if it doubts the hint. */
+  isRepair?: boolean;
   /**
    * Does what must precede the change, such as adding the address locally. With `isKnown`, the address has led here
    * before, so this must need no answer from AWS.
@@ -40,7 +42,7 @@ export interface CloudChange {
 
 type Context =
   & Pick<PluginContext, "signal" | "log" | "memory" | "cloudAddress">
-  & Partial<Pick<ActivateContext, "reason" | "isKept" | "preactivated">>;
+  & Partial<Pick<ActivateContext, "isKept" | "preactivated">>;
 
 /**
  * Points the address to this server, and retries until the deadline of `signal`. Throws at once for a definite refusal.
@@ -93,7 +95,7 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
     progress.isPrepared = true;
     if (context.isKept) return true;
     const isPreactivated = await context.preactivated;
-    progress.isAssumed = !isRepair(context) && (address?.leadsHere ?? isPreactivated ?? false);
+    progress.isAssumed = !change.isRepair && (address?.leadsHere ?? isPreactivated ?? false);
   }
   let failure: unknown;
   progress.isAccepted = false;
@@ -107,7 +109,7 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
       if (gotNoAnswer(error)) address?.failed(error);
       if (signal.aborted || isPermanent(error)) throw error;
       // The change was only a precaution, and a stop should not have to wait for its retries.
-      if (isRepair(context) && address?.leadsHere) return true;
+      if (change.isRepair && address?.leadsHere) return true;
       // The change may have been made, although its response was lost.
       failure = error;
     }
@@ -122,11 +124,6 @@ async function attempt(context: Context, change: CloudChange, progress: Progress
   progress.isAssumed = leadsHere;
   if (!leadsHere && failure) throw failure;
   return leadsHere;
-}
-
-/** A repair always sends the change, because the agent orders one only if it doubts the hint. */
-function isRepair({ reason }: Context): boolean {
-  return reason === undefined;
 }
 
 /** Runs a read that a start can do without. Resolves with undefined if AWS does not answer soon. */

@@ -9,7 +9,7 @@ const [yes, no, accepted] = [() => Promise.resolve(true), () => Promise.resolve(
 const log = { debug() {}, info() {}, warn() {} };
 
 /** Plays the answers in order, and returns the calls and reports. */
-async function play(leadsHere, answers, more = {}) {
+async function play(leadsHere, answers, { isRepair, ...more } = {}) {
   const events = [];
   const call = (name) => () => {
     events.push(name);
@@ -21,8 +21,8 @@ async function play(leadsHere, answers, more = {}) {
     failed: ({ symptom }) => events.at(-1) === symptom || events.push(symptom),
   };
   await pointHere(
-    { signal: new AbortController().signal, log, memory: new Map(), cloudAddress, reason: "start", ...more },
-    { what: "it", api: "EC2", point: call("POINT"), read: call("READ") },
+    { signal: new AbortController().signal, log, memory: new Map(), cloudAddress, ...more },
+    { what: "it", api: "EC2", isRepair, point: call("POINT"), read: call("READ") },
   ).catch(({ message }) => events.push(`throws ${message}`));
   return events.join(" ");
 }
@@ -49,8 +49,8 @@ Deno.test("an accepted change needs no read, an unanswered one is repeated, and 
 });
 
 Deno.test("a repair sends the change despite the hint, and then does not wait for AWS", async () => {
-  assert.equal(await play(true, [accepted, throttled], { reason: undefined }), "POINT accepted READ");
-  assert.equal(await play(true, [throttled], { reason: undefined }), "POINT throttled");
+  assert.equal(await play(true, [accepted, throttled], { isRepair: true }), "POINT accepted READ");
+  assert.equal(await play(true, [throttled], { isRepair: true }), "POINT throttled");
 });
 
 Deno.test("a stop leaves an address in AWS if this server may need it again, or AWS is silent", () => {
