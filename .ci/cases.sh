@@ -40,6 +40,8 @@ fixed docs 75 agents test_files tests/e2e/{docs_commands,from_keepalived,plugin_
 
 fixed executable 30 build test_files tests/build/{executable,packages}_test.ts
 fixed witnesses 40 independent test_files tests/independent/{conformance,witness}_test.ts
+fixed moto 40 independent test_files tests/independent/moto_failover_test.ts
+fixed aws-explain 20 environment test_files tests/environment/explain/guide_rows_test.ts
 fixed template 20 independent test_files tests/independent/cloudformation_test.ts
 fixed databases 20 protocols test_files tests/protocols/{mariadb,postgresql}_test.ts
 fixed redis 100 protocols test_files tests/protocols/{redis,redis_switchovers,tcp}_test.ts
@@ -76,7 +78,7 @@ declare -A cases_of=(
   [setup]="tools template readme"
   [packaging]="executable readme windows-service"
   [plugin-host]="programs drop-ins volume databases ocf-failover unit-shapes windows-service"
-  [aws]="aws-calls stops volume witnesses aws-episodes"
+  [aws]="aws-calls stops volume witnesses moto aws-explain aws-episodes"
   [network]="network-faults bgp-failover"
   [service]="programs stops unit-fence unit-shapes episodes real-services windows-service windows-shapes"
   [storage]="demotion volume mirror-faults storage-fence windows-os"
