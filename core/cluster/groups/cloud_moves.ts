@@ -13,7 +13,8 @@
  *
  * 1. A server that has given up gets no group in this way until the group has served somewhere, or its own probes have
  *    failed and then succeeded. So while AWS behaves the same, each server gives up at most once.
- * 2. A planned move that ends like this records an error against its target, so no drain or failback repeats it.
+ * 2. A planned move that ends like this records an error against its target, so no drain or failback repeats it. The
+ *    error ends when a third server serves the group, because that move is over then.
  * 3. If the service fails again after its return, the next return waits for the longest cool-down.
  *
  * Every move is an ordinary stop, release and claim, so none of this affects safety.
@@ -137,6 +138,7 @@ export class CloudMoves {
       moves.isAsking = false;
       if (moves.wait && !this.awaited(run)) moves.wait = null;
       if (moves.gaveUp && this.#serves(run)) moves.gaveUp = false;
+      if (this.#hasMovedOn(run, moves)) run.clearErrors();
       this.#answer(run, moves);
     }
   }
@@ -189,10 +191,18 @@ export class CloudMoves {
           status === "error" && this.local.spec.monitors[index]!.service?.group === run.name
         );
     }
-    return this.local.others.some((server) =>
-      this.peers.isReachable(server) && this.peers.groupReport(server, run.name)?.status === "online" &&
-      !this.peers.heartbeat(server)?.troubles?.some(({ group, unserved }) => group === run.name && unserved)
-    );
+    return this.local.others.some((server) => this.#servesOn(run, server));
+  }
+
+  #servesOn({ name }: GroupRun, server: string): boolean {
+    return this.peers.isReachable(server) && this.peers.groupReport(server, name)?.status === "online" &&
+      !this.peers.heartbeat(server)?.troubles?.some(({ group, unserved }) => group === name && unserved);
+  }
+
+  /** Returns whether this server has an error from giving up, and the group now serves on a third one. */
+  #hasMovedOn(run: GroupRun, { gaveTo }: GroupMoves): boolean {
+    return gaveTo !== null && run.errors > 0 && run.why.kind === "awaits-aws" &&
+      this.local.others.some((server) => server !== gaveTo.server && this.#servesOn(run, server));
   }
 
   #reportOf({ name }: GroupRun, server: string): HeartbeatCloud | undefined {
