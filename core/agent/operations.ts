@@ -120,7 +120,7 @@ export class Operations {
    */
   constructor(
     private readonly server: string,
-    private readonly engine: Pick<Engine, "view" | "fork" | "queries" | "state">,
+    private readonly engine: Pick<Engine, "view" | "fork" | "queries" | "state" | "timingInUse">,
     private readonly handleLocally: (request: ForwardableRequest) => Why | undefined,
     private readonly ask: Ask,
     status: () => AgentStatus,
@@ -249,8 +249,7 @@ export class Operations {
 
   /**
    * Resolves with `ready` if `server` could run the group. Otherwise it waits until this server's engine has the facts:
-   * the obstacle, or, if the request has failed, a later heartbeat of the same agent. Then it
-   * resolves with `heard`.
+   * the obstacle, or, if the request has failed, a later heartbeat of the same agent. Then it resolves with `heard`.
    */
   async #recheckOn(server: string, group: string): Promise<"ready" | "heard" | "unheard"> {
     if (server === this.server) return await this.#recheckReadiness(group) ? "ready" : "heard";
@@ -259,10 +258,13 @@ export class Operations {
     const askedAgent = peer()?.heartbeat?.incarnation;
     const isReady = await this.ask(server, recheckRpc, { group }, signal).catch(() => undefined);
     if (isReady) return "ready";
+    // If heartbeats are too rare to wait for, the latest one must do.
+    const { intervalMs } = this.engine.timingInUse;
+    const freshFromMs = intervalMs > RECHECK_TIMEOUT_MS ? askedMs - intervalMs : askedMs;
     const isHeard = (): boolean =>
       this.#obstacle(server, group) !== undefined ||
       (isReady === undefined && peer()?.heartbeat?.incarnation === askedAgent &&
-        (peer()?.takenMs ?? -Infinity) >= askedMs);
+        (peer()?.takenMs ?? -Infinity) >= freshFromMs);
     while (!isHeard()) if (!await elapsed(POLL_INTERVAL_MS, signal)) return "unheard";
     return "heard";
   }

@@ -149,3 +149,17 @@ Deno.test("operations: the status of every server is collected, and an unreachab
   assert.equal(statuses["server1"]!.server, "server1");
   assert.deepEqual(missing, [{ server: "server3", why: "nobody listens there" }]);
 });
+
+Deno.test("operations: a target that can't be probed need not be heard again if heartbeats are rare", async () => {
+  const engine = {
+    timingInUse: { intervalMs: 5_000 },
+    queries: { needsCloud: () => true },
+    view: () => ({ servers: [], groups: [{ name: "main", carrier: "a", servers: [{ name: "b", ready: true }] }] }),
+    state: () => ({ peers: new Map([["b", { takenMs: 9_000, heartbeat: { incarnation: 1 } }]]) }),
+  };
+  const [blocked, clock] = [() => Promise.reject(new Error("the port is blocked")), { nowMs: () => 10_000 }];
+  const { handlers } = new Operations("a", engine, () => undefined, blocked, () => ({}), clock, {});
+  const operate = handlers.find(({ name }) => name === operateRpc.name)!;
+  const move = { op: "move", group: "main", to: "b", force: false, by: "alice" };
+  assert.equal(await operate.answer(move, { server: "b", signal: new AbortController().signal }), null);
+});
