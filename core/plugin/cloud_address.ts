@@ -7,6 +7,8 @@
 import { Fault } from "../base/fault.ts";
 import { isUnanswered } from "../cluster/groups/unanswered.ts";
 
+export { isUnanswered };
+
 /** The agent's knowledge of a cloud address, and the functions that update it. */
 export interface CloudAddress {
   /** True if the address led to this server when AWS last answered. */

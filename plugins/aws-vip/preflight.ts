@@ -6,6 +6,7 @@
  */
 import type { AwsVipOptions } from "../lib/aws_options.ts";
 import type { InspectedInterface, InspectedTable } from "../../core/aws/inspection.ts";
+import { isUnanswered } from "../../core/plugin/cloud_address.ts";
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { errorFinding, type Finding, okFinding, warningFinding } from "../../core/plugin/finding.ts";
@@ -280,6 +281,8 @@ async function dryRunFindings(
     const action = step === "create" ? "CreateRoute" : "ReplaceRoute";
     const finding = await dryRunFinding(context, { action, tableId, destination: hostBlock(ip), eniId, ...by });
     if (!found.some(({ message }) => message === finding.message)) found.push(finding);
+    // The other tables would only add to the load of an API that has trouble.
+    if (isUnanswered(finding.symptom)) break;
   }
   return found;
 }

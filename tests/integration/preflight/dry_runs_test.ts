@@ -57,3 +57,13 @@ Deno.test("with scheduled dry runs turned off, a check of all servers waits for 
     const { peers } = await asking.now(true);
     assert.ok(peers[SELF]!.findings.some(({ message }) => message === "ec2:ReplaceRoute is allowed"));
   }));
+
+Deno.test("a dry run that gets no answer is not tried on the other route tables", () =>
+  onBench("vip", {}, async (bench) => {
+    bench.sandbox.faults.add({ kind: "error", code: "Unavailable", action: "ReplaceRoute" });
+    await using runner = runnerOf(bench);
+    await runner.now(false);
+    const tried = bench.sandbox.calls.list({ action: "ReplaceRoute" }).map(({ params }) => params.RouteTableId);
+    assert.equal(new Set(tried).size, 1);
+    assert.ok(runner.state.own!.findings.some(({ symptom }) => symptom === "aws-failed"));
+  }));
