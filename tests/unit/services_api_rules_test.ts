@@ -71,7 +71,9 @@ Deno.test("API rules: a restart in place may read and make dry runs, but request
   const restart = "api-down +1; agent-restart n1 +3; crash simple +30";
   assert.ok(violates("api-change", restart, { calls: [call("change", 5_000)] }));
   assert.ok(!violates("api-change", restart, { calls: [call("read", 5_000), call("dry run", 5_000)] }));
-  for (const steps of ["api-down +1; reboot n1 +30", "api-down +1; crash simple +3; crash simple +30"]) {
+  const agentAfter = (gapS) => `api-cut n1 +1; resource-restart simple on n1 +${gapS}; agent-restart n1 +30`;
+  assert.ok(violates("api-change", agentAfter(6), { calls: [call("change", 9_000)] }));
+  for (const steps of [agentAfter(2), "api-down +1; reboot n1 +30", "api-down +1; crash simple +3; crash simple +30"]) {
     assert.ok(!violates("api-change", steps, { calls: [call("change", 5_000)] }), steps);
   }
 });

@@ -28,6 +28,8 @@ const RATE_WINDOW_MS = 10_000;
 
 /** The steps that clients never notice. */
 const UNNOTICED: readonly Verb[] = ["agent-restart", "baton-restart", "daemon-reload", "daemon-reexec", "heal"];
+/** A restart in place has ended after this time. */
+const IN_PLACE_MS = 5_000;
 const IN_PLACE: readonly Verb[] = ["crash", "service-restart", "resource-restart"];
 /** The problems that show an operator's request not to serve, or not to recover. */
 const HOLDS = ["group-stopped", "group-frozen", "monitor-suspended"];
@@ -80,7 +82,7 @@ export const API_RULES = {
   "api-change": (record) => {
     const { plan, api } = record;
     const active = activeBefore(record);
-    const staysInPlace = !mayHaveFailed(plan) &&
+    const staysInPlace = !mayHaveFailed(plan) && !restartsAgentDuringStart(plan) &&
       plan.steps.every((step) => IN_PLACE.includes(step.verb) || isHarmless(plan, step, active));
     return api!.calls.filter(({ kind }) => staysInPlace && kind === "change").slice(0, 1)
       .map(({ server, action, atMs }) =>
@@ -171,6 +173,15 @@ function isHarmless(plan: Plan, { verb, server }: Step, active: string): boolean
   if (isApiFault(verb)) return true;
   if (mayCombine(plan, active)) return false;
   return UNNOTICED.includes(verb) || EVICTING.includes(verb) && server !== active;
+}
+
+/** Returns whether an agent may restart while its group is starting, which moves the group (docs/operating.md). */
+function restartsAgentDuringStart(plan: Plan): boolean {
+  const steps = timedSteps(plan);
+  return steps.some(({ verb, atMs }) =>
+    verb === "agent-restart" &&
+    steps.some((start) => IN_PLACE.includes(start.verb) && start.atMs < atMs && atMs < start.atMs + IN_PLACE_MS)
+  );
 }
 
 function causesOfStarts({ steps }: Plan): Step[] {
